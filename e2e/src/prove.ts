@@ -1,9 +1,9 @@
 // npm run prove -- NAME [ARGUMENTS | --smoke] [--proxy] | --list | --matrix | --all
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { catalog } from './proofs/catalog.ts';
-import type { SizedStressTest } from './proofs/proof.ts';
-import { releaseTests } from './proofs/release-proofs.ts';
+import { catalog } from './stress-tests/catalog.ts';
+import { releaseTests } from './stress-tests/release-tests.ts';
+import type { SizedStressTest } from './stress-tests/stress-test.ts';
 
 function usage(): number {
   console.error(`usage: npm run prove -- NAME [SIZE | --smoke] [--proxy] | --list | --all

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Client } from '@holdfast/client';
 import { ClusterProcess } from './cluster-process.ts';
-import { print } from './proofs/telling.ts';
+import { print } from './stress-tests/output.ts';
 import { inParallel, until } from './waiting.ts';
 
 const atOnce = 32;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { catalog } from '../src/proofs/catalog.ts';
+import { catalog } from '../src/stress-tests/catalog.ts';
 
 const main = fileURLToPath(new URL('../src/prove.ts', import.meta.url));
 const prove = (...args: string[]) =>

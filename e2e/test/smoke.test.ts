@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { skip } from '../../packages/base/test/skip.ts';
 import { runProgram } from '../src/program.ts';
-import { catalog } from '../src/proofs/catalog.ts';
-import { EXIT_SKIPPED } from '../src/proofs/criteria.ts';
+import { catalog } from '../src/stress-tests/catalog.ts';
+import { EXIT_SKIPPED } from '../src/stress-tests/criteria.ts';
 
 const prove = [process.execPath, ...process.execArgv, fileURLToPath(new URL('../src/prove.ts', import.meta.url))];
 /** The long tier divides them between its lanes. */

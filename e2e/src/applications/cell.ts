@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { freePort } from '../free-port.ts';
-import { seconds } from '../proofs/telling.ts';
+import { seconds } from '../stress-tests/output.ts';
 import { sleep, until } from '../waiting.ts';
 import { Application } from './application.ts';
 import { Counter } from './counter.ts';

@@ -6,7 +6,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Program } from '../program.ts';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 
 export const cache = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'holdfast/applications');
 export const programs = fileURLToPath(new URL('programs', import.meta.url));

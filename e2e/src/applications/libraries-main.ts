@@ -1,7 +1,7 @@
 // npm run prove -- shared-url [--only Celery,Bull] [--events drain,kill] [--rounds 12] [--store valkey]
 import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
-import { print, seconds } from '../proofs/telling.ts';
+import { print, seconds } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 import { chosen } from './chosen.ts';
 import type { Deployment } from './deployment.ts';

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Program } from '../program.ts';
-import { seconds } from '../proofs/telling.ts';
+import { seconds } from '../stress-tests/output.ts';
 import { sleep, until } from '../waiting.ts';
 import { cache, PATH } from './install.ts';
 

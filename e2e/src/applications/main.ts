@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 import { sleep, until } from '../waiting.ts';
 import { Cell, heldMs } from './cell.ts';
 import { chosen } from './chosen.ts';

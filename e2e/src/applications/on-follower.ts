@@ -1,6 +1,6 @@
 /** Applications that are connected directly to a follower, while the leader fails. */
 import assert from 'node:assert/strict';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 import { sleep, until } from '../waiting.ts';
 import { Application } from './application.ts';
 import { Cell } from './cell.ts';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { memoryOf } from '../memory-of.ts';
 import { Program } from '../program.ts';
-import { mebibytes, print, seconds } from '../proofs/telling.ts';
+import { mebibytes, print, seconds } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 import type { Deployment } from './deployment.ts';
 import { HoldfastDeployment, nodeMemoryMiB } from './holdfast-deployment.ts';

@@ -4,7 +4,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { Redis } from 'ioredis';
 import { command } from '../cluster-process.ts';
 import { Program } from '../program.ts';
-import { seconds } from '../proofs/telling.ts';
+import { seconds } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 import { HoldfastDeployment } from './holdfast-deployment.ts';
 import type { Host } from './hosts.ts';

@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { Redis } from 'ioredis';
 import { runProgram } from '../program.ts';
-import { print, seconds } from '../proofs/telling.ts';
+import { print, seconds } from '../stress-tests/output.ts';
 import { inParallel, sleep } from '../waiting.ts';
 import { Cell } from './cell.ts';
 import { chosen } from './chosen.ts';

@@ -2,7 +2,7 @@
 // Runs libraries-main.ts on Holdfast and on Valkey at the same time, each in a network of its own.
 import { fileURLToPath } from 'node:url';
 import { Program } from '../program.ts';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 import { streamLibraries } from './library.ts';
 
 const main = fileURLToPath(new URL('libraries-main.ts', import.meta.url));

@@ -1,8 +1,8 @@
 /** What nodes take for sessions, and how long a list takes while the engine has none of them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { memoryOf } from '../memory-of.ts';
-import { assertSpeed } from '../proofs/criteria.ts';
-import { print } from '../proofs/telling.ts';
+import { assertSpeed } from '../stress-tests/criteria.ts';
+import { print } from '../stress-tests/output.ts';
 import { userOf } from '../workload.ts';
 import { LoadedCluster, type LoadKind } from './loaded-cluster.ts';
 import { quantile } from './timing.ts';

@@ -1,7 +1,7 @@
 /** What an operation costs with many sessions and with few. Two clusters take turns, as the speed of a machine drifts. */
 
-import { assertSpeed, isSmoke } from '../proofs/criteria.ts';
-import { print } from '../proofs/telling.ts';
+import { assertSpeed, isSmoke } from '../stress-tests/criteria.ts';
+import { print } from '../stress-tests/output.ts';
 import { printMemory } from './footprint.ts';
 import { LoadedCluster, type LoadKind } from './loaded-cluster.ts';
 

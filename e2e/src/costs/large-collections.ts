@@ -4,9 +4,9 @@ import { isRedisInstalled, startRedisServer } from '../../../packages/redis/test
 import { ClusterProcess } from '../cluster-process.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { memoryOf } from '../memory-of.ts';
-import { assertSpeed, requires } from '../proofs/criteria.ts';
-import { print } from '../proofs/telling.ts';
 import { addNode, redisOf } from '../redis-node.ts';
+import { assertSpeed, requires } from '../stress-tests/criteria.ts';
+import { print } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 import { quantile, timed } from './timing.ts';
 

@@ -1,10 +1,10 @@
 // npm run prove -- differential [--minutes N] [--seed N] [--kills N] [--proxy]
 import assert from 'node:assert/strict';
 import { isRedisInstalled } from '../../../packages/redis/test/redis-server.ts';
-import { assertSpeed, isSmoke, requires } from '../proofs/criteria.ts';
-import { integerOptions } from '../proofs/options.ts';
-import { print } from '../proofs/telling.ts';
 import { isThroughProxy } from '../redis-route.ts';
+import { assertSpeed, isSmoke, requires } from '../stress-tests/criteria.ts';
+import { integerOptions } from '../stress-tests/options.ts';
+import { print } from '../stress-tests/output.ts';
 import { runRound } from './round.ts';
 
 /** Replies to TTL are compared in steps of 100 s, so a round must be shorter. */

@@ -6,10 +6,10 @@ import { Client } from '@holdfast/client';
 import { ClusterProcess, command, commandIn, rotations } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
 import { markdownTable } from '../markdown-table.ts';
-import { assertSpeed } from '../proofs/criteria.ts';
-import { chosen, integerOptions } from '../proofs/options.ts';
-import { print } from '../proofs/telling.ts';
 import { type Relay, startRelay } from '../relay.ts';
+import { assertSpeed } from '../stress-tests/criteria.ts';
+import { chosen, integerOptions } from '../stress-tests/options.ts';
+import { print } from '../stress-tests/output.ts';
 import { settled } from './settled.ts';
 
 interface Build {

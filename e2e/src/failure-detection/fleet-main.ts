@@ -9,7 +9,7 @@ import { processGauges, systemClock } from '../../../packages/node/src/process.t
 import { RedisProxy } from '../../../packages/proxy/src/index.ts';
 import { RedisPort } from '../../../packages/redis/src/index.ts';
 import { RespClient } from '../../../packages/redis/test/resp-client.ts';
-import { isSmoke } from '../proofs/criteria.ts';
+import { isSmoke } from '../stress-tests/criteria.ts';
 import { inParallel, sleep } from '../waiting.ts';
 
 export interface ProxyReport {

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { Client } from '@holdfast/client';
 import type { Resp, RespClient } from '../../../packages/redis/test/resp-client.ts';
 import type { ClusterProcess } from '../cluster-process.ts';
-import { assertSpeed, isSmoke } from '../proofs/criteria.ts';
-import { print, seconds } from '../proofs/telling.ts';
+import { assertSpeed, isSmoke } from '../stress-tests/criteria.ts';
+import { print, seconds } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 import { settled } from './settled.ts';
 

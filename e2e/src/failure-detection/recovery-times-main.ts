@@ -9,9 +9,9 @@ import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { quantile, timed } from '../costs/timing.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { cut, type NodeHost } from '../mixed-history/network.ts';
-import { assertSpeed } from '../proofs/criteria.ts';
-import { print } from '../proofs/telling.ts';
 import { ProxyProcess } from '../proxy-process.ts';
+import { assertSpeed } from '../stress-tests/criteria.ts';
+import { print } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 import { settled } from './settled.ts';
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
 import { PodNetwork } from '../containers/pod-network.ts';
-import { requires } from '../proofs/criteria.ts';
+import { requires } from '../stress-tests/criteria.ts';
 
 const names = ['n1', 'n2', 'n3'];
 const main = fileURLToPath(new URL('recovery-times-main.ts', import.meta.url));

@@ -1,5 +1,5 @@
 // The stress test with damaged disks: npm run prove -- faults [--rounds 20] [--faults a,b] [--seed 1]
-import { chosen, integerOptions } from '../proofs/options.ts';
+import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { fsyncError, fullDisk } from './disk-faults.ts';
 import { logBit, oldCopy, tornTail } from './log-faults.ts';
 import { runFaults } from './rounds.ts';

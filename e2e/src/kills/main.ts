@@ -1,7 +1,7 @@
 // npm run prove -- kills [--rounds N] [--workloads LIST] [--faults LIST]
 import { ClusterProcess } from '../cluster-process.ts';
-import { chosen, integerOptions } from '../proofs/options.ts';
-import { print } from '../proofs/telling.ts';
+import { chosen, integerOptions } from '../stress-tests/options.ts';
+import { print } from '../stress-tests/output.ts';
 import { type Fault, faults, runWorkload } from './runner.ts';
 import { transfers } from './transfers.ts';
 import { increments, sessions } from './workloads.ts';

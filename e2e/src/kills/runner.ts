@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { ClusterProcess, NodeProcess } from '../cluster-process.ts';
 import { Pace } from '../pace.ts';
-import { isSmoke } from '../proofs/criteria.ts';
+import { isSmoke } from '../stress-tests/criteria.ts';
 import { sleep, until } from '../waiting.ts';
 
 const RETRY_MS = 50;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Program } from '../program.ts';
-import { seconds } from '../proofs/telling.ts';
+import { seconds } from '../stress-tests/output.ts';
 import { inParallel, sleep, until } from '../waiting.ts';
 import type { Store } from './load.ts';
 import { GATEWAY } from './network.ts';

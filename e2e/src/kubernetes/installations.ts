@@ -5,7 +5,7 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { Redis } from 'ioredis';
-import { seconds } from '../proofs/telling.ts';
+import { seconds } from '../stress-tests/output.ts';
 import { until } from '../waiting.ts';
 import { makeCertificate } from './control-plane.ts';
 import { BACKUP_CLAIM, lostQuorum, lostSite, sharedVolume } from './disasters.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Client } from '@holdfast/client';
 import { Redis } from 'ioredis';
-import { seconds } from '../proofs/telling.ts';
+import { seconds } from '../stress-tests/output.ts';
 import { inParallel, sleep, until } from '../waiting.ts';
 
 const WRITERS = 2;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
 import { isolated } from '../networks/isolation.ts';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 import { type Cluster, startCluster } from './cluster.ts';
 import { installations, NEED_PREVIOUS_RELEASE } from './installations.ts';

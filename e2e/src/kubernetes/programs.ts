@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { makePackage } from '../containers/image.ts';
 import { Program } from '../program.ts';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 
 const cache = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'holdfast');
 const RELEASE_COMMIT = '1de1e80cd41b62e361a457009274a4700d548646';

@@ -2,7 +2,7 @@
 import { readlinkSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 import { APPLICATION_IMAGE, type Cluster, REPOSITORY, SPARE_TAGS } from './cluster.ts';
 import { clone } from './programs.ts';
 import { Workspace } from './workspace.ts';

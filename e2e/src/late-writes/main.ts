@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { Client } from '@holdfast/client';
 import { ClusterProcess } from '../cluster-process.ts';
-import { isSmoke, requires } from '../proofs/criteria.ts';
-import { chosen, integerOptions } from '../proofs/options.ts';
-import { print } from '../proofs/telling.ts';
 import { hasCompiler, preloadedDisks } from '../slow-nodes/faults.ts';
+import { isSmoke, requires } from '../stress-tests/criteria.ts';
+import { chosen, integerOptions } from '../stress-tests/options.ts';
+import { print } from '../stress-tests/output.ts';
 import { sleep, until } from '../waiting.ts';
 import { type Pause, randomPauses, runPauses } from './pauses.ts';
 import { Servers } from './servers.ts';

@@ -5,9 +5,9 @@ import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '@holdfast/client';
 import { Random } from '../../../packages/base/test/random.ts';
-import { assertSpeed } from '../proofs/criteria.ts';
-import { print } from '../proofs/telling.ts';
 import type { RedisNode } from '../redis-node.ts';
+import { assertSpeed } from '../stress-tests/criteria.ts';
+import { print } from '../stress-tests/output.ts';
 import { until } from '../waiting.ts';
 import type { Servers } from './servers.ts';
 

@@ -6,11 +6,11 @@ import { quantile } from '../costs/timing.ts';
 import { settled } from '../failure-detection/settled.ts';
 import { freePort } from '../free-port.ts';
 import { markdownTable } from '../markdown-table.ts';
-import { assertSpeed, isSmoke } from '../proofs/criteria.ts';
-import { chosen, integerOptions } from '../proofs/options.ts';
-import { print } from '../proofs/telling.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { type Relay, startRelay } from '../relay.ts';
+import { assertSpeed, isSmoke } from '../stress-tests/criteria.ts';
+import { chosen, integerOptions } from '../stress-tests/options.ts';
+import { print } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 import { type Tally, tallyMessages, timePipeline } from './numbered-messages.ts';
 

@@ -1,6 +1,6 @@
 /** Deliberately faulty endpoints, which show that the checker would notice. */
 import type { Output } from '../../../packages/linearizability/src/index.ts';
-import type { Endpoint, KeyRequest } from './door.ts';
+import type { Endpoint, KeyRequest } from './endpoint.ts';
 
 /** One in this many eligible requests gets a false response. */
 const LIE_EVERY = 4;

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { Random } from '../../../packages/base/test/random.ts';
 import { findAnomaly } from '../../../packages/linearizability/src/index.ts';
-import { print } from '../proofs/telling.ts';
 import { isThroughProxy } from '../redis-route.ts';
+import { print } from '../stress-tests/output.ts';
 import { lies } from './lies.ts';
 import { MixedHistory } from './mixed-history.ts';
 import { type NodeHost, type Partition, partitions } from './network.ts';

@@ -14,13 +14,13 @@ import { freePort } from '../free-port.ts';
 import { isThroughProxy, type Proxies, startProxies } from '../redis-route.ts';
 import { sleep, until } from '../waiting.ts';
 import { writesOf } from './counting.ts';
-import { type Endpoint, token } from './door.ts';
-import { HttpEndpoint } from './http-door.ts';
+import { type Endpoint, token } from './endpoint.ts';
+import { HttpEndpoint } from './http-endpoint.ts';
 import type { Lie } from './lies.ts';
-import { NativeEndpoint } from './native-door.ts';
+import { NativeEndpoint } from './native-endpoint.ts';
 import { cut, type NodeHost, type Partition } from './network.ts';
 import { type Keys, RecordingClient } from './recording-client.ts';
-import { RedisEndpoint } from './redis-door.ts';
+import { RedisEndpoint } from './redis-endpoint.ts';
 import { recordTransactions } from './redis-transactions.ts';
 
 const NODES = 3;

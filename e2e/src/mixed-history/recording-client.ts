@@ -1,7 +1,7 @@
 import type { Operation, Output } from '../../../packages/linearizability/src/index.ts';
 import { sleep } from '../waiting.ts';
 import type { Increment } from './counting.ts';
-import { countedField, type Endpoint, type KeyRequest, Unanswered } from './door.ts';
+import { countedField, type Endpoint, type KeyRequest, Unanswered } from './endpoint.ts';
 
 const PAUSE_MS = 4;
 /** After no answer: who asks a dead node all the time adds nothing. */

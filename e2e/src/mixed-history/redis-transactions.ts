@@ -5,7 +5,7 @@ import type { ObservedTransaction } from '../../../packages/linearizability/src/
 import { RespClient } from '../../../packages/simulation/src/redis/resp-client.ts';
 import { Random } from '../../../packages/simulation/src/world/random.ts';
 import { sleep, until } from '../waiting.ts';
-import { token } from './door.ts';
+import { token } from './endpoint.ts';
 import { RedisWorkload } from './redis-workload.ts';
 
 const pauseMsMax = 10;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 import type { Isolated } from './isolation.ts';
 import { RedisSocket } from './redis-socket.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { requires } from '../proofs/criteria.ts';
+import { requires } from '../stress-tests/criteria.ts';
 
 const UNSHARE = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
 /** The test's own addresses. Every host uses the first that it can reach as its name server. */

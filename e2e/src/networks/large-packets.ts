@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { print, seconds } from '../proofs/telling.ts';
+import { print, seconds } from '../stress-tests/output.ts';
 import { sleep, until } from '../waiting.ts';
 import type { Isolated } from './isolation.ts';
 import { RedisSocket } from './redis-socket.ts';

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { runProgram } from '../program.ts';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 import type { Isolated } from './isolation.ts';
 import { NameServer, type Response } from './name-server.ts';

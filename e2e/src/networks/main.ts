@@ -1,6 +1,6 @@
 /** Networks that differ from loopback in one way each. */
-import { chosen, integerOptions } from '../proofs/options.ts';
-import { print } from '../proofs/telling.ts';
+import { chosen, integerOptions } from '../stress-tests/options.ts';
+import { print } from '../stress-tests/output.ts';
 import { proveFamilies } from './families.ts';
 import { proveIdleFirewall } from './idle-firewall.ts';
 import { isolated } from './isolation.ts';

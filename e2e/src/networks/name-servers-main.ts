@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { chosen, integerOptions } from '../proofs/options.ts';
-import { print, seconds } from '../proofs/telling.ts';
+import { chosen, integerOptions } from '../stress-tests/options.ts';
+import { print, seconds } from '../stress-tests/output.ts';
 import { type Isolated, isolated, OWN_ADDRESSES } from './isolation.ts';
 import { proveLookups } from './lookups.ts';
 import { NameServer } from './name-server.ts';

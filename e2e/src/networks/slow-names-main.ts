@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';
 import { runProgram } from '../program.ts';
-import { assertSpeed } from '../proofs/criteria.ts';
-import { integerOptions } from '../proofs/options.ts';
-import { print, seconds } from '../proofs/telling.ts';
+import { assertSpeed } from '../stress-tests/criteria.ts';
+import { integerOptions } from '../stress-tests/options.ts';
+import { print, seconds } from '../stress-tests/output.ts';
 import { sleep, until } from '../waiting.ts';
 import { isolated } from './isolation.ts';
 import { from, Site } from './site.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Client } from '@holdfast/client';
-import { isSmoke } from '../proofs/criteria.ts';
+import { isSmoke } from '../stress-tests/criteria.ts';
 import { applications } from './applications.ts';
 
 /** Shorter than the outage. */

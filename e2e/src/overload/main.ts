@@ -4,10 +4,10 @@ import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { ClusterProcess, holdfast, type NodeProcess } from '../cluster-process.ts';
 import { holdTheSame } from '../faults/members.ts';
-import { assertSpeed, isSmoke } from '../proofs/criteria.ts';
-import { chosen, integerOptions } from '../proofs/options.ts';
-import { print } from '../proofs/telling.ts';
 import { addThreeNodes } from '../redis-node.ts';
+import { assertSpeed, isSmoke } from '../stress-tests/criteria.ts';
+import { chosen, integerOptions } from '../stress-tests/options.ts';
+import { print } from '../stress-tests/output.ts';
 import { until } from '../waiting.ts';
 import { type Setup, scenarios } from './scenarios.ts';
 

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { Client } from '../../../packages/client/src/index.ts';
 import { isRequestError, mayBeApplied } from '../../../packages/protocol/src/index.ts';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 
 /** `refused`: certainly not executed. */
 export type Result = 'ok' | 'refused' | 'unknown';

@@ -1,7 +1,7 @@
 import { Client } from '@holdfast/client';
 import { createHost, generatePrivateKey, type Host } from '@holdfast/transport';
 import type { NodeProcess } from '../cluster-process.ts';
-import { seconds } from '../proofs/telling.ts';
+import { seconds } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 
 const EVERY_MS = 50;

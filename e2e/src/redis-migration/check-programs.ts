@@ -7,7 +7,7 @@ import { RespClient } from '../../../packages/redis/test/resp-client.ts';
 import { cache } from '../applications/install.ts';
 import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
-import { requires } from '../proofs/criteria.ts';
+import { requires } from '../stress-tests/criteria.ts';
 
 export const exporter = 'prometheus-redis-exporter';
 const directory = join(cache, '../import-check');

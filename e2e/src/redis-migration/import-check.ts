@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { holdfast } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
-import { assertSpeed } from '../proofs/criteria.ts';
-import { print, seconds } from '../proofs/telling.ts';
+import { assertSpeed } from '../stress-tests/criteria.ts';
+import { print, seconds } from '../stress-tests/output.ts';
 import { bullmqCommand, exporter, install, queues, start, startValkey, type Valkey } from './check-programs.ts';
 
 async function check(title: string, { port }: Valkey, exitCode: number, login = ''): Promise<string> {

@@ -4,8 +4,8 @@ import { Redis } from 'ioredis';
 import { addToStream, numbered, readStream } from '../../../packages/redis/test/sample-collections.ts';
 import { ClusterProcess, command, holdfast } from '../cluster-process.ts';
 import { Program } from '../program.ts';
-import { print } from '../proofs/telling.ts';
 import { addThreeNodes, redisOf } from '../redis-node.ts';
+import { print } from '../stress-tests/output.ts';
 import { install, start, startValkey } from './check-programs.ts';
 
 /** Adds some jobs, a tenth of them with a priority, and then runs some. Prints the number of each job that it runs. */

@@ -8,9 +8,9 @@ import { isRedisInstalled, startRedisServer } from '../../../packages/redis/test
 import { ClusterProcess, command, holdfast, type NodeProcess } from '../cluster-process.ts';
 import { memoryOf } from '../memory-of.ts';
 import { Program } from '../program.ts';
-import { requires } from '../proofs/criteria.ts';
-import { mebibytes, print, seconds } from '../proofs/telling.ts';
 import { addThreeNodes } from '../redis-node.ts';
+import { requires } from '../stress-tests/criteria.ts';
+import { mebibytes, print, seconds } from '../stress-tests/output.ts';
 import { sleep, until } from '../waiting.ts';
 import { compare, fill, Load, type Redis } from './data-set.ts';
 

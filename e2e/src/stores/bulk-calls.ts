@@ -9,8 +9,8 @@ import { Keyv5Holdfast, Keyv6Holdfast } from '../../../packages/adapters/keyv/sr
 import { holdfastDriver } from '../../../packages/adapters/unstorage/src/index.ts';
 import { SecuredCluster } from '../access/secured-cluster.ts';
 import { markdownTable } from '../markdown-table.ts';
-import { assertSpeed, isSmoke, requires } from '../proofs/criteria.ts';
-import { mebibytes, print, seconds } from '../proofs/telling.ts';
+import { assertSpeed, isSmoke, requires } from '../stress-tests/criteria.ts';
+import { mebibytes, print, seconds } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 import { expressSteps, fill, keyvSteps, type Measure, sessionOf, unstorageSteps } from './bulk-steps.ts';
 import { valkeyTimes } from './valkey-times.ts';

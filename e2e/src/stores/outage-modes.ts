@@ -10,8 +10,8 @@ import { SecuredCluster } from '../access/secured-cluster.ts';
 import type { NodeProcess } from '../cluster-process.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { applications } from '../outage/applications.ts';
-import { assertSpeed } from '../proofs/criteria.ts';
-import { print } from '../proofs/telling.ts';
+import { assertSpeed } from '../stress-tests/criteria.ts';
+import { print } from '../stress-tests/output.ts';
 import { sleep, until } from '../waiting.ts';
 import { checkUnconfirmedTokens } from './unconfirmed-tokens.ts';
 

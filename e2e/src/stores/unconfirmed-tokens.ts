@@ -6,7 +6,7 @@ import { Redis } from 'ioredis';
 import { formatToken, verifierOf } from '../../../packages/protocol/src/index.ts';
 import type { SecuredCluster } from '../access/secured-cluster.ts';
 import type { NodeProcess } from '../cluster-process.ts';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 import { until } from '../waiting.ts';
 
 const ID = 'sess:kept';

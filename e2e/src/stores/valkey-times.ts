@@ -7,7 +7,7 @@ import { createClient } from 'redis';
 import { cache } from '../applications/install.ts';
 import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
-import { print, seconds } from '../proofs/telling.ts';
+import { print, seconds } from '../stress-tests/output.ts';
 import { expressSteps, keyvSteps, type Measure } from './bulk-steps.ts';
 
 const BATCH_KEYS = 10_000;

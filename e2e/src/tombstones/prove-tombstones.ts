@@ -8,8 +8,8 @@ import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { cpuUsOf } from '../cpu.ts';
 import { freePort } from '../free-port.ts';
 import { memoryOf } from '../memory-of.ts';
-import { isSmoke } from '../proofs/criteria.ts';
-import { mebibytes, print, seconds } from '../proofs/telling.ts';
+import { isSmoke } from '../stress-tests/criteria.ts';
+import { mebibytes, print, seconds } from '../stress-tests/output.ts';
 import { sleep } from '../waiting.ts';
 import { Flood } from './flood.ts';
 

@@ -1,9 +1,9 @@
 /** Uses the packed file with the tools of Node.js projects. Arguments select the cases. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { pack } from '../adoption/ways.ts';
+import { pack } from '../adoption/install-methods.ts';
 import { ClusterProcess } from '../cluster-process.ts';
-import { print, seconds } from '../proofs/telling.ts';
+import { print, seconds } from '../stress-tests/output.ts';
 import { bundlers } from './bundlers.ts';
 import { frameworks } from './frameworks.ts';
 import { Project } from './project.ts';

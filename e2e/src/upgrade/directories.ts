@@ -6,7 +6,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 import { sleep, until } from '../waiting.ts';
 import { hasListeners, hasRowLayout, isPrevious, released, releasedClient, runReleased } from './release.ts';
 

@@ -9,7 +9,7 @@ import { Redis } from 'ioredis';
 import { ClusterProcess, command as current, holdfast, NodeProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 import { sleep, until } from '../waiting.ts';
 import { untilSwitched } from './loaded-cluster.ts';
 import { RedisWriter } from './redis-writer.ts';

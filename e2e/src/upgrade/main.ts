@@ -10,7 +10,7 @@ import { Client } from '@holdfast/client';
 import { unpackArchive } from '../../../packages/base/test/archive.ts';
 import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
-import { print } from '../proofs/telling.ts';
+import { print } from '../stress-tests/output.ts';
 import { until } from '../waiting.ts';
 import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
 import { isPrevious, released } from './release.ts';

@@ -6,8 +6,8 @@ import { ClusterProcess, command, type NodeProcess, succeed } from '../cluster-p
 import { settled } from '../failure-detection/settled.ts';
 import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
-import { requires } from '../proofs/criteria.ts';
-import { print } from '../proofs/telling.ts';
+import { requires } from '../stress-tests/criteria.ts';
+import { print } from '../stress-tests/output.ts';
 import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
 import { released, runReleased } from './release.ts';
 import { refusesStreams, servesStreams, toleratesStreams } from './streams.ts';

@@ -11,7 +11,7 @@ import type { BackupClient, BackupLog } from './ports.ts';
 import { removeOldBackups } from './remove-old-backups.ts';
 import { requireQuorum } from './require-quorum.ts';
 import { backupsBelow, nameOf } from './series-names.ts';
-import { releaseHold, type TakenPart, takePart } from './take-link.ts';
+import { releaseHold, type TakenPart, takePart } from './take-part.ts';
 
 /** A restore reads a whole chain, so a new chain starts when the incremental parts outgrow both this and the full part. */
 const followingBytesMin = 16 * 1_048_576;

@@ -2,4 +2,4 @@
 export { type BackupLinks, linksOf } from './backup-files.ts';
 export { type BackupClient, noProgress, type RestoreHost } from './ports.ts';
 export { type RestoredBackup, type RestoreOptions, runRestore } from './restore-sequence.ts';
-export { takePart } from './take-link.ts';
+export { takePart } from './take-part.ts';

@@ -4,7 +4,7 @@ import { type BackupLinks, type KeyOptions, linksOf, lockBackup, openBackup } fr
 import { acrossNodeChanges } from './node-changes.ts';
 import { type BackupClient, noProgress, type ProgressSink } from './ports.ts';
 import { requireQuorum } from './require-quorum.ts';
-import { takePart } from './take-link.ts';
+import { takePart } from './take-part.ts';
 
 export interface CreateBackupOptions extends KeyOptions {
   /**

@@ -5,7 +5,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { BackupDirectory } from '@holdfast/storage';
 import { type KeyOptions, lockBackup, openBackup } from './backup-files.ts';
 import type { ProgressSink } from './ports.ts';
-import { writePart } from './take-link.ts';
+import { writePart } from './take-part.ts';
 
 interface OfflineBackupOptions extends KeyOptions {
   readonly clusterId: string;

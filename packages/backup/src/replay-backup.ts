@@ -18,7 +18,7 @@ import { type BackupPart, checksum, StorageError } from '@holdfast/storage';
 import type { ProgressSink, ReplaySource } from './ports.ts';
 import { entriesUpTo, type Replay, replayChain } from './replay-chain.ts';
 import type { RestorePoint } from './restore-point.ts';
-import { wrongCount } from './verify-links.ts';
+import { wrongCount } from './verify-parts.ts';
 
 /** The data that a restore with `salvage` omits from a damaged backup. */
 export interface BackupLoss {

@@ -20,7 +20,7 @@ import { type PointOptions, type RestorePoint, restorePoint } from './restore-po
 import { Registration } from './restore-registration.ts';
 import { restoreSessions, sweep } from './restore-sessions.ts';
 import { shiftBetween, shifted, timeOf } from './time-shift.ts';
-import { verifyParts } from './verify-links.ts';
+import { verifyParts } from './verify-parts.ts';
 
 /** The approximate cost of a merge, per session and per byte of data. */
 const mergeSessionsPerSecond = 35_000;

@@ -4,7 +4,7 @@ import { localHost } from './local-host.ts';
 import type { ProgressSink } from './ports.ts';
 import { stateAt } from './replay-backup.ts';
 import { restorePoint } from './restore-point.ts';
-import { verifyParts } from './verify-links.ts';
+import { verifyParts } from './verify-parts.ts';
 
 /**
  * Performs every step of restoring the backup's latest state, except for the upload.

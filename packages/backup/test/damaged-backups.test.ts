@@ -12,7 +12,7 @@ import { localHost } from '../src/local-host.ts';
 import { noProgress } from '../src/ports.ts';
 import { stateAt } from '../src/replay-backup.ts';
 import { restorePoint } from '../src/restore-point.ts';
-import { takePart } from '../src/take-link.ts';
+import { takePart } from '../src/take-part.ts';
 import { FakeCluster } from './fake-cluster.ts';
 
 const key = 'k'.repeat(62);

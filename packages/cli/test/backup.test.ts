@@ -8,9 +8,9 @@ import type { BackupLinks } from '../../backup/src/backup-files.ts';
 import { localHost } from '../../backup/src/local-host.ts';
 import { stateAt } from '../../backup/src/replay-backup.ts';
 import { restorePoint } from '../../backup/src/restore-point.ts';
-import { takePart } from '../../backup/src/take-link.ts';
+import { takePart } from '../../backup/src/take-part.ts';
 import { FakeCluster } from '../../backup/test/fake-cluster.ts';
-import { ProgressBar } from '../src/backup/progress.ts';
+import { ProgressBar } from '../src/backup/progress-bar.ts';
 import { FakeIo } from './fake-io.ts';
 
 const progress = () => new ProgressBar(new FakeIo(), 'test', 1, false);

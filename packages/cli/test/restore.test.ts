@@ -5,11 +5,11 @@ import { rm } from 'node:fs/promises';
 import { storeCommand } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
 import { openBackup } from '../../backup/src/backup-files.ts';
-import { takePart } from '../../backup/src/take-link.ts';
+import { takePart } from '../../backup/src/take-part.ts';
 import { FakeCluster } from '../../backup/test/fake-cluster.ts';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { revisionOfOtherCluster } from '../../sessions/src/index.ts';
-import { ProgressBar } from '../src/backup/progress.ts';
+import { ProgressBar } from '../src/backup/progress-bar.ts';
 import { FakeIo } from './fake-io.ts';
 
 describe('restoring a backup', () => {

@@ -1,9 +1,9 @@
 import { Threshold, type Timer } from '@holdfast/base';
 import { isQuick, timeouts, transferMs } from '@holdfast/protocol';
 import type { Connection } from './connection.ts';
+import type { Connector } from './connector.ts';
 import type { ClientClock } from './environment.ts';
 import { withdrawOverdue } from './leaving.ts';
-import type { Connector } from './link.ts';
 import { isMovable } from './liveness.ts';
 import type { NodeChoice } from './node-choice.ts';
 import { pause } from './waits.ts';

@@ -1,7 +1,7 @@
 import type { Connection } from './connection.ts';
+import type { Connector } from './connector.ts';
 import type { Environment } from './environment.ts';
 import type { LeaveReason } from './leaving.ts';
-import type { Connector } from './link.ts';
 import { Backoff } from './waits.ts';
 
 /** The first request goes to the main node: a program that makes only one need not dial twice. */

@@ -14,8 +14,8 @@
 import { Threshold } from '@holdfast/base';
 import { timeouts } from '@holdfast/protocol';
 import type { Connection } from './connection.ts';
+import type { Connector } from './connector.ts';
 import type { Environment } from './environment.ts';
-import type { Connector } from './link.ts';
 import { isOnLoopback } from './node-addresses.ts';
 import { Backoff, jittered, withAttemptTimeout } from './waits.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { type AccessPolicy, admit } from '../src/exchange/admission.ts';
-import { failed } from '../src/exchange/answer.ts';
+import { failed } from '../src/exchange/http-response.ts';
 
 /** The status that somebody gets who asks for sessions; 200: is let in. */
 async function statusFor(

@@ -4,7 +4,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { skip } from '../../base/test/skip.ts';
-import { statusOf } from '../src/exchange/answer.ts';
+import { statusOf } from '../src/exchange/http-response.ts';
 import { useHttpNode } from './http-node.ts';
 
 const page = readFileSync(new URL('../../../docs/using/http-api.md', import.meta.url), 'utf8');

@@ -1,7 +1,6 @@
 /** Metrics and health rules. */
 export { boundsMs, Durations } from './durations.ts';
 export type { EventLoopMeter } from './event-loop-meter.ts';
-export { type NodeInfo, parseNodeInfo, reloadProblems } from './facts.ts';
 export type { Gauges, MemberGauges, PeerGauges, ProcessGauges, ReplicaGauges } from './gauges.ts';
 export { isVoter, type JudgedCluster, type JudgedNode, judgedStatus, type TokenLifetime } from './health/cluster.ts';
 export { isShortOfCpu } from './health/cpu.ts';
@@ -9,6 +8,7 @@ export { type Health, judge, withClientClock } from './health/judgement.ts';
 export { quorumMargin } from './health/quorum.ts';
 export { LoadSampler } from './load-sampler.ts';
 export { Meters } from './meters.ts';
+export { type NodeInfo, parseNodeInfo, reloadProblems } from './node-info.ts';
 export type { CommandStats, RedisMeter } from './redis-meter.ts';
 export { isErrorCode, type RequestCount, type RequestMeter } from './request-meter.ts';
 export {

@@ -1,7 +1,7 @@
 import type { Clock, Logger } from '@holdfast/base';
 import type { FailureCode } from '@holdfast/protocol';
-import type { NodeInfo } from './facts.ts';
 import type { Meters } from './meters.ts';
+import type { NodeInfo } from './node-info.ts';
 import type { ListenerCounts } from './resource-meters.ts';
 import { type SlowRecord, subjectOf } from './slow-log.ts';
 

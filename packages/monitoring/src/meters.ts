@@ -1,6 +1,6 @@
 import { Durations } from './durations.ts';
 import { EventLoopMeter } from './event-loop-meter.ts';
-import { InfoSources } from './facts.ts';
+import { InfoSources } from './node-info.ts';
 import { OffsiteReports } from './offsite-reports.ts';
 import { RedisMeter } from './redis-meter.ts';
 import { RequestMeter } from './request-meter.ts';

@@ -1,5 +1,5 @@
 import type { BackupReportQuery, OffsiteBackup } from '@holdfast/protocol';
-import type { NodeInfo } from './facts.ts';
+import type { NodeInfo } from './node-info.ts';
 
 const PROBLEM_LENGTH_MAX = 500;
 

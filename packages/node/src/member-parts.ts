@@ -3,13 +3,13 @@ import type { Authenticator, RequestService } from '@holdfast/frontend';
 import type { BackupStatus } from '@holdfast/protocol';
 import type { CopyGuard, ReplicaParts } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
-import type { ClientListener } from './clients/client-door.ts';
+import type { ClientListener } from './clients/client-listener.ts';
 import type { OwnRedisPort } from './gateways/redis-peers.ts';
 import type { MemberIdentity } from './member/identity.ts';
 import type { Member } from './membership/member-directory.ts';
 import type { MemberFinderPorts } from './membership/member-finder.ts';
 import type { Instruments } from './platform.ts';
-import type { ProcessInfo } from './status/own-figures.ts';
+import type { ProcessInfo } from './status/own-metrics.ts';
 
 export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored' | 'settings'> {
   readonly identity: MemberIdentity;

@@ -12,7 +12,7 @@ import {
 } from '@holdfast/replica';
 import { type NodeRecord, settleRecovery } from '@holdfast/storage';
 import { defaultHostLimits } from '@holdfast/transport';
-import { ClientListener } from './clients/client-door.ts';
+import { ClientListener } from './clients/client-listener.ts';
 import { checkConfig, checkToken, defaults, type NodeConfig } from './config.ts';
 import { Gateways } from './gateways/gateways.ts';
 import { KnownMembers } from './membership/known-members.ts';

@@ -8,9 +8,9 @@ import type { RedisPort, SentinelPort } from '@holdfast/redis';
 import type { Environment, Replica, ReplicaSettings, StorageBootPorts, Stored } from '@holdfast/replica';
 import type { DataDirectory, Disk } from '@holdfast/storage';
 import type { Host, HostOptions } from '@holdfast/transport';
-import type { ResolveAddress } from './clients/places.ts';
+import type { ResolveAddress } from './clients/resolve-address.ts';
 import type { MemberIdentity } from './member/identity.ts';
-import type { RaftTap } from './raft-transport/peer-links.ts';
+import type { RaftTap } from './raft-transport/peer-connections.ts';
 
 export interface Platform extends Pick<Environment, 'clock' | 'random' | 'randomBytes' | 'soon'> {
   /** Lets other events run during a long job. */

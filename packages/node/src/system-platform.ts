@@ -5,7 +5,7 @@ import { invalid } from '@holdfast/protocol';
 import { RedisPort } from '@holdfast/redis';
 import { DataDirectory, NodeDisk, setEngineAside } from '@holdfast/storage';
 import { atTurnEnd, createHost, generatePrivateKey, peerIdOf, routableFamilies } from '@holdfast/transport';
-import { resolvePromptly } from './clients/places.ts';
+import { resolvePromptly } from './clients/resolve-address.ts';
 import { copyDescriptor } from './libc.ts';
 import type { Platform } from './platform.ts';
 import { canConnect } from './status/can-connect.ts';

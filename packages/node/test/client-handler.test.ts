@@ -17,7 +17,7 @@ import { metadata } from '../../protocol/test/metadata.ts';
 import { settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import type { SimulatedChannel } from '../../simulation/src/host/channel.ts';
-import { ClientListener } from '../src/clients/client-door.ts';
+import { ClientListener } from '../src/clients/client-listener.ts';
 import { code, get, slowlog, status, store, TestClient } from './client-fixtures.ts';
 import {
   clients,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ClusterEvents } from '../src/status/cluster-events.ts';
 import type { SeenNode } from '../src/status/cluster-view.ts';
 import { ClusterWatch } from '../src/status/cluster-watch.ts';
-import { ClusterEvents } from '../src/status/happenings.ts';
 
 describe('a member that is gone', () => {
   it('is told as replaced when another one has its name, and else as removed', () => {

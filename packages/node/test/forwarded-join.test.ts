@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Failure, isRetryable, RequestError } from '@holdfast/protocol';
 import { removedFromCluster } from '@holdfast/replica';
-import { MemberAdmission, type MemberAdmissionPorts } from '../src/membership/admission.ts';
+import { MemberAdmission, type MemberAdmissionPorts } from '../src/membership/member-admission.ts';
 
 /** What a joiner hears from a follower whose leader refuses the forwarded request. */
 async function refusalAfter(failure: Failure): Promise<Failure> {

@@ -4,11 +4,11 @@ import fc from 'fast-check';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
-import type { ResolveAddress } from '../src/clients/places.ts';
-import { MemberAdmission, type MemberAdmissionPorts } from '../src/membership/admission.ts';
+import type { ResolveAddress } from '../src/clients/resolve-address.ts';
 import { requestJoin } from '../src/membership/join-client.ts';
 import { type JoinReply, type JoinRequest, joinAdmission, joinHandshake } from '../src/membership/join-protocol.ts';
 import { joinServer } from '../src/membership/join-server.ts';
+import { MemberAdmission, type MemberAdmissionPorts } from '../src/membership/member-admission.ts';
 import { forwardingProtocol } from '../src/requests/forwarding-protocol.ts';
 import { TestNetwork } from './test-network.ts';
 

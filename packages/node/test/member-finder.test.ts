@@ -1,6 +1,6 @@
 /** Members that come back under other addresses, in virtual time. */
 import assert from 'node:assert/strict';
-import { Incarnation } from '../../simulation/src/cluster/life.ts';
+import { Incarnation } from '../../simulation/src/cluster/incarnation.ts';
 import { configOf, platformOf } from '../../simulation/src/cluster/platform.ts';
 import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { startNodeOn } from '../src/node.ts';

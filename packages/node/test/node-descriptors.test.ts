@@ -9,7 +9,7 @@ import {
   type NodeDescriptor,
   NodeDescriptors,
 } from '../src/status/node-descriptors.ts';
-import { member } from './peer-links-world.ts';
+import { member } from './peer-connections-world.ts';
 
 const TOPIC = '/holdfast/cluster/nodes';
 

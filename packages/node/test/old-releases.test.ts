@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { decodeArray, decodeFailure, hintFor, type RequestError } from '@holdfast/protocol';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { VirtualCluster } from '../../simulation/src/cluster/virtual-cluster.ts';
-import { pollNodes } from '../src/bootstrap/ask-around.ts';
+import { pollNodes } from '../src/bootstrap/poll-nodes.ts';
 import { requestJoin } from '../src/membership/join-client.ts';
 import { joinHandshake } from '../src/membership/join-protocol.ts';
 import { MemberDirectory } from '../src/membership/member-directory.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Clock } from '@holdfast/base';
 
 import { RequestError } from '@holdfast/protocol';
-import { InfoSources, type NodeInfo } from '../../monitoring/src/facts.ts';
+import { InfoSources, type NodeInfo } from '../../monitoring/src/node-info.ts';
 import type { Member } from '../src/membership/member-directory.ts';
 import type { PeerQueries } from '../src/rpc/peer-query.ts';
 import { PacketLoss } from '../src/status/packet-loss.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { decodeArray, encodeArray, type Packed, type ReplyTarget, RequestError } from '@holdfast/protocol';
 import { PeerError } from '@holdfast/replica';
-import { bootstrapPoll } from '../src/bootstrap/founding-protocol.ts';
+import { bootstrapPoll } from '../src/bootstrap/bootstrap-protocol.ts';
 import { joinAdmission, joinHandshake, joinReply } from '../src/membership/join-protocol.ts';
 import { peerHandshake } from '../src/raft-transport/peer-handshake.ts';
 import {
@@ -27,7 +27,7 @@ import {
   snapshotReceived,
 } from '../src/snapshots/snapshot-frames.ts';
 import { decodeDescriptor, encodeDescriptor } from '../src/status/node-descriptors.ts';
-import { decodeMetrics, encodeMetrics } from '../src/status/node-figures.ts';
+import { decodeMetrics, encodeMetrics } from '../src/status/node-metrics.ts';
 
 const fixtures: Record<string, string> = JSON.parse(
   readFileSync(new URL('fixtures/peer-frames-0.6.0.json', import.meta.url), 'utf8'),

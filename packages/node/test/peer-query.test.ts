@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { MemberDirectory } from '../src/membership/member-directory.ts';
 import { confirmByMembers, PeerQueries, peerQueryProtocol } from '../src/rpc/peer-query.ts';
-import { member } from './peer-links-world.ts';
+import { member } from './peer-connections-world.ts';
 import { silentLog } from './silent-log.ts';
 import { TestNetwork } from './test-network.ts';
 

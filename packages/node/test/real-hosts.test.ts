@@ -11,7 +11,7 @@ import { until } from '../../transport/test/hosts.ts';
 import { requestJoin } from '../src/membership/join-client.ts';
 import { joinServer } from '../src/membership/join-server.ts';
 import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
-import { PeerConnections } from '../src/raft-transport/peer-links.ts';
+import { PeerConnections } from '../src/raft-transport/peer-connections.ts';
 import { PeerQueries } from '../src/rpc/peer-query.ts';
 import { fetchSnapshot } from '../src/snapshots/snapshot-download.ts';
 import { SnapshotServer } from '../src/snapshots/snapshot-server.ts';

@@ -5,7 +5,7 @@ import { settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import { fetchSnapshot } from '../src/snapshots/snapshot-download.ts';
 import { snapshotFooter, snapshotFrames, snapshotOffer } from '../src/snapshots/snapshot-frames.ts';
-import { member } from './peer-links-world.ts';
+import { member } from './peer-connections-world.ts';
 import { silentLog } from './silent-log.ts';
 import { CHUNK_BYTES, meta, taken, World } from './snapshot-world.ts';
 

@@ -9,7 +9,7 @@ import { PeerQueries } from '../src/rpc/peer-query.ts';
 import { fetchLostState } from '../src/snapshots/lost-state.ts';
 import { fetchSnapshot } from '../src/snapshots/snapshot-download.ts';
 import { SnapshotServer } from '../src/snapshots/snapshot-server.ts';
-import { member } from './peer-links-world.ts';
+import { member } from './peer-connections-world.ts';
 import { silentLog } from './silent-log.ts';
 import { TestNetwork } from './test-network.ts';
 

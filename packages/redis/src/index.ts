@@ -11,7 +11,7 @@ export { redisExecutor } from './execution/leader.ts';
 export { limitRedisMemory } from './memory-limits.ts';
 export type { Publication } from './messages/channels.ts';
 export type { NumberedPublication } from './messages/message-backlog.ts';
-export { portContext } from './port-facts.ts';
+export { portContext } from './port-context.ts';
 export { ProxyService } from './proxies/proxy-service.ts';
 export { RedisPort } from './redis-port.ts';
 export { isMasterName, MasterNames } from './sentinel/master-names.ts';

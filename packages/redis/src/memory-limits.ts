@@ -3,7 +3,7 @@ import type { MemoryBudget } from '@holdfast/frontend';
 import type { SharedState } from './cluster/shared-state.ts';
 import { type ValueLimits, valueBytesMax } from './execution/memory-use.ts';
 import { lua } from './lua/engine.ts';
-import { limitLuaMemory } from './lua/machine.ts';
+import { limitLuaMemory } from './lua/lua-vm.ts';
 
 const mebibyte = 1_048_576;
 /** A value is loaded, decompressed, copied for the command, and copied into the reply. */

@@ -17,7 +17,7 @@ import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { newCollection } from '../../sessions/src/index.ts';
 import { Call } from '../src/commands/call.ts';
-import { idsOfKeys } from '../src/commands/key-places.ts';
+import { idsOfKeys } from '../src/commands/key-positions.ts';
 import { executableOf } from '../src/commands/table.ts';
 import { decodeOutput, encodeDeferral, encodeInput, encodeOutput, resultBytesOf } from '../src/execution/codec.ts';
 import { Keyspace } from '../src/execution/keyspace.ts';

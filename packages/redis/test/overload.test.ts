@@ -7,7 +7,7 @@ import { ManualClock } from '../../replica/test/manual-clock.ts';
 import type { ClientSession } from '../src/connection/client-session.ts';
 import { CommandRouter, type CommandRouterPorts } from '../src/connection/command-router.ts';
 import { ReplyQueue } from '../src/connection/reply-queue.ts';
-import type { RunDispatcher } from '../src/execution/dispatcher.ts';
+import type { RunDispatcher } from '../src/execution/run-dispatcher.ts';
 import { SlowRuns } from '../src/execution/slow-runs.ts';
 import { ReplyWriter } from '../src/protocol/reply-writer.ts';
 import { RequestReader } from '../src/protocol/request-reader.ts';

@@ -4,11 +4,11 @@ import { notExecuted, RequestError } from '@holdfast/protocol';
 import { testService } from '../../frontend/test/test-service.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { Call } from '../src/commands/call.ts';
-import { idsOfKeys } from '../src/commands/key-places.ts';
+import { idsOfKeys } from '../src/commands/key-positions.ts';
 import { executableOf } from '../src/commands/table.ts';
-import type { RunDispatcher } from '../src/execution/dispatcher.ts';
 import { Pipeline } from '../src/execution/pipeline.ts';
 import { replyErrorOf } from '../src/execution/problems.ts';
+import type { RunDispatcher } from '../src/execution/run-dispatcher.ts';
 
 describe('the pipeline of a client that has gone', () => {
   it('skips its reads, and keeps what others can observe', () => {

@@ -1,8 +1,8 @@
 import { testService } from '../../frontend/test/test-service.ts';
 import { LocalAccess } from '../src/access/local-access.ts';
 import type { SharedState } from '../src/cluster/shared-state.ts';
-import { RunDispatcher } from '../src/execution/dispatcher.ts';
 import type { ExecutionEnvironment } from '../src/execution/keyspace.ts';
+import { RunDispatcher } from '../src/execution/run-dispatcher.ts';
 import { SlowRuns } from '../src/execution/slow-runs.ts';
 
 /** The dispatcher of a node without peers. Each run brings its own request service. */

@@ -3,11 +3,11 @@
 export { electionTimeoutMs } from './driver/raft-config.ts';
 export type { Environment } from './environment.ts';
 export { CopiedDirectoryError, CopyGuard } from './members/copy-guard.ts';
-export { bestTransferTarget } from './members/heirs.ts';
 export type { TransferOutcome } from './members/leadership-transfers.ts';
 export type { Membership } from './members/membership.ts';
 export type { PeerClaim, Promised } from './members/peer-memory.ts';
 export { type PeerObjection, removedFromCluster } from './members/peer-trust.ts';
+export { bestTransferTarget } from './members/transfer-target.ts';
 export {
   decodeMessages,
   encodedMessageBytes,

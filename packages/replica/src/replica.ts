@@ -13,6 +13,7 @@ import type { Applied, SessionMachine } from '@holdfast/sessions';
 import type { Core } from './core.ts';
 import { Driver, type DriverWork } from './driver/driver.ts';
 import { raftConfig } from './driver/raft-config.ts';
+import { Maintenance } from './maintenance/maintenance.ts';
 import type { TransferOutcome } from './members/leadership-transfers.ts';
 import { Members } from './members/members.ts';
 import type { Membership } from './members/membership.ts';
@@ -27,7 +28,6 @@ import { ReplicatedState } from './state/replicated-state.ts';
 import type { ServedSnapshot } from './state/snapshot-sender.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
 import { RecordedSteps } from './time/recorded-steps.ts';
-import { Maintenance } from './upkeep/upkeep.ts';
 import { changesMembers, type SystemCommands } from './writes/system-commands.ts';
 import { Writes } from './writes/writes.ts';
 

@@ -15,11 +15,11 @@ import {
   type ViewQuery,
 } from '@holdfast/protocol';
 import { logicalBytes, type SessionMachine } from '@holdfast/sessions';
+import type { Sweeper } from './maintenance/sweeper.ts';
 import type { ChangeReports } from './reads/change-reports.ts';
 import type { Queries } from './reads/queries.ts';
 import type { ReadRounds } from './reads/read-rounds.ts';
 import { RestoreRequests } from './state/restore-requests.ts';
-import type { Sweeper } from './upkeep/sweeper.ts';
 import type { Proposals } from './writes/proposals.ts';
 
 export interface RequestsPorts {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
 import { type AccessCommand, RequestError, type RequestIdentity } from '@holdfast/protocol';
-import { AccessCounter } from '../src/upkeep/access-counter.ts';
+import { AccessCounter } from '../src/maintenance/access-counter.ts';
 import type { SystemCommands } from '../src/writes/system-commands.ts';
 import { ManualClock, settled } from './manual-clock.ts';
 import { bytes } from './messages.ts';

@@ -11,7 +11,7 @@ import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { itemBatches, itemKinds } from '../../sessions/src/snapshots/snapshot-items.ts';
 import { downgrade, openStorage, openSurvivor, type StorageBootPorts } from '../src/index.ts';
 import { createLog, logOptions } from '../src/state/storage-boot.ts';
-import { bootstrap } from './founded-log.ts';
+import { bootstrap } from './bootstrapped-log.ts';
 
 /** Engine rows that version 0.1.0 wrote, and its snapshot and events after finishing any committed restore. */
 interface Sample {

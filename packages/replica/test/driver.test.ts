@@ -9,7 +9,7 @@ import { Driver } from '../src/driver/driver.ts';
 import { raftLogView } from '../src/driver/raft-log-view.ts';
 import { Applier } from '../src/state/applier.ts';
 import { ClusterClock } from '../src/time/cluster-clock.ts';
-import { bootstrappedLog } from './founded-log.ts';
+import { bootstrappedLog } from './bootstrapped-log.ts';
 import { ManualClock, settled } from './manual-clock.ts';
 
 const times = { logTimeMs: 0, wallMs: 0 };

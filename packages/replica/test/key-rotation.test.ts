@@ -15,7 +15,7 @@ import {
 } from '@holdfast/storage';
 import { KeyRotation } from '../src/state/key-rotation.ts';
 import { StateKeeper } from '../src/state/state-keeper.ts';
-import { bootstrap, bootstrappedLog } from './founded-log.ts';
+import { bootstrap, bootstrappedLog } from './bootstrapped-log.ts';
 import { ManualClock } from './manual-clock.ts';
 import { bytes } from './messages.ts';
 

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { type Answers, isLinearizable, RequestError, type Session, type StateQuery } from '@holdfast/protocol';
 import type { SessionMachine, SessionRecord } from '@holdfast/sessions';
+import type { ReadCounter } from '../src/maintenance/read-counter.ts';
+import type { CountedSession } from '../src/maintenance/read-counts.ts';
+import type { Sweeper } from '../src/maintenance/sweeper.ts';
 import { PageQueue } from '../src/reads/page-queue.ts';
 import { Queries } from '../src/reads/queries.ts';
 import { ReadPacer } from '../src/reads/read-pacer.ts';
 import type { ViewReads } from '../src/reads/view-reads.ts';
 import type { Watches } from '../src/reads/watches.ts';
 import type { Backups } from '../src/state/backups.ts';
-import type { ReadCounter } from '../src/upkeep/read-counter.ts';
-import type { CountedSession } from '../src/upkeep/read-counts.ts';
-import type { Sweeper } from '../src/upkeep/sweeper.ts';
 import type { SystemCommands } from '../src/writes/system-commands.ts';
 import { ManualClock, settled } from './manual-clock.ts';
 import { bytes } from './messages.ts';

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import type { QueryView } from '@holdfast/protocol';
 import type { SessionRecord } from '@holdfast/sessions';
 import { Driven, store } from '../../sessions/test/harness.ts';
+import type { ReadCounter } from '../src/maintenance/read-counter.ts';
 import { PageQueue } from '../src/reads/page-queue.ts';
 import { ReadPacer } from '../src/reads/read-pacer.ts';
 import type { WaitingRead } from '../src/reads/read-rounds.ts';
 import { ViewReads } from '../src/reads/view-reads.ts';
-import type { ReadCounter } from '../src/upkeep/read-counter.ts';
 import { ManualClock, settled } from './manual-clock.ts';
 import { RecordingTarget } from './recording-target.ts';
 

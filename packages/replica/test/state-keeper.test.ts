@@ -5,7 +5,7 @@ import { encodeBatch } from '@holdfast/protocol';
 import { SessionMachine } from '@holdfast/sessions';
 import { type Engine, type Log, MemoryDisk, openEngine, SnapshotFiles, StorageError } from '@holdfast/storage';
 import { StateKeeper } from '../src/state/state-keeper.ts';
-import { bootstrap, bootstrappedLog } from './founded-log.ts';
+import { bootstrap, bootstrappedLog } from './bootstrapped-log.ts';
 import { ManualClock, settled } from './manual-clock.ts';
 import { bytes } from './messages.ts';
 

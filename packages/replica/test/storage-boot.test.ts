@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { readNodeRecord } from '@holdfast/storage';
-import { Incarnation } from '../../simulation/src/cluster/life.ts';
+import { Incarnation } from '../../simulation/src/cluster/incarnation.ts';
 import { DATA_DIRECTORY, storagePorts } from '../../simulation/src/cluster/platform.ts';
 import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
 import { openStorage } from '../src/state/storage-boot.ts';

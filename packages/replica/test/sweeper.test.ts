@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
 import { type ExpireCommand, RequestError } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
-import { Sweeper } from '../src/upkeep/sweeper.ts';
+import { Sweeper } from '../src/maintenance/sweeper.ts';
 import type { SystemCommands } from '../src/writes/system-commands.ts';
 import { ManualClock, settled } from './manual-clock.ts';
 

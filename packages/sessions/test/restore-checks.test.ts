@@ -12,7 +12,7 @@ import { plain } from '../src/records/session-record.ts';
 import { decodeRestoreChunk, encodeRestoreChunk } from '../src/restore/restore-chunk.ts';
 import { runRestoreBegin } from '../src/restore/restore-commands.ts';
 import { encodeItem } from '../src/restore/restore-source.ts';
-import { SnapshotItemWriter } from '../src/snapshots/item-writer.ts';
+import { SnapshotItemWriter } from '../src/snapshots/snapshot-item-writer.ts';
 import { itemBatches, itemKinds } from '../src/snapshots/snapshot-items.ts';
 import { addition, additions, assertEmpty, edit, effects, reclaimAll } from './collection-harness.ts';
 import { audit, Driven, each, openAtVersion, openMachine, options, store, takeSnapshot } from './harness.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Incarnation } from '../src/cluster/life.ts';
+import { Incarnation } from '../src/cluster/incarnation.ts';
 import { MachineClock } from '../src/cluster/machine-clock.ts';
 import { Scheduler } from '../src/world/scheduler.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { drawMutants } from '../src/mutation/mutant.ts';
-import { findSites } from '../src/mutation/places.ts';
+import { findSites } from '../src/mutation/mutation-sites.ts';
 import { runTests } from '../src/mutation/run-tests.ts';
 import { Random } from '../src/world/random.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { Incarnation } from '../src/cluster/life.ts';
+import { Incarnation } from '../src/cluster/incarnation.ts';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { slowFaultKinds } from '../src/faults/kinds.ts';
 import { limitedBandwidth } from '../src/faults/slow-faults.ts';
-import { TcpConnection } from '../src/host/connection.ts';
+import { TcpConnection } from '../src/host/tcp-connection.ts';
 import { checkSeed, checkUntil } from './run-seeds.ts';
 
 describe('limited bandwidth', () => {

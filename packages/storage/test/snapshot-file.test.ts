@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { type Disk, FrameWriter, Keyring, MasterKey, MemoryDisk, SnapshotFiles, StorageError } from '../src/index.ts';
-import type { SnapshotEnvelope } from '../src/snapshots/snapshot-seal.ts';
+import type { SnapshotEnvelope } from '../src/snapshots/chunk-codec.ts';
 import { conf } from './log-fixtures.ts';
 
 const directory = '/data/snapshots';

@@ -2,9 +2,9 @@ import { MergeCursor } from './blocks/merge-cursor.ts';
 import { Row } from './blocks/row.ts';
 import { RunWriter } from './blocks/run-writer.ts';
 import { changeCursors, pointToEntry } from './change-cursor.ts';
+import { AddressList } from './memory/address-list.ts';
 import type { ChangesView } from './memory/changes.ts';
 import { marks } from './memory/entries.ts';
-import { AddressList } from './memory/place-list.ts';
 import type { Pacer } from './pacer.ts';
 import { overflowBytesOf, type TableParts } from './table-parts.ts';
 

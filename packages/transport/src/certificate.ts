@@ -10,7 +10,7 @@ import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { PeerId, PrivateKey } from '@libp2p/interface';
 import { peerIdFromPublicKey } from '@libp2p/peer-id';
 import { encode, tags } from './der.ts';
-import { identityId, readSignedIdentity, signedBytes } from './peer-proof.ts';
+import { identityId, readSignedIdentity, signedBytes } from './signed-identity.ts';
 
 const ecdsaWithSha256 = encode(tags.sequence, encode(tags.objectId, Buffer.from('2a8648ce3d040302', 'hex')));
 const emptyName = encode(tags.sequence);

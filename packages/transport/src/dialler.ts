@@ -1,7 +1,7 @@
 /** How clients reach nodes: by direct connections, which need nothing of libp2p. */
 import { formatAddress, parseAddress } from './address.ts';
+import { DirectConnections } from './direct-connections.ts';
 import { dialDirectly } from './direct-dial.ts';
-import { DirectConnections } from './direct-link.ts';
 import { TransportError } from './errors.ts';
 import { defaultHostLimits } from './limits.ts';
 import { names } from './names.ts';

@@ -2,11 +2,11 @@
 import { connect as connectSocket, isIP, type LookupFunction, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { type Address, formatAddress } from './address.ts';
-import { bindingOf, type DirectConnections, tlsSettings, tuneSocket, tuning } from './direct-link.ts';
+import { bindingOf, type DirectConnections, tlsSettings, tuneSocket, tuning } from './direct-connections.ts';
 import { abortedDialError, dialProblemOf, TransportError } from './errors.ts';
 import { names } from './names.ts';
-import { provenPeerId } from './peer-proof.ts';
 import type { Channel } from './ports.ts';
+import { provenPeerId } from './signed-identity.ts';
 
 /** Shared by all dials. It has no certificate authorities, because node certificates are self-signed. */
 let context: SecureContext | undefined;

@@ -1,7 +1,7 @@
 import type { ByteStream } from './byte-stream.ts';
+import { FrameQueue } from './frame-queue.ts';
 import { queueMicrotask } from './timers.ts';
 import { atTurnEnd } from './turn.ts';
-import { FrameQueue } from './write-queue.ts';
 
 /** Half the flow control window. `onDrain` fires when the queue is below this, after reaching `DRAIN_BYTES_MIN`. */
 const drainBytes = 524_288;

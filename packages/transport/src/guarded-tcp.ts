@@ -1,7 +1,7 @@
 import { Server } from 'node:net';
 import type { Listener } from '@libp2p/interface';
 import type { tcp } from '@libp2p/tcp';
-import type { DirectListener } from './direct-door.ts';
+import type { DirectListener } from './direct-listener.ts';
 
 type TcpFactory = ReturnType<typeof tcp>;
 

@@ -11,7 +11,7 @@ import { yamux } from '@libp2p/yamux';
 import { createLibp2p, type Libp2pOptions } from 'libp2p';
 import { backlog, type CopyDescriptor } from './acceptors.ts';
 import { type Address, formatAddress, parseAddress } from './address.ts';
-import { DirectListener } from './direct-door.ts';
+import { DirectListener } from './direct-listener.ts';
 import { problemOf, TransportError } from './errors.ts';
 import type { GossipComponents } from './gossip.ts';
 import { guardedTcp } from './guarded-tcp.ts';

@@ -1,7 +1,7 @@
 import { createSecureContext, type SecureContext } from 'node:tls';
 import type { PrivateKey } from '@libp2p/interface';
 import { makeCertificate } from './certificate.ts';
-import { tlsSettings } from './direct-link.ts';
+import { tlsSettings } from './direct-connections.ts';
 
 /** The certificate of a host, ready for TLS. */
 export type OwnContext = () => Promise<SecureContext>;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect as connectSocket, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DirectConnections } from '../src/direct-connections.ts';
 import { dialDirectly } from '../src/direct-dial.ts';
-import { DirectConnections } from '../src/direct-link.ts';
 import { createHost, type Host, parseAddress } from '../src/index.ts';
 import {
   addressOf,

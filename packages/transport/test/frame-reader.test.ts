@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { CHUNK_BYTES_MAX, FrameQueue } from '../src/frame-queue.ts';
 import { FrameReader } from '../src/frame-reader.ts';
-import { CHUNK_BYTES_MAX, FrameQueue } from '../src/write-queue.ts';
 import { withCode } from './hosts.ts';
 
 function drain(queue: FrameQueue): Uint8Array[] {

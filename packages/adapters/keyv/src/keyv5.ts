@@ -1,4 +1,4 @@
-import { KeyvStoreBase } from './entries.ts';
+import { KeyvStoreBase } from './keyv-store-base.ts';
 
 /** A store for Keyv 5: times to live are in milliseconds from now. */
 export class Keyv5Holdfast extends KeyvStoreBase {

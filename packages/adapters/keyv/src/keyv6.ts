@@ -1,4 +1,4 @@
-import { KeyvStoreBase } from './entries.ts';
+import { KeyvStoreBase } from './keyv-store-base.ts';
 
 const methodNames = [
   ...(['get', 'getMany', 'has', 'hasMany', 'set', 'setMany'] as const),

@@ -18,7 +18,7 @@ import {
 import { type Prepare, SaveChain } from './save-chains.ts';
 import { SessionIds } from './session-ids.ts';
 import { type SavedState, SessionWrites } from './session-writes.ts';
-import { SkippedTouches } from './spared-touches.ts';
+import { SkippedTouches } from './skipped-touches.ts';
 import { type UserName, userNameOf } from './user-name.ts';
 
 /** A session, with the baseline to pass to `save` or `touch`. */

@@ -21,7 +21,7 @@ import { changesSince, type IsSameField, isSameField, type StoredFields } from '
 import type { SavedEvent, Settings, StoreClient } from './options.ts';
 import type { Send, SendOptions } from './save-chains.ts';
 import type { SessionIds } from './session-ids.ts';
-import type { SkippedTouches } from './spared-touches.ts';
+import type { SkippedTouches } from './skipped-touches.ts';
 import { writeWithinLimit } from './user-limits.ts';
 import { saveChanges, saveWhole } from './whole-save.ts';
 

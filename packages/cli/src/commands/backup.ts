@@ -15,7 +15,7 @@ import { formatTime, type Logger } from '@holdfast/base';
 import { type BackupDirectory, type BackupPart, wallTimeOf } from '@holdfast/storage';
 import { type Command, Option } from 'commander';
 import { remarksOn, summaryOf } from '../backup/backup-summary.ts';
-import { ProgressBar } from '../backup/progress.ts';
+import { ProgressBar } from '../backup/progress-bar.ts';
 import { reportCommand } from '../backup/report-command.ts';
 import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient } from '../command.ts';
 import type { Io } from '../io.ts';

@@ -11,7 +11,7 @@ import {
 import { formatTime } from '@holdfast/base';
 import type { Command } from 'commander';
 import { remarksOn } from '../backup/backup-summary.ts';
-import { ProgressBar } from '../backup/progress.ts';
+import { ProgressBar } from '../backup/progress-bar.ts';
 import { type ClusterOptions, clusterCommand, warningsOf, withClient } from '../command.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import { printable } from '../format.ts';

@@ -7,7 +7,7 @@ import { exitAfter } from '../exit-codes.ts';
 import { printable } from '../format.ts';
 import type { Io, Screen, SessionClient, StopReason } from '../io.ts';
 import { integerOption } from '../parse.ts';
-import { renderOverview } from '../top/picture.ts';
+import { renderOverview } from '../top/render-overview.ts';
 
 const EVERY_MS = 1_000;
 const WIDTH_WITHOUT_TERMINAL = 160;

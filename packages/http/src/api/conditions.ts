@@ -1,7 +1,7 @@
 /** `If-Match` and `If-None-Match`, as in RFC 9110 section 13. The entity tag of a session is its revision. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { excerpt, invalid, isRequestError, RequestError } from '@holdfast/protocol';
-import type { HttpResponse } from '../exchange/answer.ts';
+import type { HttpResponse } from '../exchange/http-response.ts';
 import { Refusal } from '../exchange/refusal.ts';
 import type { Call, Operation } from './operation.ts';
 import type { Parameters } from './parameter.ts';

@@ -2,7 +2,7 @@
 
 import type { RequestOptions } from '@holdfast/client';
 import type { Requester } from '@holdfast/frontend';
-import type { HttpResponse } from '../exchange/answer.ts';
+import type { HttpResponse } from '../exchange/http-response.ts';
 import type { HttpRequest, Method } from '../exchange/route.ts';
 import type { SchemaName } from '../openapi/components.ts';
 import type { Content } from './content.ts';

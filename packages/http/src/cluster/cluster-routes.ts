@@ -1,6 +1,6 @@
 import { routeOf } from '../api/route-of.ts';
 import type { HttpBackend } from '../backend.ts';
-import { json } from '../exchange/answer.ts';
+import { json } from '../exchange/http-response.ts';
 import type { Description, Route } from '../exchange/route.ts';
 import { ref } from '../openapi/schema.ts';
 import { OverviewFeed } from './overview-feed.ts';

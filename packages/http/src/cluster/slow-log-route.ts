@@ -1,6 +1,6 @@
 import { operation } from '../api/operation.ts';
 import { integer, text } from '../api/parameter.ts';
-import { json } from '../exchange/answer.ts';
+import { json } from '../exchange/http-response.ts';
 
 export const slowLogOperation = operation({
   name: 'getSlowLog',

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { script, style } from '#page';
-import type { HttpResponse } from '../exchange/answer.ts';
+import type { HttpResponse } from '../exchange/http-response.ts';
 import type { Route } from '../exchange/route.ts';
 
 /** Script and style are inlined, so that a load balancer cannot mix assets from nodes of different versions. */

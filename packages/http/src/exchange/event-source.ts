@@ -1,7 +1,7 @@
 /** Errors in server-sent events. */
 import type { IncomingMessage } from 'node:http';
 import { isRequestError, isRetryable } from '@holdfast/protocol';
-import { errorDocument, type HttpResponse } from './answer.ts';
+import { errorDocument, type HttpResponse } from './http-response.ts';
 
 export const streamType = 'text/event-stream';
 

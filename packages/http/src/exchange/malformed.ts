@@ -1,6 +1,6 @@
 /** Responds to requests that are not valid HTTP, arrive too slowly, or have oversized headers. */
 import type { Duplex } from 'node:stream';
-import { json } from './answer.ts';
+import { json } from './http-response.ts';
 
 const late = [
   '408 Request Timeout',

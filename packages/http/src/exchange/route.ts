@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Requester } from '@holdfast/frontend';
-import type { HttpResponse } from './answer.ts';
+import type { HttpResponse } from './http-response.ts';
 
 /** `anyone` needs no authentication. `members` needs a token, unless local callers are exempt. */
 type Access = 'anyone' | 'members';

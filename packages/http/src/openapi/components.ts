@@ -2,7 +2,7 @@
 import { collectionKinds, eventTypes } from '@holdfast/protocol';
 import { overview } from '../cluster/overview-schema.ts';
 import { slowLog } from '../cluster/slow-log-schema.ts';
-import { statusOf } from '../exchange/answer.ts';
+import { statusOf } from '../exchange/http-response.ts';
 import { any, boolean, integer, is, listOf, number, object, orNull, ref, type Schema, text, time } from './schema.ts';
 
 const session = { id: text, metadata: ref('Metadata') };

@@ -1,5 +1,5 @@
 /** Serves `/v1/openapi.json`, from which clients can be generated. */
-import { json } from '../exchange/answer.ts';
+import { json } from '../exchange/http-response.ts';
 import type { Route } from '../exchange/route.ts';
 import { schemas } from './components.ts';
 import { ref } from './schema.ts';

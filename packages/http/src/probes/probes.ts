@@ -1,5 +1,5 @@
 import type { HttpBackend } from '../backend.ts';
-import { text } from '../exchange/answer.ts';
+import { text } from '../exchange/http-response.ts';
 import type { Route } from '../exchange/route.ts';
 
 /** Liveness and readiness probes, for load balancers and supervisors. */

@@ -6,9 +6,9 @@ import type { RequestService } from '@holdfast/frontend';
 import { formatCursor, invalid, parseCursor, RequestError } from '@holdfast/protocol';
 import { operation } from '../api/operation.ts';
 import { flag, integer, text } from '../api/parameter.ts';
-import { errorDocument } from '../exchange/answer.ts';
 import { failureEvent, streamType } from '../exchange/event-source.ts';
-import { wallOffsetOf } from './session-answer.ts';
+import { errorDocument } from '../exchange/http-response.ts';
+import { wallOffsetOf } from './session-response.ts';
 
 const linesType = 'application/x-ndjson';
 /** Heartbeats are needed because proxies close connections that are idle for a minute. */

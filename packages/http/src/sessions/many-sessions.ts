@@ -5,8 +5,8 @@ import { checkQuery, decodeStored, invalid, type ListFilter, txnCommand, txnShap
 import { fields, transaction } from '../api/content.ts';
 import { type Operation, operation } from '../api/operation.ts';
 import { flag, integer, text, time } from '../api/parameter.ts';
-import { json } from '../exchange/answer.ts';
-import { wallOffsetOf } from './session-answer.ts';
+import { json } from '../exchange/http-response.ts';
+import { wallOffsetOf } from './session-response.ts';
 
 const path = '/v1/sessions';
 const filter = {

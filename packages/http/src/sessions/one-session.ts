@@ -13,9 +13,9 @@ import {
 import { bytesType, fields, sessionData } from '../api/content.ts';
 import { type Operation, operation } from '../api/operation.ts';
 import { choice, flag, integer, text, texts } from '../api/parameter.ts';
-import { json } from '../exchange/answer.ts';
+import { json } from '../exchange/http-response.ts';
 import { save } from './save.ts';
-import { metadataResponse, sessionResponse } from './session-answer.ts';
+import { metadataResponse, sessionResponse } from './session-response.ts';
 import { userLimitOf } from './user-limit.ts';
 
 const path = '/v1/sessions/{id}';

@@ -1,8 +1,8 @@
 import { type ConflictPolicy, type FieldChanges, invalid, type UserLimit } from '@holdfast/protocol';
 import { fields } from '../api/content.ts';
 import { operation } from '../api/operation.ts';
-import { json } from '../exchange/answer.ts';
-import { metadataResponse } from './session-answer.ts';
+import { json } from '../exchange/http-response.ts';
+import { metadataResponse } from './session-response.ts';
 
 interface Save extends FieldChanges {
   readonly baseRevision: number;

@@ -7,7 +7,7 @@ import type { AxeResults } from 'axe-core';
 import type { Browser, Page } from 'playwright-core';
 import { describeInBrowser } from '../../../../e2e/src/browser.ts';
 import { nodeOf, overviewOf, silentNode, slowEntryOf, trafficOf } from './documents.ts';
-import { StubServer, type StubSession } from './told-port.ts';
+import { StubServer, type StubSession } from './stub-server.ts';
 
 const markup = '"><img src=x onerror="document.title=1"><script>document.title=1</script>&amp;';
 const axe = readFile(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');

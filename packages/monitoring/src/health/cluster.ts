@@ -1,6 +1,6 @@
 /** The input of the health rules. */
 import type { BackupStatus, ClusterStatus, NodeOverview, OffsiteBackup, QuotaInfo } from '@holdfast/protocol';
-import type { NodeInfo } from '../facts.ts';
+import type { NodeInfo } from '../node-info.ts';
 
 export interface JudgedCluster {
   /** The wall clock time of the reporting node. */

@@ -1,4 +1,4 @@
-import type { NodeInfo } from '../facts.ts';
+import type { NodeInfo } from '../node-info.ts';
 import { type Check, notice, type TitledFinding, warning } from './check.ts';
 import type { JudgedCluster, JudgedNode } from './cluster.ts';
 import { slowNodes } from './slow-nodes.ts';

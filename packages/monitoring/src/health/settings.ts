@@ -1,4 +1,4 @@
-import { type NodeInfo, reloadProblems } from '../facts.ts';
+import { type NodeInfo, reloadProblems } from '../node-info.ts';
 import { type Check, notice, reportsInfo, type TitledFinding, warning } from './check.ts';
 import type { JudgedCluster, JudgedNode } from './cluster.ts';
 import { names } from './wording.ts';

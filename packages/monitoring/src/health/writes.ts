@@ -1,5 +1,5 @@
 /** Whether writes succeed, whatever the cause if they do not. */
-import type { NodeInfo } from '../facts.ts';
+import type { NodeInfo } from '../node-info.ts';
 import { bad, type Check, notice, type TitledFinding, warning } from './check.ts';
 import type { JudgedCluster } from './cluster.ts';
 import { memory } from './memory.ts';

@@ -2,7 +2,7 @@
 
 import type { Logger } from '@holdfast/base';
 import type { Clock } from '@holdfast/replica';
-import { nodeAt, type PollResult } from './ask-around.ts';
+import { nodeAt, type PollResult } from './poll-nodes.ts';
 import { type Candidate, isSame, type Neighbour } from './rules.ts';
 
 /** Shorter waits are not logged: they are normal while all nodes start at about the same time. */

@@ -4,7 +4,7 @@ import type { ListenerSlots } from '@holdfast/frontend';
 import { type Advice, definitionOfCode, type Failure, isProxyRequest } from '@holdfast/protocol';
 import type { Channel, Host } from '@holdfast/transport';
 import { ClientConnection, type ClientConnectionPorts } from './client-connection.ts';
-import { type ClientListener, refuseClient } from './client-door.ts';
+import { type ClientListener, refuseClient } from './client-listener.ts';
 
 const TIMER_MS_MAX = 2 ** 31 - 1;
 const stopping: Failure = { code: 'NOT_READY', problem: 'this node is stopping' };

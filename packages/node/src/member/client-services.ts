@@ -5,7 +5,7 @@ import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { Failover } from '../requests/failover.ts';
 import { Forwarding } from '../requests/forwarding.ts';
 import { readThrough } from '../requests/readiness.ts';
-import { RequestRouter } from '../requests/reception.ts';
+import { RequestRouter } from '../requests/request-router.ts';
 import { tokenSourceOf } from '../requests/token-source.ts';
 import { ClusterSlowLog } from '../status/cluster-slow-log.ts';
 import type { ClusterServices } from './cluster-services.ts';

@@ -1,11 +1,11 @@
 import { Administration } from '../membership/administration.ts';
-import { MemberAdmission } from '../membership/admission.ts';
 import { ConsistencyCheck } from '../membership/consistency-check.ts';
 import { joinServer } from '../membership/join-server.ts';
 import { MajorityWatch } from '../membership/majority-watch.ts';
+import { MemberAdmission } from '../membership/member-admission.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
+import { ClusterEvents } from '../status/cluster-events.ts';
 import { ClusterView } from '../status/cluster-view.ts';
-import { ClusterEvents } from '../status/happenings.ts';
 import { NodeDescriptors } from '../status/node-descriptors.ts';
 import type { MemberContext } from './context.ts';
 import type { PeerNetwork } from './peer-network.ts';

@@ -3,7 +3,7 @@ import { type Answers, type DrainQuery, invalid, type MembersQuery, RequestError
 import { NONE, type NodeId } from '@holdfast/raft';
 import { bestTransferTarget, type Replica, type TransferOutcome } from '@holdfast/replica';
 import type { PeerQueries } from '../rpc/peer-query.ts';
-import type { ClusterEvents } from '../status/happenings.ts';
+import type { ClusterEvents } from '../status/cluster-events.ts';
 
 const TIMEOUT_MS = 4_000;
 

@@ -13,7 +13,7 @@ import type { NodeId } from '@holdfast/raft';
 import type { Clock, CopyGuard } from '@holdfast/replica';
 import { builtInVersions } from '@holdfast/sessions';
 import type { Host } from '@holdfast/transport';
-import type { ResolveAddress } from '../clients/places.ts';
+import type { ResolveAddress } from '../clients/resolve-address.ts';
 import { connect, isUnsupported } from '../rpc/client.ts';
 import { KeyInUseError } from '../rpc/envelope.ts';
 import type { RpcStream } from '../rpc/stream.ts';

@@ -1,7 +1,7 @@
 import type { Logger } from '@holdfast/base';
 import { type LogIndex, NONE, type NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '@holdfast/replica';
-import type { ClusterEvents } from '../status/happenings.ts';
+import type { ClusterEvents } from '../status/cluster-events.ts';
 import type { MemberDirectory } from './member-directory.ts';
 
 /** The quorum counts as lost after this long without a leader. An election is shorter. */

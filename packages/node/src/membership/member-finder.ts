@@ -4,12 +4,12 @@ import type { Logger } from '@holdfast/base';
 import { NONE, type NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
-import type { ResolveAddress } from '../clients/places.ts';
+import type { ResolveAddress } from '../clients/resolve-address.ts';
 import type { MemberIdentity } from '../member/identity.ts';
 import { compareEpoch, qualifiedClusterId } from '../recovery/epoch.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
+import { identifyPeer } from './identify-peer.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
-import { identifyPeer } from './who-is-there.ts';
 
 /** Gives the Raft connections time to open, since members that have not moved need no search. */
 const FIRST_POLL_MS = 250;

@@ -1,9 +1,9 @@
 import { invalid } from '@holdfast/protocol';
 import type { KnownMember, NodeRecord } from '@holdfast/storage';
 import { createHost } from '@holdfast/transport';
-import { resolveAddress } from '../clients/places.ts';
+import { resolveAddress } from '../clients/resolve-address.ts';
+import { identifyPeer } from '../membership/identify-peer.ts';
 import { addressesIn } from '../membership/known-members.ts';
-import { identifyPeer } from '../membership/who-is-there.ts';
 import { systemClock } from '../system-clock.ts';
 import { compareEpoch, qualifiedClusterId, superseded } from './epoch.ts';
 

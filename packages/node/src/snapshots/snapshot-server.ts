@@ -6,7 +6,7 @@ import type { Host } from '@holdfast/transport';
 import type { Member, MemberDirectory } from '../membership/member-directory.ts';
 import { RpcServer } from '../rpc/server.ts';
 import type { RpcStream } from '../rpc/stream.ts';
-import { RateLimiter } from './byte-pace.ts';
+import { RateLimiter } from './rate-limiter.ts';
 import { type SnapshotRequest, snapshotOffer, snapshotProtocol } from './snapshot-frames.ts';
 import { SnapshotUpload } from './snapshot-upload.ts';
 

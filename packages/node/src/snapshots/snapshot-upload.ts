@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import type { NodeId } from '@holdfast/raft';
 import { PeerError, type ServedSnapshot } from '@holdfast/replica';
 import type { RpcStream } from '../rpc/stream.ts';
-import type { RateLimiter } from './byte-pace.ts';
+import type { RateLimiter } from './rate-limiter.ts';
 import { chunkHead, snapshotFooter, snapshotFrames, snapshotReceived } from './snapshot-frames.ts';
 
 /** Bytes of chunks that may wait in the stream. */

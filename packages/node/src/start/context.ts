@@ -1,7 +1,7 @@
 import type { CopyGuard } from '@holdfast/replica';
 import type { DataDirectory } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
-import type { ClientListener } from '../clients/client-door.ts';
+import type { ClientListener } from '../clients/client-listener.ts';
 import type { NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
 import type { NameAndAddress } from './name-and-address.ts';

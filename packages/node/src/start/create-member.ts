@@ -5,7 +5,7 @@ import { defaults, type NodeConfig } from '../config.ts';
 import type { Gateways } from '../gateways/gateways.ts';
 import { Member } from '../member.ts';
 import { addressesIn, type KnownMembers } from '../membership/known-members.ts';
-import { processInfo } from '../status/process-facts.ts';
+import { processInfo } from '../status/process-info.ts';
 import { version } from '../version.ts';
 import type { StartContext } from './context.ts';
 

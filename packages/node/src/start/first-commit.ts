@@ -2,7 +2,7 @@
 import { RequestError } from '@holdfast/protocol';
 import type { Replica } from '@holdfast/replica';
 import type { MemberIdentity } from '../member/identity.ts';
-import { othersOfName, takenName } from '../membership/admission.ts';
+import { othersOfName, takenName } from '../membership/member-admission.ts';
 
 type Committing = Pick<Replica, 'commands' | 'machine' | 'raft'>;
 

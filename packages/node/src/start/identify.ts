@@ -2,10 +2,10 @@
 
 import { RequestError } from '@holdfast/protocol';
 import { checkBackend, type NodeRecord } from '@holdfast/storage';
-import { bootstrapCluster, type ClusterMembership, refuseLoneBootstrap } from '../bootstrap/found-together.ts';
+import { bootstrapCluster, type ClusterMembership, refuseLoneBootstrap } from '../bootstrap/bootstrap-cluster.ts';
 import { defaults } from '../config.ts';
+import { identifyPeer } from '../membership/identify-peer.ts';
 import { requestJoin } from '../membership/join-client.ts';
-import { identifyPeer } from '../membership/who-is-there.ts';
 import { compareEpoch, qualifiedClusterId, superseded } from '../recovery/epoch.ts';
 import { refuseRivalRecovery } from '../recovery/rivals.ts';
 import type { StartContext } from './context.ts';

@@ -21,7 +21,7 @@ import {
   StorageError,
 } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
-import type { ResolveAddress } from '../clients/places.ts';
+import type { ResolveAddress } from '../clients/resolve-address.ts';
 import type { NodeConfig } from '../config.ts';
 import { requestJoin } from '../membership/join-client.ts';
 import { addressesIn } from '../membership/known-members.ts';

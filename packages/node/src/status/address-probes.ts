@@ -6,7 +6,7 @@ import type { Member } from '../membership/member-directory.ts';
 import { dial, isUnsupported } from '../rpc/client.ts';
 import { peerQueryProtocol } from '../rpc/peer-query.ts';
 import type { SeenNode } from './cluster-view.ts';
-import type { ProcessInfo } from './own-figures.ts';
+import type { ProcessInfo } from './own-metrics.ts';
 
 const HEALTHY_EVERY_MS = 30_000;
 const FAILING_EVERY_MS = 5_000;

@@ -1,8 +1,8 @@
 import type { BackupStatus, DiskState } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
 import type { Clock } from '@holdfast/replica';
+import type { ClusterEvents } from './cluster-events.ts';
 import type { SeenNode } from './cluster-view.ts';
-import type { ClusterEvents } from './happenings.ts';
 import { Since } from './since.ts';
 
 /** Shorter disconnections are not reported. */

@@ -7,9 +7,9 @@ import type { MemberContext } from '../member/context.ts';
 import type { MemberDirectory } from '../membership/member-directory.ts';
 import { Readiness, readThrough } from '../requests/readiness.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
+import type { ClusterEvents } from './cluster-events.ts';
 import { ClusterOverview } from './cluster-overview.ts';
 import { type ClusterView, isVoter } from './cluster-view.ts';
-import type { ClusterEvents } from './happenings.ts';
 import { MemberMeter } from './member-meter.ts';
 
 export interface ObservationPorts extends MemberContext {

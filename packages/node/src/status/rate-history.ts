@@ -1,5 +1,5 @@
 import type { NodeId } from '@holdfast/raft';
-import type { MetricsReport } from './figures-exchange.ts';
+import type { MetricsReport } from './metrics-exchange.ts';
 import { SAMPLE_EVERY_MS, SampleRing } from './sample-ring.ts';
 
 type Counter = 'reads' | 'writes' | 'redisCommands';

@@ -1,6 +1,6 @@
 import { setText, textAt, uint16At } from './in-place.ts';
 import type { Codec } from './parts.ts';
-import { pooledBytes } from './passing-bytes.ts';
+import { pooledBytes } from './pooled-bytes.ts';
 import { utf8Bytes } from './text.ts';
 
 /** MessagePack type bytes. */

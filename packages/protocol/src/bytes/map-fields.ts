@@ -8,7 +8,7 @@ import { checkItems } from '../limits/check-items.ts';
 import { limits } from '../limits/limits.ts';
 import { textAt } from './in-place.ts';
 import { type ParseCount, readLength, scan, scanValue } from './pack.ts';
-import { pooledBytes } from './passing-bytes.ts';
+import { pooledBytes } from './pooled-bytes.ts';
 
 /** One level less than session data may have: the map around the fields is a level too. */
 const fieldLimits = { depthMax: limits.valueDepthMax - 1, itemsMax: limits.valueItemsMax, anyValue: true };

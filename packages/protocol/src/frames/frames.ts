@@ -4,7 +4,7 @@
  */
 
 import { malformed } from '../bytes/pack.ts';
-import { pooledBytes } from '../bytes/passing-bytes.ts';
+import { pooledBytes } from '../bytes/pooled-bytes.ts';
 import { tooLarge, unsupportedFormat } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { decodeFailure, encodeFailure } from './failure-codec.ts';

@@ -6,7 +6,7 @@ import type { RedisConnection } from '../redis/connection.ts';
 import { scanKeys } from '../redis/scan.ts';
 import { countKeys } from '../redis/server.ts';
 import { databasesIn, isEverything } from '../scope.ts';
-import { ChangeCollector } from './change-feed.ts';
+import { ChangeCollector } from './change-collector.ts';
 import type { ExportContext } from './context.ts';
 import { SessionCopier } from './session-copier.ts';
 

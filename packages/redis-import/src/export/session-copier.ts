@@ -5,7 +5,7 @@ import { databaseSign } from '@holdfast/redis/values';
 import { batches } from '../batches.ts';
 import type { RedisConnection } from '../redis/connection.ts';
 import { tryIdOf } from '../scope.ts';
-import type { Change } from './change-feed.ts';
+import type { Change } from './change-collector.ts';
 import type { ExportContext } from './context.ts';
 import { commandsOf, type Entry, KeyWriter } from './key-writer.ts';
 import { type Content, contentOf, hasLabels, valueOfPage } from './redis-value.ts';

@@ -11,7 +11,7 @@ import type { Publication } from '../messages/channels.ts';
 import type { Reply } from '../protocol/reply.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 import type { Statistics } from '../statistics.ts';
-import type { TrackedClient } from '../tracking/tracker.ts';
+import type { TrackedClient } from '../tracking/client-tracker.ts';
 
 /** The connection that has sent a command. */
 export interface Caller extends Pick<TrackedClient, 'tracker'> {

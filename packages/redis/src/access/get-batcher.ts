@@ -1,9 +1,9 @@
 import { Threshold, TransientMap } from '@holdfast/base';
 import { getBatchBytes, LARGE_READ_BYTES, type Principal } from '@holdfast/frontend';
 import { type Answers, type ReplyTarget, RequestError } from '@holdfast/protocol';
-import { failed } from '../execution/dispatcher.ts';
 import { forwardGet, outcomeOf } from '../execution/plain-gets.ts';
 import { isOwnFault } from '../execution/problems.ts';
+import { failed } from '../execution/run-dispatcher.ts';
 import type { Run } from '../execution/unit.ts';
 
 /** A lone GET is not batched: it gains nothing, and the node might leave its key unread. */

@@ -1,5 +1,5 @@
 /** Chooses the waiters that attempt a pop: no more than there are elements, in the order of their arrival. */
-import { runBytes, runUnits } from '../execution/dispatcher.ts';
+import { runBytes, runUnits } from '../execution/run-dispatcher.ts';
 import { otherType } from './queue-sizes.ts';
 import type { Waiter, WaitQueue } from './waiter.ts';
 

@@ -1,8 +1,8 @@
 import { isLateWrite, type RequestService } from '@holdfast/frontend';
 import { isRequestError, type SessionChange } from '@holdfast/protocol';
 import type { ClusterAccess } from '../access/cluster-access.ts';
-import { executeOnLeader, runUnits } from '../execution/dispatcher.ts';
 import { Overloaded, replyErrorOf } from '../execution/problems.ts';
+import { executeOnLeader, runUnits } from '../execution/run-dispatcher.ts';
 import type { ChangeListener } from '../messages/change-feed.ts';
 import { EncodedReply, isError, nullList, type Reply } from '../protocol/reply.ts';
 import { KeyQueues } from './key-queues.ts';

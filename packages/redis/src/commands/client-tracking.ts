@@ -1,7 +1,7 @@
 /** The subcommands of CLIENT for client-side caching. Their errors are those of Redis, which clients match. */
 import type { ClientSession } from '../connection/client-session.ts';
 import { MapReply, ok, type Reply, ReplyError, SetReply } from '../protocol/reply.ts';
-import { mayRedirect, type TrackingOptions } from '../tracking/tracker.ts';
+import { mayRedirect, type TrackingOptions } from '../tracking/client-tracker.ts';
 import { syntaxError } from './expiry-options.ts';
 import { requireInteger } from './numbers-in-text.ts';
 

@@ -2,7 +2,7 @@
 import { type Reply, ReplyError, Status } from '../protocol/reply.ts';
 import type { Command, ConnectionCommand } from './definition.ts';
 import { helpFor } from './help.ts';
-import { keyPositionsOf } from './key-places.ts';
+import { keyPositionsOf } from './key-positions.ts';
 
 function describe(command: Command): Reply {
   const isRead = command.kind === 'keys' && command.access === 'read';

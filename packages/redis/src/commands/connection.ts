@@ -6,7 +6,7 @@ import { defaultUser } from '../connection/login.ts';
 import { isOnlyListening, noQuorum } from '../connection/refusal.ts';
 import { MapReply, ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
 import { helloVersion } from '../protocol/version.ts';
-import { readableKeys } from '../tracking/tracker.ts';
+import { readableKeys } from '../tracking/client-tracker.ts';
 import { databasesMax } from '../values/ids.ts';
 import { wrongArity } from './call.ts';
 import type { ConnectionCommand } from './definition.ts';

@@ -7,7 +7,7 @@ import type { Publication, SubscriptionKind } from '../messages/channels.ts';
 import { isAboutKeys } from '../messages/channels.ts';
 import { channelBytesMax, messageBytesMax } from '../protocol/limits.ts';
 import { Push, type Reply, ReplyError } from '../protocol/reply.ts';
-import { invalidationChannel } from '../tracking/tracker.ts';
+import { invalidationChannel } from '../tracking/client-tracker.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { checkPattern, MatchBudget } from './glob.ts';
 import { helpFor } from './help.ts';

@@ -4,7 +4,7 @@ import { atomicCommands } from './atomic-commands.ts';
 import { Call, fitsArity } from './call.ts';
 import { databaseIn } from './connection.ts';
 import type { Command } from './definition.ts';
-import { idsOfKeys } from './key-places.ts';
+import { idsOfKeys } from './key-positions.ts';
 import { reportUnsupported, withUnsupportedHint } from './unsupported.ts';
 
 /**

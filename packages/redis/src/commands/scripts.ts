@@ -14,7 +14,7 @@ import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import { type Call, type KeyCommand, wrongArity } from './call.ts';
 import type { Command } from './definition.ts';
 import { helpFor } from './help.ts';
-import { countedKeys, idsOfKeys } from './key-places.ts';
+import { countedKeys, idsOfKeys } from './key-positions.ts';
 import { audit, mayUseChannel } from './permissions.ts';
 import { scriptCaller } from './script-calls.ts';
 

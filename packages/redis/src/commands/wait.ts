@@ -2,7 +2,7 @@
 import type { Requester } from '@holdfast/frontend';
 import type { ClusterAccess } from '../access/cluster-access.ts';
 import type { ClientSession } from '../connection/client-session.ts';
-import { executeOnLeader } from '../execution/dispatcher.ts';
+import { executeOnLeader } from '../execution/run-dispatcher.ts';
 import { EncodedReply, type Reply, ReplyError } from '../protocol/reply.ts';
 import { Call, type KeyCommand } from './call.ts';
 import type { ConnectionCommand } from './definition.ts';

@@ -9,7 +9,7 @@ import type { KeyEvents } from '../messages/key-events.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 import type { SlowLogNumbers } from '../slow-log-numbers.ts';
 import type { Statistics } from '../statistics.ts';
-import type { TrackedClient } from '../tracking/tracker.ts';
+import type { TrackedClient } from '../tracking/client-tracker.ts';
 import type { Tracking } from '../tracking/tracking.ts';
 import type { IdleTimeout } from './idle-timeout.ts';
 import type { Login } from './login.ts';

@@ -4,7 +4,7 @@
  * connection is closed while idle: a close right after a reply would race with the next command.
  */
 import { type Clock, Threshold } from '@holdfast/base';
-import type { RespConnection } from './connection.ts';
+import type { RespConnection } from './resp-connection.ts';
 
 const pollMs = 5;
 /** How long a connection must be idle to be closed. The requirement shrinks as the stop proceeds. */

@@ -2,7 +2,7 @@
 import { type Principal, Requester, type RequestService } from '@holdfast/frontend';
 import { decodeArray, encodeArray, Fields, type Packed } from '@holdfast/protocol';
 import { Call, type KeyCommand } from '../commands/call.ts';
-import { idsOfKeys } from '../commands/key-places.ts';
+import { idsOfKeys } from '../commands/key-positions.ts';
 import type { Publication } from '../messages/channels.ts';
 import { argumentsMax } from '../protocol/limits.ts';
 import { EncodedReply, nullList, type Reply } from '../protocol/reply.ts';

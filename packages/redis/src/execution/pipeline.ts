@@ -1,8 +1,8 @@
 import type { Requester, RequestService, Share } from '@holdfast/frontend';
 import { ReplyError } from '../protocol/reply.ts';
-import { type RunDispatcher, runBytes, runUnits } from './dispatcher.ts';
 import { Abort } from './interruptions.ts';
 import { HandedBack, Overloaded } from './problems.ts';
+import { type RunDispatcher, runBytes, runUnits } from './run-dispatcher.ts';
 import type { Outcome, Run, RunHistory, Unit } from './unit.ts';
 
 const discarded: Outcome = {

@@ -8,12 +8,12 @@ import { nullList, type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 import { Abort, AdmissionNeeded, ListingNeeded } from './interruptions.ts';
 import { type ExecutionEnvironment, Keyspace, type Listings } from './keyspace.ts';
+import { LapTimer } from './lap-timer.ts';
 import type { OnGrowth } from './memory-use.ts';
 import { paced, waivePause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { recordExecution } from './slow-units.ts';
 import { bulkArguments, localStallMs, requestStall, StallNoticePending, stallTicksMax } from './stalls.ts';
-import { LapTimer } from './stopwatch.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
 /** A run starts no further unit after this long, or after using this many bytes since its first unit. */

@@ -1,8 +1,8 @@
 import { Threshold } from '@holdfast/base';
 import { WorkTimeExceeded } from '../execution/interruptions.ts';
+import { LapTimer, type TimeSource } from '../execution/lap-timer.ts';
 import { stallTicksMax } from '../execution/stalls.ts';
-import { LapTimer, type TimeSource } from '../execution/stopwatch.ts';
-import { exceed } from './machine.ts';
+import { exceed } from './lua-vm.ts';
 
 /** The CPU time that every script gets, in Raft ticks. */
 const baseTicks = 5;

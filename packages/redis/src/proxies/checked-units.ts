@@ -8,7 +8,7 @@ import { executableOf } from '../commands/table.ts';
 import { watchedKeysMax } from '../commands/transactions.ts';
 import { commandsMax } from '../connection/transaction.ts';
 import { decodeUnits } from '../execution/codec.ts';
-import { runUnits } from '../execution/dispatcher.ts';
+import { runUnits } from '../execution/run-dispatcher.ts';
 import type { Unit } from '../execution/unit.ts';
 import { argumentsMax, requestBytesMax } from '../protocol/limits.ts';
 import { databasesMax } from '../values/ids.ts';

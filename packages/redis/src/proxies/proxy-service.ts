@@ -42,7 +42,7 @@ import { scriptOf } from '../execution/slow-runs.ts';
 import { describeCalls, isScriptBySha, namesScript } from '../execution/slow-units.ts';
 import { afterNotice, isSlowToDecode } from '../execution/stalls.ts';
 import { isRead, type Unit } from '../execution/unit.ts';
-import { environmentOf } from '../port-facts.ts';
+import { environmentOf } from '../port-context.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { checkDatabase, checkedUnits } from './checked-units.ts';

@@ -2,7 +2,7 @@ import type { Call } from '../commands/call.ts';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Outcome, Unit } from '../execution/unit.ts';
 import { ReplyError } from '../protocol/reply.ts';
-import type { ClientTracker } from './tracker.ts';
+import type { ClientTracker } from './client-tracker.ts';
 
 /** Follows one unit of a tracking connection from the pipeline to the socket. */
 export class TrackedUnit {

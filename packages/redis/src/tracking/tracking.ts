@@ -4,9 +4,9 @@ import type { RequestService } from '@holdfast/frontend';
 import type { SessionChange } from '@holdfast/protocol';
 import type { ChangeListener, ChangeSource, Gap } from '../messages/change-feed.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
+import { ClientTracker, type TrackedClient, type TrackingOptions } from './client-tracker.ts';
 import { PrefixIndex } from './prefix-index.ts';
 import { RecentRevisions } from './recent-revisions.ts';
-import { ClientTracker, type TrackedClient, type TrackingOptions } from './tracker.ts';
 import { TrackingTable } from './tracking-table.ts';
 
 const mebibyte = 1_048_576;

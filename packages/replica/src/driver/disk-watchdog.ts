@@ -1,6 +1,6 @@
 import type { Logger } from '@holdfast/base';
 import { NONE, type RaftStatus, type RawNode } from '@holdfast/raft';
-import { bestTransferTarget } from '../members/heirs.ts';
+import { bestTransferTarget } from '../members/transfer-target.ts';
 import type { Clock } from '../time/clock.ts';
 
 /** The disk counts as hung once a log write takes this long. */

@@ -22,7 +22,7 @@ import type { Timer } from '../time/clock.ts';
 import type { ClusterClock } from '../time/cluster-clock.ts';
 import { isKnownEntry } from '../writes/forwarded-proposals.ts';
 import type { ProposeOutcome } from '../writes/proposals.ts';
-import { CommitNotifier } from './commit-notes.ts';
+import { CommitNotifier } from './commit-notifier.ts';
 import { DiskWatchdog } from './disk-watchdog.ts';
 import { HeartbeatPauses } from './heartbeat-pauses.ts';
 import { StallNotices } from './stall-notices.ts';

@@ -2,7 +2,7 @@ import { invalid, RequestError } from '@holdfast/protocol';
 import type { ConfChange, ConfChangeSingle, ConfState, NodeId, RawNode } from '@holdfast/raft';
 import type { MemberRecord } from '@holdfast/sessions';
 import type { Clock } from '../time/clock.ts';
-import { bestTransferTarget } from './heirs.ts';
+import { bestTransferTarget } from './transfer-target.ts';
 
 /** A learner this close to the commit index follows in real time: it may become a voter. */
 const CATCH_UP_ENTRIES = 64;

@@ -19,7 +19,7 @@ import {
   type SessionMachine,
   type SessionRecord,
 } from '@holdfast/sessions';
-import type { ReadCounter } from '../upkeep/read-counter.ts';
+import type { ReadCounter } from '../maintenance/read-counter.ts';
 import { asFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';
 

@@ -19,10 +19,10 @@ import {
   type SessionMachine,
   type SessionRecord,
 } from '@holdfast/sessions';
+import type { UncountedReads } from '../maintenance/access-counter.ts';
+import type { ReadCounter } from '../maintenance/read-counter.ts';
+import type { Sweeper } from '../maintenance/sweeper.ts';
 import type { Backups } from '../state/backups.ts';
-import type { UncountedReads } from '../upkeep/access-counter.ts';
-import type { ReadCounter } from '../upkeep/read-counter.ts';
-import type { Sweeper } from '../upkeep/sweeper.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
 import { memberPage } from './member-page.ts';
 import type { PageQueue } from './page-queue.ts';

@@ -1,8 +1,8 @@
 import { NONE } from '@holdfast/raft';
 import type { Core } from '../core.ts';
+import type { Maintenance } from '../maintenance/maintenance.ts';
 import type { ReplicaParts } from '../replica-parts.ts';
 import type { ReplicatedState } from '../state/replicated-state.ts';
-import type { Maintenance } from '../upkeep/upkeep.ts';
 import type { Writes } from '../writes/writes.ts';
 import { PageQueue } from './page-queue.ts';
 import { Queries } from './queries.ts';

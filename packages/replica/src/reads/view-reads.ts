@@ -1,7 +1,7 @@
 import { type Failure, StallNoticeNeeded, type ViewQuery } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
+import type { ReadCounter } from '../maintenance/read-counter.ts';
 import type { Clock, Timer } from '../time/clock.ts';
-import type { ReadCounter } from '../upkeep/read-counter.ts';
 import { MachineView, ValueTooLargeNow } from './machine-view.ts';
 import { asFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';

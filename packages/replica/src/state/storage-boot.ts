@@ -20,8 +20,8 @@ import {
   stagedEnginePath,
 } from '@holdfast/storage';
 import { PeerMemoryFile } from '../members/peer-memory-file.ts';
+import { saveBootstrapState } from './bootstrap-state.ts';
 import { convertEngine, settleConversion } from './conversion.ts';
-import { saveBootstrapState } from './founding-state.ts';
 import type { IncomingSnapshot } from './snapshot-receiver.ts';
 import type { StorageBootPorts } from './storage-boot-ports.ts';
 

@@ -22,9 +22,9 @@ import {
 import type { LogIndex } from '@holdfast/raft';
 import { isLive, type Overlay, type SessionMachine } from '@holdfast/sessions';
 import type { Core } from '../core.ts';
+import type { ReadCounter } from '../maintenance/read-counter.ts';
 import { MachineView } from '../reads/machine-view.ts';
 import type { Clock } from '../time/clock.ts';
-import type { ReadCounter } from '../upkeep/read-counter.ts';
 import type { PendingWrites } from './pending-writes.ts';
 import { PipelinedView, WHOLE_LOG } from './pipelined-view.ts';
 

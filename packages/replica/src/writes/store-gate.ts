@@ -1,6 +1,6 @@
 import { type DiskState, type Failure, needsSpace, sinceVersion } from '@holdfast/protocol';
 import { type ConfState, NONE, type NodeId, type RaftStatus } from '@holdfast/raft';
-import { bestTransferTarget } from '../members/heirs.ts';
+import { bestTransferTarget } from '../members/transfer-target.ts';
 import type { Clock } from '../time/clock.ts';
 
 /** A leader that is low on disk space accepts data for this long while it tries to transfer leadership. */

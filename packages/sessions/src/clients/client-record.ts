@@ -1,7 +1,7 @@
 /** The deduplication record of one client, and its encoding in the system table. */
 import { decodeArray, Fields } from '@holdfast/protocol';
 import { PackWriter } from '../pack-writer.ts';
-import { CachedReplies } from './kept-replies.ts';
+import { CachedReplies } from './cached-replies.ts';
 import { decodeReply } from './reply-codec.ts';
 
 export interface Client {

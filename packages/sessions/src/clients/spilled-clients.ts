@@ -2,8 +2,8 @@ import { viewOf } from '@holdfast/base';
 import { keyOf, type Table } from '@holdfast/tables';
 import { PackReader } from '../pack-reader.ts';
 import { PackWriter } from '../pack-writer.ts';
+import { CachedReplies } from './cached-replies.ts';
 import type { Client } from './client-record.ts';
-import { CachedReplies } from './kept-replies.ts';
 
 const expiryBytes = 8;
 const reader = new PackReader();

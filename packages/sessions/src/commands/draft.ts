@@ -2,7 +2,7 @@ import { RequestError, type SessionMetadata } from '@holdfast/protocol';
 import { QuotaCharge } from '../quotas/quota-charge.ts';
 import { hasOverflowRow } from '../records/record-codec.ts';
 import { isLive, metadataOf, withData } from '../records/session-record.ts';
-import type { UserIndex } from '../records/user-rosters.ts';
+import type { UserIndex } from '../records/user-indexes.ts';
 import type { SessionRecord } from '../types.ts';
 import type { Context } from './context.ts';
 import { eventDataBytes, type SessionChanges, type Step } from './session-changes.ts';

@@ -9,7 +9,7 @@ import type { MachineState } from '../machine-state.ts';
 import { LazyRecords } from '../records/lazy-records.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { isLive, logicalBytes, metadataOf } from '../records/session-record.ts';
-import type { UserIndex, UserIndexes } from '../records/user-rosters.ts';
+import type { UserIndex, UserIndexes } from '../records/user-indexes.ts';
 import type { MissedDeletions } from '../restore/missed-deletions.ts';
 import type { Tombstones } from '../restore/tombstones.ts';
 import type { SessionRecord } from '../types.ts';

@@ -6,8 +6,8 @@ import { groupLength } from '../records/record-store.ts';
 import { expiryAfterTouch, expiryFrom, isLive, logicalBytes, withTimes } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, done, getLive, notFound } from './context.ts';
-import { removeByIds, removeWithinBudget } from './end-in-turn.ts';
 import { allChanged } from './field-revisions.ts';
+import { removeByIds, removeWithinBudget } from './remove-within-budget.ts';
 import { revise } from './session-changes.ts';
 import { enforceUserLimit } from './user-commands.ts';
 

@@ -3,10 +3,10 @@
 import { isInScope, type RequestOf, sinceVersion, type UserLimit } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import { logicalBytes } from '../records/session-record.ts';
-import type { UserIndex } from '../records/user-rosters.ts';
+import type { UserIndex } from '../records/user-indexes.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, done, peekLive, refused } from './context.ts';
-import { removeByIds, removeWithinBudget } from './end-in-turn.ts';
+import { removeByIds, removeWithinBudget } from './remove-within-budget.ts';
 import { lookupBytes } from './work-meter.ts';
 
 /** An extra charge that limits a transaction to about 30,000 lookups, like a log entry. All may go to disk. */

@@ -6,7 +6,7 @@ import { Threshold } from '@holdfast/base';
 import { limits, type RequestError, sinceVersion, tooLarge } from '@holdfast/protocol';
 import { utf8 } from '../bytes.ts';
 import type { MachineState } from '../machine-state.ts';
-import type { UserIndexes } from '../records/user-rosters.ts';
+import type { UserIndexes } from '../records/user-indexes.ts';
 import type { SessionRecord } from '../types.ts';
 
 export const commandWorkBytes = new Threshold('sessions.commandWorkBytes', limits.commandWorkBytesMax, [8_192, 65_536]);

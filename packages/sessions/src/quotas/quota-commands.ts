@@ -1,6 +1,6 @@
 import type { RequestOf } from '@holdfast/protocol';
 import { type Context, done } from '../commands/context.ts';
-import { removeWithinBudget } from '../commands/end-in-turn.ts';
+import { removeWithinBudget } from '../commands/remove-within-budget.ts';
 import { hashId } from '../hash.ts';
 import { logicalBytes } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';

@@ -2,7 +2,7 @@ import type { TableStore } from '../engine/table-store.ts';
 import type { MachineState } from '../machine-state.ts';
 import { AccessTable } from './access-table.ts';
 import { RecordStore } from './record-store.ts';
-import { UserIndexes } from './user-rosters.ts';
+import { UserIndexes } from './user-indexes.ts';
 
 interface Generation {
   readonly records: RecordStore;

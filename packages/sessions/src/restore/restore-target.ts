@@ -5,7 +5,7 @@ import { renumbered } from '../collections/record-ids.ts';
 import { allChanged } from '../commands/field-revisions.ts';
 import { LazyRecords } from '../records/lazy-records.ts';
 import type { WritableRecord } from '../records/session-record.ts';
-import type { UserIndexes } from '../records/user-rosters.ts';
+import type { UserIndexes } from '../records/user-indexes.ts';
 import type { SessionRecord } from '../types.ts';
 import { MergeRule, type RestorePorts, type Verdict } from './merge-rule.ts';
 import type { GenerationCounters, RestoreState } from './restore-state.ts';

@@ -21,7 +21,7 @@ import { namedIds, unwrapped } from '../commands/named-ids.ts';
 import { lookupBytes } from '../commands/work-meter.ts';
 import type { CommandFilter } from '../entry-applier.ts';
 import type { LoaderOptions } from '../machine-loader.ts';
-import { UserIndexes } from '../records/user-rosters.ts';
+import { UserIndexes } from '../records/user-indexes.ts';
 import { SessionMachine } from '../session-machine.ts';
 import type { LogEntry, SessionMachineOptions, SessionRecord } from '../types.ts';
 import { type LoggedWrite, loggedWrite, namedUsers } from './logged-writes.ts';

@@ -11,8 +11,7 @@ import { decodeState, encodeState, type MachineState } from '../machine-state.ts
 import { ShardCounters } from '../records/shard-counters.ts';
 import { CollectionCheck } from '../restore/collection-check.ts';
 import type { RestoreState } from '../restore/restore-state.ts';
-import { SnapshotItemWriter } from '../snapshots/item-writer.ts';
-import { verifiedItems } from '../snapshots/sealed-items.ts';
+import { SnapshotItemWriter } from '../snapshots/snapshot-item-writer.ts';
 import {
   chunkBytesMax,
   damagedSnapshot,
@@ -21,12 +20,13 @@ import {
   itemKinds,
 } from '../snapshots/snapshot-items.ts';
 import { encodePreamble, preambles } from '../snapshots/snapshot-preamble.ts';
+import { verifiedItems } from '../snapshots/verified-items.ts';
 import type { SessionRecord } from '../types.ts';
 import type { Checkpoint } from './checkpoint-reader.ts';
 import { withSoundFields } from './field-repair.ts';
 import type { UnreadableRange } from './readable-segments.ts';
-import { UserIndexRepair } from './roster-repair.ts';
 import { unlessDamaged } from './unless-damaged.ts';
+import { UserIndexRepair } from './user-index-repair.ts';
 
 export interface DroppedSession {
   readonly id: string;

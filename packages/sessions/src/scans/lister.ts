@@ -19,7 +19,7 @@ import { hasOverflowRow, type SessionHead } from '../records/record-codec.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { logicalBytes, metadataOf, plain } from '../records/session-record.ts';
 import { type ReadsOf, recordOf, StoredRecord } from '../records/stored-record.ts';
-import type { UserIndexes } from '../records/user-rosters.ts';
+import type { UserIndexes } from '../records/user-indexes.ts';
 import type { SessionReads } from '../types.ts';
 import { decodeCursor, encodeCursor } from './cursor.ts';
 import { filtersByAccess, matches } from './list-filter.ts';

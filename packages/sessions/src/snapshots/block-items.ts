@@ -5,7 +5,7 @@
 import { copyOf, viewOf } from '@holdfast/base';
 import { type BlockIo, Directory, isSet, type Pacer, Row, Run, type RunSet, type SegmentView } from '@holdfast/tables';
 import type { CheckpointView, TableStore } from '../engine/table-store.ts';
-import type { SnapshotItemWriter } from './item-writer.ts';
+import type { SnapshotItemWriter } from './snapshot-item-writer.ts';
 import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 
 /** A `run` item names its table by an index into this list. The system table is omitted: its events are not replicated. */

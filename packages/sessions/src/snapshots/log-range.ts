@@ -8,9 +8,9 @@ import { type BatchCommand, decodeBatch, encodeArray, encodeBatch, operationCode
 import type { LogIndex, Term } from '@holdfast/raft';
 import type { HashBytes } from '../hash.ts';
 import type { LogEntry } from '../types.ts';
-import { verifiedItems } from './sealed-items.ts';
 import { damagedSnapshot, type Item, itemKinds, toChunks } from './snapshot-items.ts';
 import { encodePreamble, preambles } from './snapshot-preamble.ts';
+import { verifiedItems } from './verified-items.ts';
 
 const entryHeadBytes = 16;
 /** Backups omit membership. A range has a single state machine version, so any `set-version` in it had no effect. */

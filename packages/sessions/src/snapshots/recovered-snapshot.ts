@@ -7,9 +7,9 @@ import { MemberTable } from '../member-table.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import type { MissState } from '../restore/miss-state.ts';
 import type { MemberRecord } from '../types.ts';
-import { verifiedItems } from './sealed-items.ts';
 import { damagedSnapshot, type Item, itemKinds, toChunks } from './snapshot-items.ts';
 import { encodePreamble, preambles } from './snapshot-preamble.ts';
+import { verifiedItems } from './verified-items.ts';
 
 interface RecoveredState {
   readonly meta: SnapshotMeta;

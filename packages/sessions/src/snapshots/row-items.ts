@@ -8,7 +8,7 @@ import { foldNumber, type HashBytes } from '../hash.ts';
 import { nameLengthsIn } from '../records/field-history.ts';
 import { hasOverflowRow, headAt, headFlags, labelsAt, recordFormat } from '../records/record-codec.ts';
 import { recordHeadAt, writePreface } from '../records/stored-record.ts';
-import { idLengthBytes, userIndexAt } from '../records/user-rosters.ts';
+import { idLengthBytes, userIndexAt } from '../records/user-indexes.ts';
 import { damagedSnapshot } from './snapshot-items.ts';
 
 /** MessagePack headers: the short form and its limit, then the forms with 8, 16 and 32 bits. */

@@ -5,9 +5,9 @@ import type { HashBytes } from '../hash.ts';
 import { decodeState, infoOf, type StateInfo } from '../machine-state.ts';
 import { accessValueBytes, readsIn } from '../records/access-table.ts';
 import { headAt, labelsAt } from '../records/record-codec.ts';
-import { verifiedBatches, verifiedItems } from './sealed-items.ts';
 import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 import { preambles } from './snapshot-preamble.ts';
+import { verifiedBatches, verifiedItems } from './verified-items.ts';
 
 /** The offset of the ID in a session item. */
 export const itemIdAt = 6;

@@ -6,7 +6,7 @@ import { headFlags } from '../records/record-codec.ts';
 import { hasFlag } from '../records/session-format.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import { recordOf } from '../records/stored-record.ts';
-import { indexedCount } from '../records/user-rosters.ts';
+import { indexedCount } from '../records/user-indexes.ts';
 import { isMoving } from '../restore/restore-state.ts';
 import { itemKinds } from './snapshot-items.ts';
 

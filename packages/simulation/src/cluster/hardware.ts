@@ -1,5 +1,5 @@
 import { MemoryDisk } from '@holdfast/storage';
-import { DiskHealth } from '../disk/disk-trouble.ts';
+import { DiskHealth } from '../disk/disk-health.ts';
 import type { World } from '../world/world.ts';
 import { MachineClock } from './machine-clock.ts';
 

@@ -15,7 +15,7 @@ import { countLogged } from '../world/counts.ts';
 import type { World } from '../world/world.ts';
 import { judgeExit } from './exits.ts';
 import { Hardware } from './hardware.ts';
-import { Incarnation } from './life.ts';
+import { Incarnation } from './incarnation.ts';
 import { type Member, RunningNode } from './node.ts';
 import { configOf, DATA_DIRECTORY, platformOf } from './platform.ts';
 

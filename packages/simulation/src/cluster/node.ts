@@ -4,13 +4,13 @@ import type { Replica } from '@holdfast/replica';
 import type { Seen } from '../invariants/checker.ts';
 import { watchCopies } from '../invariants/copies.ts';
 import { checkLease } from '../invariants/leases.ts';
-import { watchResponses } from '../invariants/one-answer.ts';
+import { watchResponses } from '../invariants/one-response.ts';
 import { watchRemovals } from '../invariants/reachable-quorum.ts';
 import type { Violation } from '../invariants/violation.ts';
 import { watchExecutions } from '../model/ledger.ts';
 import type { TriggerKind } from '../world/triggers.ts';
 import type { World } from '../world/world.ts';
-import type { Incarnation } from './life.ts';
+import type { Incarnation } from './incarnation.ts';
 import type { MachineClock } from './machine-clock.ts';
 
 /** A node's identity. A machine that loses its disk gets a new one. */

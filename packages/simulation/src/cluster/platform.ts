@@ -7,11 +7,11 @@ import { RedisPort } from '@holdfast/redis';
 import type { StorageBootPorts } from '@holdfast/replica';
 import type { ApplyObserver } from '@holdfast/sessions';
 import { Ballast, checksum, DataDirectory, noCompression } from '@holdfast/storage';
-import { RESERVE_BYTES } from '../disk/disk-trouble.ts';
+import { RESERVE_BYTES } from '../disk/disk-health.ts';
 import { SimulatedEngine } from '../disk/simulated-engine.ts';
 import type { World } from '../world/world.ts';
 import { type Hardware, NORMAL_MEMORY_SHARE } from './hardware.ts';
-import type { Incarnation } from './life.ts';
+import type { Incarnation } from './incarnation.ts';
 
 export const DATA_DIRECTORY = '/data';
 /** The root secret of every simulated cluster. */

@@ -10,7 +10,7 @@ import {
 } from '@holdfast/raft';
 import type { Event } from './event.ts';
 import { Interning } from './interning.ts';
-import { brokenLocalInvariant } from './local-promises.ts';
+import { brokenLocalInvariant } from './local-invariants.ts';
 import { type LocalState, type LocalStep, logOf } from './local-state.ts';
 import { emptyLog, grow, type LogPrefix } from './log-prefix.ts';
 import type { NetworkMessage } from './network-message.ts';

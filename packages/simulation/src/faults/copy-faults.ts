@@ -1,7 +1,7 @@
 import { type MemberInternals, startNodeOn } from '@holdfast/node/simulated';
 import { CopiedDirectoryError } from '@holdfast/replica';
 import { Hardware } from '../cluster/hardware.ts';
-import { Incarnation } from '../cluster/life.ts';
+import { Incarnation } from '../cluster/incarnation.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { configOf, platformOf } from '../cluster/platform.ts';
 import { Violation } from '../invariants/violation.ts';

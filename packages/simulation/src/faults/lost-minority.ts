@@ -1,6 +1,6 @@
 /** A bug that makes a majority wait for a broken member stays hidden if every fault ends. So this one lasts until the rest have served. */
 import type { Machine } from '../cluster/machine.ts';
-import type { LinkState } from '../host/link.ts';
+import type { LinkState } from '../host/network-link.ts';
 import type { Target } from './fault.ts';
 import type { FaultKind } from './kinds.ts';
 

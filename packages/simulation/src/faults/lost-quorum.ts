@@ -1,11 +1,11 @@
 /** Every disk but one is destroyed, and the operator recovers the cluster from the survivor. */
 import { openSurvivor, planRecovery, recover, type StorageBootPorts } from '@holdfast/replica';
 import { type NodeRecord, readNodeRecord, settleRecovery } from '@holdfast/storage';
-import { Incarnation } from '../cluster/life.ts';
+import { Incarnation } from '../cluster/incarnation.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { observed, storagePorts } from '../cluster/platform.ts';
 import { Checker } from '../invariants/checker.ts';
-import { TimeChecker } from '../invariants/cluster-time.ts';
+import { TimeChecker } from '../invariants/time-checker.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
 import type { Target } from './fault.ts';

@@ -1,6 +1,6 @@
 import type { Machine } from '../cluster/machine.ts';
-import type { LinkState } from '../host/link.ts';
 import { type NetworkConditions, trappedProtocols } from '../host/network.ts';
+import type { LinkState } from '../host/network-link.ts';
 import { type Fault, installed, type Target } from './fault.ts';
 
 const FAILOVER_MS_MAX = 3_000;

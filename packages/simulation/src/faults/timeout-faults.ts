@@ -3,7 +3,7 @@
  * its sender has done since giving up.
  */
 import type { Machine } from '../cluster/machine.ts';
-import type { NetworkLink } from '../host/link.ts';
+import type { NetworkLink } from '../host/network-link.ts';
 import { type Fault, installed, type Target, victim } from './fault.ts';
 
 /** Retry intervals and timeouts lie between 100 ms and 5 s. */

@@ -1,5 +1,5 @@
 import { type Channel, defaultHostLimits, type Remote, TransportError } from '@holdfast/transport';
-import type { TcpConnection } from './connection.ts';
+import type { TcpConnection } from './tcp-connection.ts';
 
 /** As in the real channel: `onDrain` is called when a queue that has reached the first size is below the second. */
 const DRAIN_BYTES_MIN = 65_536;

@@ -8,7 +8,7 @@ import {
   TransportError,
 } from '@holdfast/transport';
 import { type ChannelPorts, SimulatedChannel } from './channel.ts';
-import { type Endpoint, type Medium, TcpConnection } from './connection.ts';
+import { type Endpoint, type Medium, TcpConnection } from './tcp-connection.ts';
 
 /** The network, as a host uses it. */
 export interface Fabric extends Medium {

@@ -2,17 +2,17 @@ import { crc32 } from 'node:zlib';
 import { splitHostPort } from '@holdfast/base';
 import type { Message, NodeId } from '@holdfast/raft';
 import { TransportError } from '@holdfast/transport';
-import type { Incarnation } from '../cluster/life.ts';
+import type { Incarnation } from '../cluster/incarnation.ts';
 import type { Counts } from '../world/counts.ts';
 import type { Random } from '../world/random.ts';
 import type { Scheduler } from '../world/scheduler.ts';
 import type { Trace } from '../world/trace.ts';
 import type { Triggers } from '../world/triggers.ts';
 import type { ChannelPorts } from './channel.ts';
-import type { Endpoint } from './connection.ts';
 import { type Fabric, type HostIdentity, SimulatedHost } from './host.ts';
-import { type LinkState, NetworkLink } from './link.ts';
 import type { NetworkCard } from './network-card.ts';
+import { type LinkState, NetworkLink } from './network-link.ts';
+import type { Endpoint } from './tcp-connection.ts';
 
 /** A peer that vanishes without a reset is noticed by a keepalive within this range. */
 const KEEPALIVE_MS = [500, 15_000] as const;

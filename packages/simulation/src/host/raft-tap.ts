@@ -3,8 +3,8 @@ import type { Message, NodeId } from '@holdfast/raft';
 import { decodeMessages, encodeMessages } from '@holdfast/replica';
 import type { World } from '../world/world.ts';
 import { joined } from './channel.ts';
-import type { Endpoint } from './connection.ts';
 import { describeMessages } from './describe-message.ts';
+import type { Endpoint } from './tcp-connection.ts';
 
 type RaftTap = NonNullable<Instruments['raftTap']>;
 

@@ -4,11 +4,11 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { AppendWork, Log } from '@holdfast/storage';
 import { CommittedLog, type Quorums } from './committed-log.ts';
 import { CountedReads } from './counted-reads.ts';
-import { checkSentMessage } from './departures.ts';
 import { WorkBound } from './entry-work.ts';
 import { checkMemberTable } from './identities.ts';
 import { LogMatching } from './log-matching.ts';
 import { LogMirror } from './log-mirror.ts';
+import { checkSentMessage } from './sent-messages.ts';
 import { StateDigests } from './state-digests.ts';
 import { Violation } from './violation.ts';
 

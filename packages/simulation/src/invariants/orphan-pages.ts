@@ -2,7 +2,7 @@ import type { Answers } from '@holdfast/protocol';
 import { restoreChunks } from '@holdfast/sessions';
 import { checksum } from '@holdfast/storage';
 import type { RunningNode } from '../cluster/node.ts';
-import type { WorkloadClient } from '../workload/client.ts';
+import type { WorkloadClient } from '../workload/workload-client.ts';
 import type { World } from '../world/world.ts';
 import { Violation } from './violation.ts';
 

@@ -6,7 +6,7 @@ import { problemOf } from '@holdfast/protocol';
 import { openStorage, type StorageBootPorts } from '@holdfast/replica';
 import { type DiskCopy, type DiskOperation, MemoryDisk, readNodeRecord } from '@holdfast/storage';
 import type { Hardware } from '../cluster/hardware.ts';
-import { Incarnation } from '../cluster/life.ts';
+import { Incarnation } from '../cluster/incarnation.ts';
 import { DATA_DIRECTORY, storagePorts } from '../cluster/platform.ts';
 import { SimulatedEngine } from '../disk/simulated-engine.ts';
 import { newCounts } from '../world/counts.ts';

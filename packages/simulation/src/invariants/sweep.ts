@@ -1,5 +1,5 @@
 import type { RunningNode } from '../cluster/node.ts';
-import type { WorkloadClient } from '../workload/client.ts';
+import type { WorkloadClient } from '../workload/workload-client.ts';
 import type { World } from '../world/world.ts';
 import { Violation } from './violation.ts';
 

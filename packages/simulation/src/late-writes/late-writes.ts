@@ -1,6 +1,6 @@
 import { Requester, rootPrincipal, Sender } from '@holdfast/frontend';
 import { quickWriteBytesMax } from '@holdfast/protocol';
-import type { Incarnation } from '../cluster/life.ts';
+import type { Incarnation } from '../cluster/incarnation.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { WALL_START_MS } from '../cluster/machine-clock.ts';
 import { Violation } from '../invariants/violation.ts';

@@ -1,6 +1,6 @@
 import type { Operation, Output, Status } from '@holdfast/linearizability';
 import { type Answers, type ClientCommand, decodeValue, encodeValue, storeCommand } from '@holdfast/protocol';
-import { WorkloadClient } from '../workload/client.ts';
+import { WorkloadClient } from '../workload/workload-client.ts';
 import type { Caller, CallerPorts } from './caller.ts';
 
 const BURST_MAX = 3;

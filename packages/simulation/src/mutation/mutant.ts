@@ -1,6 +1,6 @@
 import type { SourcePatch } from '../patching/source-patch.ts';
 import type { Random } from '../world/random.ts';
-import { findSites, type MutationSite } from './places.ts';
+import { findSites, type MutationSite } from './mutation-sites.ts';
 
 /** A source file with one comparison or assignment changed. */
 export interface Mutant {

@@ -18,7 +18,7 @@ export const joiningBugs: readonly PlantedBug[] = [
     breaks: 'initial members forget their agreement in a crash, and the one that acted on it never has a quorum',
     patches: [
       {
-        file: 'packages/node/src/bootstrap/found-together.ts',
+        file: 'packages/node/src/bootstrap/bootstrap-cluster.ts',
         find: 'await directory.writeAgreement(next);',
         replace: '',
       },
@@ -71,12 +71,12 @@ export const joiningBugs: readonly PlantedBug[] = [
     breaks: 'if the leader fails between the two entries of a join, the node has an ID but never becomes a learner',
     patches: [
       {
-        file: 'packages/node/src/membership/admission.ts',
+        file: 'packages/node/src/membership/member-admission.ts',
         find: 'const { nodeId } = await commands.run(',
         replace: 'const { nodeId, created } = await commands.run(',
       },
       {
-        file: 'packages/node/src/membership/admission.ts',
+        file: 'packages/node/src/membership/member-admission.ts',
         find: 'await membership.addLearner(',
         replace: 'if (created) await membership.addLearner(',
       },

@@ -31,14 +31,14 @@ export const memoryBugs: readonly PlantedBug[] = [
     breaks: 'a session is not found after the table has grown, and an older one is read from the engine',
     patches: [
       {
-        file: 'packages/tables/src/memory/place-table.ts',
+        file: 'packages/tables/src/memory/address-table.ts',
         find: 'for (let at = 0; at < slots.length; at += 2) {',
         replace: 'for (let at = 2; at < slots.length; at += 2) {',
       },
     ],
     setting: [
       {
-        file: 'packages/tables/src/memory/place-table.ts',
+        file: 'packages/tables/src/memory/address-table.ts',
         find: 'const segmentBits = 8;',
         replace: 'const segmentBits = 1;',
       },

@@ -24,7 +24,7 @@ export const quotaBugs: readonly PlantedBug[] = [
     breaks: 'a session is evicted between its first read and the replication of that read',
     patches: [
       {
-        file: 'packages/replica/src/upkeep/read-counter.ts',
+        file: 'packages/replica/src/maintenance/read-counter.ts',
         find: 'return this.#machine().quotas.awaitsFirstRead(record);',
         replace: 'return false;',
       },

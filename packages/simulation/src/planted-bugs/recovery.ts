@@ -39,7 +39,7 @@ export const recoveryBugs: readonly PlantedBug[] = [
     breaks: 'a removed node whose log is damaged rejoins under a new ID',
     patches: [
       {
-        file: 'packages/node/src/membership/admission.ts',
+        file: 'packages/node/src/membership/member-admission.ts',
         find: '    this.#refuseRemoved(request);\n',
         replace: '',
       },

@@ -9,7 +9,7 @@ export const timeBugs: readonly PlantedBug[] = [
     breaks: 'absolute times stay wrong after NTP has corrected the clocks',
     patches: [
       {
-        file: 'packages/replica/src/upkeep/clock-steps.ts',
+        file: 'packages/replica/src/maintenance/clock-steps.ts',
         find: 'isLeader() ? clusterClock.steppedWallOffsetMs() : undefined',
         replace: 'undefined',
       },

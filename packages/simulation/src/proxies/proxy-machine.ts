@@ -1,7 +1,7 @@
 import type { Logger } from '@holdfast/base';
 import { type ProxyPlatform, RedisProxy } from '@holdfast/proxy';
 import { RedisPort } from '@holdfast/redis';
-import { Incarnation } from '../cluster/life.ts';
+import { Incarnation } from '../cluster/incarnation.ts';
 import { MachineClock } from '../cluster/machine-clock.ts';
 import { gaugesOf, ROOT_SECRET, soonOf } from '../cluster/platform.ts';
 import { asViolation } from '../invariants/violation.ts';

@@ -5,7 +5,7 @@ import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { CachingClient, cachedDatabase, cachedPrefix } from './caching-client.ts';
-import { ReconnectingClient } from './connection.ts';
+import { ReconnectingClient } from './reconnecting-client.ts';
 import type { RedisTarget } from './simulated-target.ts';
 import { simulatedTarget, withRequester } from './simulated-target.ts';
 

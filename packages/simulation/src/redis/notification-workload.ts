@@ -1,11 +1,11 @@
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
-import { WorkloadClient } from '../workload/client.ts';
 import { chooseMachine } from '../workload/native-client.ts';
 import type { Scenario } from '../workload/scenario.ts';
+import { WorkloadClient } from '../workload/workload-client.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { ReconnectingClient } from './connection.ts';
+import { ReconnectingClient } from './reconnecting-client.ts';
 import type { Resp, RespClient } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';

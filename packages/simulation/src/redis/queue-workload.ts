@@ -3,7 +3,7 @@ import { Violation } from '../invariants/violation.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { ReconnectingClient } from './connection.ts';
+import { ReconnectingClient } from './reconnecting-client.ts';
 import { isUnknownOutcome, type Resp, type RespClient } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import type { RedisPort } from '@holdfast/redis';
-import type { Incarnation } from '../cluster/life.ts';
+import type { Incarnation } from '../cluster/incarnation.ts';
 import { RespClient } from './resp-client.ts';
 
 const latencyMs = 0.1;

@@ -5,7 +5,7 @@ import { show } from '../model/compare.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { ReconnectingClient, type RedisOutcome } from './connection.ts';
+import { ReconnectingClient, type RedisOutcome } from './reconnecting-client.ts';
 import type { Resp } from './resp-client.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
 

@@ -5,7 +5,7 @@ import { Violation } from '../invariants/violation.ts';
 import { beginWindow } from '../mix/caller.ts';
 import { show } from '../model/compare.ts';
 import { checkEvents, checkListing, type Window } from '../model/replies.ts';
-import { ReconnectingClient } from '../redis/connection.ts';
+import { ReconnectingClient } from '../redis/reconnecting-client.ts';
 import { type RedisTarget, simulatedTarget } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';

@@ -3,7 +3,7 @@ import { type Environment, environmentOption } from '@holdfast/client/internal';
 import { type Answers, type Failure, isRequestError, type Request, timeouts, totalWaitMs } from '@holdfast/protocol';
 import { electionTimeoutMs } from '@holdfast/replica';
 import { type Host, TransportError } from '@holdfast/transport';
-import { Incarnation } from '../cluster/life.ts';
+import { Incarnation } from '../cluster/incarnation.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { WALL_START_MS } from '../cluster/machine-clock.ts';
 import { ROOT_SECRET } from '../cluster/platform.ts';

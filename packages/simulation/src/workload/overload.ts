@@ -2,16 +2,16 @@
 import { type Answers, encodeValue, isShed, mayBeApplied, storeCommand } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
-import { ReconnectingClient } from '../redis/connection.ts';
+import { ReconnectingClient } from '../redis/reconnecting-client.ts';
 import type { Resp } from '../redis/resp-client.ts';
 import { isRefusal } from '../redis/resp-client.ts';
 import type { RedisTarget } from '../redis/simulated-target.ts';
 import { simulatedTarget } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { WorkloadClient } from './client.ts';
 import { ClientProcess } from './native-client.ts';
 import type { Scenario } from './scenario.ts';
+import { WorkloadClient } from './workload-client.ts';
 
 const prefix = 'overload:';
 const invariant = 'refused requests have no effect';

@@ -10,12 +10,12 @@ import {
 import { logicalBytes } from '@holdfast/sessions';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
-import { ReconnectingClient } from '../redis/connection.ts';
+import { ReconnectingClient } from '../redis/reconnecting-client.ts';
 import { simulatedTarget } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { WorkloadClient } from './client.ts';
 import type { Scenario } from './scenario.ts';
+import { WorkloadClient } from './workload-client.ts';
 
 /** No run is this long. */
 const TTL_MS = 365 * 86_400_000;

@@ -18,11 +18,11 @@ import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
 import { withRequester } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { WorkloadClient } from './client.ts';
 import { ClientProcess, chooseMachine, outcomeOf } from './native-client.ts';
 import { holdPassively } from './passive-holder.ts';
 import { rotateRootSecret } from './root-rotation.ts';
 import type { Scenario } from './scenario.ts';
+import { WorkloadClient } from './workload-client.ts';
 
 /** The documented times within which a node refuses an ended token: once it knows, and in any case. */
 const KNOWN_MS = 1_000;

@@ -12,13 +12,13 @@ import { NotificationWorkload } from '../redis/notification-workload.ts';
 import { QueueWorkload } from '../redis/queue-workload.ts';
 import { StreamWorkload } from '../redis/stream-workload.ts';
 import type { World } from '../world/world.ts';
-import { WorkloadClient } from './client.ts';
 import { Iterators } from './iterators.ts';
 import { Overload } from './overload.ts';
 import { QuotaWorkload } from './quotas.ts';
 import { RestoreWorkload } from './restores.ts';
 import type { Scenario } from './scenario.ts';
 import { TokenWorkload } from './tokens.ts';
+import { WorkloadClient } from './workload-client.ts';
 
 /** New clients in a row that a healthy, idle cluster may refuse as overloaded. */
 const OVERLOADS_MAX = 10;

@@ -1,12 +1,12 @@
 import type { Replica } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import { BusyHost } from '../cluster/busy-host.ts';
-import { Incarnation } from '../cluster/life.ts';
+import { Incarnation } from '../cluster/incarnation.ts';
 import type { Profile } from '../faults/profile.ts';
 import { Network } from '../host/network.ts';
 import { Checker } from '../invariants/checker.ts';
-import { TimeChecker } from '../invariants/cluster-time.ts';
 import { Identities } from '../invariants/identities.ts';
+import { TimeChecker } from '../invariants/time-checker.ts';
 import { asViolation, Violation } from '../invariants/violation.ts';
 import { Model } from '../model/model.ts';
 import { ProxyRoutes } from '../proxies/proxy-routes.ts';

@@ -4,8 +4,8 @@ import type { Disk, DiskFile } from '../disk/disk.ts';
 import { type Compression, defaultCompression } from '../envelope/compression.ts';
 import { type Keyring, SALT_BYTES } from '../envelope/keyring.ts';
 import { errnoOf, StorageError } from '../errors.ts';
+import type { SnapshotEnvelope } from '../snapshots/chunk-codec.ts';
 import { readSnapshot, SnapshotWriter } from '../snapshots/snapshot-file.ts';
-import type { SnapshotEnvelope } from '../snapshots/snapshot-seal.ts';
 import { dataName, manifestName, manifestsOf, type RemainingFiles, remainingFiles } from './file-names.ts';
 import { type BackupPart, damaged, decodeManifest, encodeManifest, MANIFEST_BYTES_MAX } from './manifest.ts';
 

@@ -1,8 +1,8 @@
 import { unpack } from '../envelope/compression.ts';
+import { EncryptedRecords } from './encrypted-records.ts';
 import type { EnginePair } from './engine.ts';
-import { KeyTable } from './engine-book.ts';
-import { EncryptedRecords } from './engine-seal.ts';
 import { unwrapValue, wrapInScratch } from './engine-values.ts';
+import { KeyTable } from './key-table.ts';
 import type { LevelDatabase } from './level-port.ts';
 import type { RecordFormat, RecordOptions } from './record-format.ts';
 

@@ -1,11 +1,11 @@
 import type { StorageError } from '../errors.ts';
 import { isBlockKey } from './block-keys.ts';
 import type { Engine, EnginePair, EngineRange, EngineSnapshot, EngineWrite } from './engine.ts';
-import type { KeyTable } from './engine-book.ts';
 import { BEYOND_ALL_KEYS, markerKey, RESERVED_FROM, readMarkers, writeCheckpoint } from './engine-markers.ts';
 import { openRecords } from './engine-records.ts';
 import { rewriteAll } from './engine-rewrite.ts';
 import { wrapValue } from './engine-values.ts';
+import type { KeyTable } from './key-table.ts';
 import { damaged, failed, translate, translateWrite } from './level-failures.ts';
 import { checkedMarkers, type LevelEngineOptions, openDatabase } from './level-opening.ts';
 import { type LevelDatabase, type LevelSnapshot, VIEWS } from './level-port.ts';

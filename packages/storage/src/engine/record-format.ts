@@ -1,7 +1,7 @@
 import type { Compression } from '../envelope/compression.ts';
 import type { Keyring } from '../envelope/keyring.ts';
 import type { EnginePair, SecretParts } from './engine.ts';
-import type { KeyTable } from './engine-book.ts';
+import type { KeyTable } from './key-table.ts';
 
 /** Converts records to and from their stored form. */
 export interface RecordFormat {

@@ -1,6 +1,6 @@
 import { createHmac, createSecretKey, hkdfSync, type KeyObject } from 'node:crypto';
 import { StorageError } from '../errors.ts';
-import { Cipher } from './sealer.ts';
+import { Cipher } from './cipher.ts';
 
 export const MASTER_KEY_BYTES = 32;
 export const KEY_ID_BYTES = 8;

@@ -4,9 +4,9 @@ import { errnoOf, StorageError } from '../errors.ts';
 import type { EntryIndex, EntryLocation } from './log-index.ts';
 import { entryTypeOf } from './log-payload.ts';
 import { RECORD_HEADER_BYTES, readRecordHeader } from './log-record.ts';
-import { encryptedSizeBytes, type SegmentCipher } from './log-seal.ts';
 import type { Segment } from './log-segment.ts';
 import type { LogTail } from './log-tail.ts';
+import { encryptedSizeBytes, type SegmentCipher } from './segment-cipher.ts';
 
 /** Nearby entries share one read of at most this size. A larger entry is read alone. */
 const SPAN_BYTES_MAX = 1_048_576;

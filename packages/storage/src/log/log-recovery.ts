@@ -15,7 +15,6 @@ import {
 } from './log-payload.ts';
 import { beginsRecordOf, RECORD_HEADER_BYTES, RECORD_KIND_MAX, recordKinds } from './log-record.ts';
 import { FileWindow, floorBeyond, type ScannedRecord, scanRecord } from './log-scan.ts';
-import { SegmentCipher } from './log-seal.ts';
 import {
   decodeFloor,
   decodeSegmentHeader,
@@ -26,6 +25,7 @@ import {
   segmentName,
   supersede,
 } from './log-segment.ts';
+import { SegmentCipher } from './segment-cipher.ts';
 
 /** How much of the tail is written again at a time. */
 const REWRITE_BYTES = 1_048_576;

@@ -1,6 +1,6 @@
 import { checksum, viewOf } from '../bytes/bytes.ts';
 import type { DiskFile } from '../disk/disk.ts';
-import { TAG_BYTES } from '../envelope/sealer.ts';
+import { TAG_BYTES } from '../envelope/cipher.ts';
 import { decodeAppend, type EntryHead } from './log-payload.ts';
 import {
   RECORD_ALIGNMENT_BYTES,
@@ -13,8 +13,8 @@ import {
   recordSizeBytes,
   sameBytes,
 } from './log-record.ts';
-import type { SegmentCipher } from './log-seal.ts';
 import { SEGMENT_HEADER_BYTES } from './log-segment.ts';
+import type { SegmentCipher } from './segment-cipher.ts';
 
 const WINDOW_BYTES = 1_048_576;
 

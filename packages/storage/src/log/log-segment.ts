@@ -3,7 +3,7 @@ import { checksum, getCounter, setCounter, viewOf } from '../bytes/bytes.ts';
 import type { DiskFile } from '../disk/disk.ts';
 import { KEY_ID_BYTES, type KeyDerivation, keyIdOf, SALT_BYTES } from '../envelope/keyring.ts';
 import { StorageError } from '../errors.ts';
-import type { SegmentCipher } from './log-seal.ts';
+import type { SegmentCipher } from './segment-cipher.ts';
 
 /**
  * A segment begins with two sectors: its identity, and its floor, the highest record sequence known to be durable.

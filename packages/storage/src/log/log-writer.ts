@@ -1,16 +1,16 @@
 import type { Entry, HardState } from '@holdfast/raft';
 import type { Disk } from '../disk/disk.ts';
+import { TAG_BYTES } from '../envelope/cipher.ts';
 import type { Keyring } from '../envelope/keyring.ts';
-import { TAG_BYTES } from '../envelope/sealer.ts';
 import { errnoOf, StorageError } from '../errors.ts';
 import { FloorSchedule } from './log-floor.ts';
 import type { LogOptions } from './log-options.ts';
 import { type Checkpoint, encodeState, type LogPosition } from './log-payload.ts';
 import { closeRecord, RECORD_HEADER_BYTES, recordKinds, recordSizeBytes, writeRecordHeader } from './log-record.ts';
 import type { LogIdentity } from './log-recovery.ts';
-import { SegmentCipher } from './log-seal.ts';
 import { encodeSegmentHeader, SEGMENT_HEADER_BYTES, type Segment, segmentName, supersede } from './log-segment.ts';
 import type { Spare, SpareSegments } from './log-spares.ts';
+import { SegmentCipher } from './segment-cipher.ts';
 
 /** Limits one write, and so how long it blocks the event loop. Further records go into the next write. */
 const WRITE_SIZE_BYTES_MAX = 8 * 1_048_576;

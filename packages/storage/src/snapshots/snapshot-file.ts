@@ -1,6 +1,7 @@
 import type { Disk, DiskFile } from '../disk/disk.ts';
 import { errnoOf, isNoSpace, StorageError } from '../errors.ts';
 import { awaitedLater } from '../promises.ts';
+import { CHUNK_ENVELOPE_BYTES_MAX, ChunkCodec, newKeyDerivation, type SnapshotEnvelope } from './chunk-codec.ts';
 import { CHUNK_BYTES_MAX, FRAME_HEADER_BYTES, FrameChecker, FrameWriter, frameKinds } from './snapshot-frames.ts';
 import {
   decodeSnapshotHeader,
@@ -9,7 +10,6 @@ import {
   SNAPSHOT_HEADER_BYTES_MAX,
   type SnapshotHeader,
 } from './snapshot-header.ts';
-import { CHUNK_ENVELOPE_BYTES_MAX, ChunkCodec, newKeyDerivation, type SnapshotEnvelope } from './snapshot-seal.ts';
 
 /** Syncing at this interval limits the writer to the disk's speed. */
 const SYNC_EVERY_BYTES = 4 * 1_048_576;

@@ -2,8 +2,8 @@ import type { LogIndex, SnapshotMeta } from '@holdfast/raft';
 import type { Disk } from '../disk/disk.ts';
 import { type Compression, noCompression } from '../envelope/compression.ts';
 import { StorageError } from '../errors.ts';
+import type { SnapshotEnvelope } from './chunk-codec.ts';
 import { readSnapshot, readSnapshotHeader, SnapshotWriter } from './snapshot-file.ts';
-import type { SnapshotEnvelope } from './snapshot-seal.ts';
 
 const SNAPSHOT_NAME = /^(\d{16})-(\d{16})\.snapshot$/;
 const TEMPORARY_NAME = /\.partial$/;

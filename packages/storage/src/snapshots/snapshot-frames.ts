@@ -1,5 +1,5 @@
 import { checksum, getCounter, setCounter, viewOf } from '../bytes/bytes.ts';
-import { CHUNK_ENVELOPE_BYTES_MAX, totalBytes } from './snapshot-seal.ts';
+import { CHUNK_ENVELOPE_BYTES_MAX, totalBytes } from './chunk-codec.ts';
 
 /**
  * A snapshot's frames (docs/reference/files-on-disk.md, "Snapshot"): a header, chunks, and a footer with totals.

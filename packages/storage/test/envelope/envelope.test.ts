@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
+import { TAG_BYTES } from '../../src/envelope/cipher.ts';
 import { type Codec, codecs, pack, unpack } from '../../src/envelope/compression.ts';
 import { Keyring, MasterKey } from '../../src/envelope/keyring.ts';
-import { TAG_BYTES } from '../../src/envelope/sealer.ts';
 
 const payloads = fc.oneof(
   fc.uint8Array({ maxLength: 300 }),

@@ -1,6 +1,6 @@
 import { invariant } from '@holdfast/base';
+import { AddressTable } from '../memory/address-table.ts';
 import { endOfGroup } from '../memory/expiry-bounds.ts';
-import { AddressTable } from '../memory/place-table.ts';
 import type { Pacer } from '../pacer.ts';
 import type { Block, BlockIo } from './block-io.ts';
 import { type Directory, ordinalBits, ordinalMask } from './directory.ts';

@@ -1,9 +1,9 @@
 import { invariant } from '@holdfast/base';
 import type { Pacer } from '../pacer.ts';
+import { AddressList } from './address-list.ts';
 import { Entries, marks, type View } from './entries.ts';
 import { ExpiryBounds } from './expiry-bounds.ts';
 import type { Address } from './heap.ts';
-import { AddressList } from './place-list.ts';
 
 /** The changed entries at one point in time. */
 export interface ChangesView {

@@ -10,9 +10,9 @@
  */
 
 import { copyBytes, debugChecks, invariant } from '@holdfast/base';
+import { AddressList } from './address-list.ts';
+import { AddressTable } from './address-table.ts';
 import { type Address, Heap, type Slab } from './heap.ts';
-import { AddressList } from './place-list.ts';
-import { AddressTable } from './place-table.ts';
 
 const at = { hash: 0, position: 4, epoch: 8, valueBytes: 16, keyBytes: 20, marks: 22 } as const;
 const headBytes = 24;

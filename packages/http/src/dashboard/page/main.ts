@@ -1,11 +1,11 @@
 /** The dashboard, in the browser. */
 import { ClusterFeed } from './feeds/cluster-feed.ts';
 import { moveByArrows } from './markup/arrows.ts';
-import { duration } from './markup/figures.ts';
+import { duration } from './markup/format.ts';
 import { showHints } from './markup/hints.ts';
-import { type Child, vnode } from './markup/piece.ts';
 import { drawWith, redraw } from './markup/redraw.ts';
 import { show } from './markup/show.ts';
+import { type Child, vnode } from './markup/vnode.ts';
 import { type Address, readAddress } from './pages/address.ts';
 import { backupsPage } from './pages/backups.ts';
 import { eventsPage } from './pages/events.ts';

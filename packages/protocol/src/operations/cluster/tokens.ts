@@ -15,7 +15,7 @@ import {
   textOrNull,
 } from '../../bytes/parts.ts';
 import { invalid } from '../../errors.ts';
-import type { Verifier } from '../../frames/handshake-proofs.ts';
+import type { Verifier } from '../../frames/handshake-auth.ts';
 import { isTokenName } from '../../frames/token-format.ts';
 import { checkText } from '../../limits/check-values.ts';
 import { sinceVersion } from '../../machine-versions.ts';

@@ -21,7 +21,7 @@ import { checkId } from '../../limits/check-values.ts';
 import { query, type RequestOfDefinition } from '../definition.ts';
 import type { ChangeCause } from '../internal/execute.ts';
 import { eventTypes, type SessionEvent, watch } from '../sessions/watch.ts';
-import type { EventCursor } from '../shared/event-place.ts';
+import type { EventCursor } from '../shared/event-cursor.ts';
 import type { Scope } from '../shared/scope.ts';
 
 /** The caller's rights and the state of the cluster, confirmed by a quorum. */

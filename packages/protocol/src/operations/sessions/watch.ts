@@ -17,7 +17,7 @@ import { invalid } from '../../errors.ts';
 import { checkCount, checkId, checkPrefix, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { query } from '../definition.ts';
-import type { EventCursor } from '../shared/event-place.ts';
+import type { EventCursor } from '../shared/event-cursor.ts';
 import { metadata, type SessionMetadata } from '../shared/session.ts';
 
 export const eventTypes = ['create', 'update', 'delete', 'expire', 'touch'] as const;

@@ -1,7 +1,7 @@
 /** The body of an `access` command: u8 format, u16 row count, then the rows of `AccessRows`. */
 import { setUint16, uint16At } from '../../bytes/in-place.ts';
 import { malformed } from '../../bytes/pack.ts';
-import { pooledBytes } from '../../bytes/passing-bytes.ts';
+import { pooledBytes } from '../../bytes/pooled-bytes.ts';
 import { AccessRows } from './access-rows.ts';
 
 /** Reads counted by one node. */

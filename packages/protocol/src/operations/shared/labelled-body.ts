@@ -6,7 +6,7 @@
 import { setText, setUint16, uint16At } from '../../bytes/in-place.ts';
 import { layoutBytes, readTags, readText, tagsBytes, writeTags } from '../../bytes/layout.ts';
 import { malformed } from '../../bytes/pack.ts';
-import { pooledBytes } from '../../bytes/passing-bytes.ts';
+import { pooledBytes } from '../../bytes/pooled-bytes.ts';
 
 /** The layout parameters of one kind of body. */
 export interface LabelledLayout {

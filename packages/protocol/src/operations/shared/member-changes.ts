@@ -6,7 +6,7 @@
  */
 import { plainBytes } from '../../bytes/in-place.ts';
 import { malformed } from '../../bytes/pack.ts';
-import { pooledBytes } from '../../bytes/passing-bytes.ts';
+import { pooledBytes } from '../../bytes/pooled-bytes.ts';
 import type { CollectionKind, MemberChange } from '../../collection.ts';
 import type { StoreCommand } from './store-body.ts';
 

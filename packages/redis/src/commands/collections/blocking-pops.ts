@@ -5,7 +5,7 @@
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../../protocol/reply.ts';
 import { type BlockingPop, Call, type KeyCommand, writesKey, writesMembers } from '../call.ts';
-import { countedKeys } from '../key-places.ts';
+import { countedKeys } from '../key-positions.ts';
 import { parseLongDouble } from '../long-double.ts';
 import { integerMax } from '../numbers-in-text.ts';
 import { isSecondOf, multiPopOptions } from './arguments.ts';

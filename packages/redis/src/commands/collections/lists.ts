@@ -3,7 +3,7 @@ import type { Keyspace } from '../../execution/keyspace.ts';
 import { nullList, ok, type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { ListValue } from '../../values/collections.ts';
 import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, writesMembers, wrongArity } from '../call.ts';
-import { countedKeys } from '../key-places.ts';
+import { countedKeys } from '../key-positions.ts';
 import { isSecondOf, multiPopOptions, popCount, rangeOfIndexes } from './arguments.ts';
 import { popRange, readRange } from './ranges.ts';
 import { workOf } from './work-limit.ts';

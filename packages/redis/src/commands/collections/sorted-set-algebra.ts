@@ -3,7 +3,7 @@ import type { Keyspace } from '../../execution/keyspace.ts';
 import { ReplyError } from '../../protocol/reply.ts';
 import { type Call, type KeyCommand, readsMembers, writesMembers } from '../call.ts';
 import { syntaxError } from '../expiry-options.ts';
-import { countedKeys } from '../key-places.ts';
+import { countedKeys } from '../key-positions.ts';
 import {
   type Combine,
   type CombineOptions,

@@ -5,7 +5,7 @@ import { nullList, type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { ScoredMember } from '../../values/collections.ts';
 import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, writesMembers, wrongArity } from '../call.ts';
 import { syntaxError } from '../expiry-options.ts';
-import { countedKeys } from '../key-places.ts';
+import { countedKeys } from '../key-positions.ts';
 import { multiPopOptions, popCount } from './arguments.ts';
 import { memberScan } from './member-scan.ts';
 import { popRange } from './ranges.ts';

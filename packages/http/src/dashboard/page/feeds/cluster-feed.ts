@@ -1,6 +1,6 @@
 import type { Overview } from '@holdfast/protocol';
 import { redraw } from '../markup/redraw.ts';
-import { type ApiError, apiErrorOf, callApi } from './ask.ts';
+import { type ApiError, apiErrorOf, callApi } from './call-api.ts';
 import { documents } from './documents.ts';
 
 const AGAIN_MS = 1_000;

@@ -1,4 +1,4 @@
-import { ApiError, callApi, type ErrorDocument } from './ask.ts';
+import { ApiError, callApi, type ErrorDocument } from './call-api.ts';
 
 /**
  * Yields the JSON documents of a server-sent event stream. Unlike `EventSource`, it reports why a request failed.

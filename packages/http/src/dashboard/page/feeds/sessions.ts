@@ -1,5 +1,5 @@
 /** Calls to the session routes of the node's HTTP API. */
-import { ApiError, apiErrorOf, callApi } from './ask.ts';
+import { ApiError, apiErrorOf, callApi } from './call-api.ts';
 
 /** Times are ISO-8601. */
 interface Metadata {

@@ -1,4 +1,4 @@
-import type { Child, VNode } from './piece.ts';
+import type { Child, VNode } from './vnode.ts';
 
 const svgTags = new Set(['svg', 'path', 'circle', 'line']);
 /** The virtual node that each element last rendered. */

@@ -1,9 +1,9 @@
 import type { NodeOverview, OffsiteBackup } from '@holdfast/protocol';
-import { duration, exactTime } from '../markup/figures.ts';
-import { type VNode, vnode } from '../markup/piece.ts';
+import { duration, exactTime } from '../markup/format.ts';
+import { type VNode, vnode } from '../markup/vnode.ts';
 import { command } from '../parts/command.ts';
+import { eventList } from '../parts/event-list.ts';
 import { unknown } from '../parts/exact.ts';
-import { eventList } from '../parts/happened.ts';
 import { panel } from '../parts/panel.ts';
 import { type Row, table } from '../parts/table.ts';
 import type { Page } from './page.ts';

@@ -1,9 +1,9 @@
-import { type ApiError, apiErrorOf } from '../feeds/ask.ts';
+import { type ApiError, apiErrorOf } from '../feeds/call-api.ts';
 import { documents } from '../feeds/documents.ts';
 import type { SessionEvent } from '../feeds/sessions.ts';
-import { exactTime, time } from '../markup/figures.ts';
-import { button, vnode } from '../markup/piece.ts';
+import { exactTime, time } from '../markup/format.ts';
 import { redraw } from '../markup/redraw.ts';
+import { button, vnode } from '../markup/vnode.ts';
 import { refused } from '../parts/refused.ts';
 import { searchForm } from '../parts/search-form.ts';
 import { type Row, table } from '../parts/table.ts';

@@ -1,10 +1,10 @@
 import type { NodeOverview, Overview } from '@holdfast/protocol';
-import { bytes, count, many, millis, rate } from '../markup/figures.ts';
-import { type Child, vnode } from '../markup/piece.ts';
+import { bytes, count, many, millis, rate } from '../markup/format.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
 import { chart, rangeChoice } from '../parts/chart.ts';
 import { checks } from '../parts/checks.ts';
+import { eventList } from '../parts/event-list.ts';
 import { unknown } from '../parts/exact.ts';
-import { eventList } from '../parts/happened.ts';
 import { nodes } from '../parts/nodes.ts';
 import { panel } from '../parts/panel.ts';
 import { clientTraffic, tokenTraffic } from '../parts/traffic.ts';

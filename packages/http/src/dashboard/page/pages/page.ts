@@ -1,5 +1,5 @@
 import type { ClusterFeed } from '../feeds/cluster-feed.ts';
-import type { Child } from '../markup/piece.ts';
+import type { Child } from '../markup/vnode.ts';
 
 /** One view of the dashboard. `draw` is called again after every change. */
 export interface Page {

@@ -1,13 +1,13 @@
-import { type ApiError, apiErrorOf } from '../feeds/ask.ts';
+import { type ApiError, apiErrorOf } from '../feeds/call-api.ts';
 import { deleteSession, type MemberPage, readData, readMembers, readMetadata } from '../feeds/sessions.ts';
-import { bytes, duration, exactTime, many } from '../markup/figures.ts';
+import { bytes, duration, exactTime, many } from '../markup/format.ts';
 import { notice } from '../markup/notice.ts';
-import { button, type Child, vnode } from '../markup/piece.ts';
 import { redraw } from '../markup/redraw.ts';
+import { button, type Child, vnode } from '../markup/vnode.ts';
+import { confirmDialog } from '../parts/confirm-dialog.ts';
 import { logOutButton } from '../parts/log-out.ts';
 import { members } from '../parts/members.ts';
 import { panel } from '../parts/panel.ts';
-import { confirmDialog } from '../parts/question.ts';
 import { refused } from '../parts/refused.ts';
 import { tags } from '../parts/tags.ts';
 import { listAddress } from './address.ts';

@@ -1,8 +1,8 @@
-import { type ApiError, apiErrorOf } from '../feeds/ask.ts';
+import { type ApiError, apiErrorOf } from '../feeds/call-api.ts';
 import { findSessions, type SessionItem, type SessionPage } from '../feeds/sessions.ts';
-import { bytes, count, duration, exactTime, many } from '../markup/figures.ts';
-import { button, vnode } from '../markup/piece.ts';
+import { bytes, count, duration, exactTime, many } from '../markup/format.ts';
 import { redraw } from '../markup/redraw.ts';
+import { button, vnode } from '../markup/vnode.ts';
 import { logOutButton } from '../parts/log-out.ts';
 import { refused } from '../parts/refused.ts';
 import { searchForm } from '../parts/search-form.ts';

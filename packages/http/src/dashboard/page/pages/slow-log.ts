@@ -1,8 +1,8 @@
 import type { SlowEntry, SlowLogPage, SlowPhases, SlowReason } from '@holdfast/protocol';
-import { type ApiError, apiErrorOf, callApi } from '../feeds/ask.ts';
-import { bytes, count, exactTime, millis, time } from '../markup/figures.ts';
-import { button, type Child, vnode } from '../markup/piece.ts';
+import { type ApiError, apiErrorOf, callApi } from '../feeds/call-api.ts';
+import { bytes, count, exactTime, millis, time } from '../markup/format.ts';
 import { redraw } from '../markup/redraw.ts';
+import { button, type Child, vnode } from '../markup/vnode.ts';
 import { panel } from '../parts/panel.ts';
 import { refused } from '../parts/refused.ts';
 import { searchForm } from '../parts/search-form.ts';

@@ -1,7 +1,7 @@
 import type { ClusterEvent } from '@holdfast/protocol';
-import { time } from '../markup/figures.ts';
-import { button, type Child, vnode } from '../markup/piece.ts';
+import { time } from '../markup/format.ts';
 import { redraw } from '../markup/redraw.ts';
+import { button, type Child, vnode } from '../markup/vnode.ts';
 
 const WIDTH = 240;
 const HEIGHT = 40;

@@ -1,6 +1,6 @@
 import type { HealthCheck } from '@holdfast/protocol';
-import { many } from '../markup/figures.ts';
-import { type Child, vnode } from '../markup/piece.ts';
+import { many } from '../markup/format.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
 import { sign } from './sign.ts';
 
 /**

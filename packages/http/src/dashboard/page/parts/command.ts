@@ -1,5 +1,5 @@
 import { notice } from '../markup/notice.ts';
-import { button, type Child, vnode } from '../markup/piece.ts';
+import { button, type Child, vnode } from '../markup/vnode.ts';
 
 /** A command for a terminal, ready to copy. */
 export function command(text: string): Child {

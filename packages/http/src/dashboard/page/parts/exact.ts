@@ -1,5 +1,5 @@
-import { exactTime, time } from '../markup/figures.ts';
-import { type Child, vnode } from '../markup/piece.ts';
+import { exactTime, time } from '../markup/format.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
 
 /** The placeholder for an unknown value, which must never appear as 0. */
 export const unknown: Child = vnode(

@@ -1,9 +1,9 @@
-import { notDone } from '../feeds/ask.ts';
+import { notDone } from '../feeds/call-api.ts';
 import { logOut } from '../feeds/sessions.ts';
-import { many } from '../markup/figures.ts';
+import { many } from '../markup/format.ts';
 import { notice } from '../markup/notice.ts';
-import { button, type Child } from '../markup/piece.ts';
-import { confirmDialog } from './question.ts';
+import { button, type Child } from '../markup/vnode.ts';
+import { confirmDialog } from './confirm-dialog.ts';
 
 export function logOutButton(user: string, onDone: () => unknown): Child {
   return button(`Log out ${user} everywhere`, async () => (await askToLogOut(user)) && onDone(), { class: 'danger' });

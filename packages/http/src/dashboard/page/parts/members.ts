@@ -1,6 +1,6 @@
 import type { MemberPage } from '../feeds/sessions.ts';
-import { many } from '../markup/figures.ts';
-import { button, type Child, vnode } from '../markup/piece.ts';
+import { many } from '../markup/format.ts';
+import { button, type Child, vnode } from '../markup/vnode.ts';
 import { table } from './table.ts';
 
 const charactersMax = 1_000;

@@ -1,5 +1,5 @@
 import type { NodeOverview, Overview } from '@holdfast/protocol';
-import { type Child, vnode } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
 
 const loopback = /^(127\.[\d.]+|localhost|\[::1\]):/;
 

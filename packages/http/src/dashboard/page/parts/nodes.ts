@@ -1,6 +1,6 @@
 import type { NodeOverview, Overview } from '@holdfast/protocol';
-import { bytes, count, duration, exactTime, millis, percent, rate } from '../markup/figures.ts';
-import { type Child, vnode } from '../markup/piece.ts';
+import { bytes, count, duration, exactTime, millis, percent, rate } from '../markup/format.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
 import { unknown } from './exact.ts';
 import { dashboardUrl } from './node-links.ts';
 import { type Column, type Row, table } from './table.ts';

@@ -1,5 +1,5 @@
-import type { ApiError } from '../feeds/ask.ts';
-import { type Child, vnode } from '../markup/piece.ts';
+import type { ApiError } from '../feeds/call-api.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
 
 /** Shows an error message and its hint. */
 export function refused({ message, hint }: ApiError): Child {

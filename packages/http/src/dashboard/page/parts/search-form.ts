@@ -1,4 +1,4 @@
-import { type Child, vnode } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
 import { type ConditionedPage, conditionsAddress } from '../pages/address.ts';
 
 const labels = {

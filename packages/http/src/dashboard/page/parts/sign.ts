@@ -1,4 +1,4 @@
-import { type Child, vnode } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
 
 export type Level = 'good' | 'notice' | 'warning' | 'bad' | 'unknown';
 

@@ -1,4 +1,4 @@
-import { type Child, vnode } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
 
 export interface Column {
   readonly name: string;

@@ -1,4 +1,4 @@
-import { type Child, vnode } from '../markup/piece.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
 import { listAddress } from '../pages/address.ts';
 
 /** Each tag links to the sessions that have it. */

@@ -1,6 +1,6 @@
 import type { ClientTraffic, TokenTraffic } from '@holdfast/protocol';
-import { bytes, percent, rate } from '../markup/figures.ts';
-import { type Child, vnode } from '../markup/piece.ts';
+import { bytes, percent, rate } from '../markup/format.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
 import { conditionsAddress } from '../pages/address.ts';
 import { type Row, table } from './table.ts';
 

@@ -1,7 +1,7 @@
 import type { Overview } from '@holdfast/protocol';
 import type { ClusterFeed } from '../feeds/cluster-feed.ts';
-import { duration, many } from '../markup/figures.ts';
-import { type Child, vnode } from '../markup/piece.ts';
+import { duration, many } from '../markup/format.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
 import { command } from './command.ts';
 import { otherDashboards } from './node-links.ts';
 import { type Level, sign } from './sign.ts';

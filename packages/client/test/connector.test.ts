@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { ClusterTime } from '../src/cluster-time.ts';
+import { Connection } from '../src/connection.ts';
+import { Connector, type ConnectorOptions } from '../src/connector.ts';
+import { systemEnvironment } from '../src/environment.ts';
+import { NodeList } from '../src/node-list.ts';
+
+describe('the connector', () => {
+  const { open } = Connection;
+  afterEach(() => {
+    Connection.open = open;
+  });
+
+  it('dials again if a connection is lost between its handshake and its adoption', async () => {
+    let dials = 0;
+    Connection.open = async (_dialler, address) => {
+      const welcome = { clusterId: 'c', logTimeMs: 1 };
+      const opened = { address, welcome, identity: {}, openedAtMs: 0, memberAddresses: [], close: async () => {} };
+      return { ...opened, draining: ++dials === 1 } as unknown as Connection;
+    };
+    const adopted = await new Promise<Connection>((onReady) => {
+      const [environment, time] = [systemEnvironment(), new ClusterTime(() => 0)];
+      const options = {
+        environment,
+        nodes: new NodeList(['a:1'], undefined),
+        identity: () => ({}),
+        time,
+        events: { onReady },
+      };
+      new Connector(options as unknown as ConnectorOptions).ensureConnected();
+    });
+    assert.deepEqual([adopted.draining, dials], [false, 2]);
+  });
+});

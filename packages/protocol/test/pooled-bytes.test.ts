@@ -1,0 +1,13 @@
+import assert from 'node:assert/strict';
+import { pooledBytes, pooledCopy } from '../src/bytes/pooled-bytes.ts';
+
+describe('passing bytes', () => {
+  it('never overlap, also after somebody has asked for a size that is none', () => {
+    const before = pooledCopy(Uint8Array.of(1));
+    for (const sizeBytes of [Number.NaN, -1, 0.5]) assert.throws(() => pooledBytes(sizeBytes), RangeError);
+    assert.deepEqual(
+      [before, pooledCopy(Uint8Array.of(2)), pooledBytes(1)].map(([byte]) => byte),
+      [1, 2, 0],
+    );
+  });
+});

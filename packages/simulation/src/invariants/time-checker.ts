@@ -1,0 +1,210 @@
+import { allThresholds } from '@holdfast/base';
+import { sinceVersion } from '@holdfast/protocol';
+import type { NodeId, Term } from '@holdfast/raft';
+import type { Replica } from '@holdfast/replica';
+import type { Incarnation } from '../cluster/incarnation.ts';
+import { type MachineClock, WALL_START_MS } from '../cluster/machine-clock.ts';
+import type { FaultKind } from '../faults/kinds.ts';
+import { Violation } from './violation.ts';
+
+/** A wall clock counts as wrong if its error exceeds this. */
+const WRONG_MS = 1_000;
+/** Log time runs at most this much faster or slower than real time. */
+const SLEW_MAX = 0.1;
+/** Replaces `SLEW_MAX` if a machine's clocks may run at twice their speed. */
+const DRIFTING_SLEW_MAX = 1.2;
+/** A first leader takes its time from wall clocks, and a later one from frames, which may be late. */
+const EARLY_MS_MAX = 2 * WRONG_MS;
+const LATE_MS_MAX = 5_000;
+/** The length of a sleep is known to about a second. */
+const SLEEP_ERROR_MS = 2_000;
+
+/** A step that the cluster has announced, and the log time until which its wall offset is known to have held. */
+interface Recorded {
+  readonly offsetMs: number;
+  untilMs: number;
+}
+
+interface Process {
+  readonly clock: MachineClock;
+  readonly incarnation: Incarnation;
+  readonly startedAtMs: number;
+  /** The processes that had ended when this one started. */
+  readonly ended: ReadonlySet<Incarnation>;
+  /** The latest term in which it has led or followed, or 0. */
+  term: Term;
+}
+
+/** A stopped cluster has elected its first leader. */
+interface Start {
+  /** When that leader's process began. */
+  readonly sinceMs: number;
+  readonly quorum: number;
+  /** For each voter that has run since then, the errors that its wall clock has had. */
+  clocks: readonly (readonly number[])[];
+}
+
+interface Measurement {
+  /** Log time minus true time. */
+  readonly aheadMs: number;
+  readonly atMs: number;
+  /** The time of the last entry, and the number of recorded offsets. */
+  readonly entryMs: number;
+  readonly steps: number;
+  /** The cluster starts since this measurement. */
+  readonly starts: Start[];
+}
+
+/**
+ * Checks the promises of `docs/reference/clock-rules.md` by true time. Sessions and tokens expire by the leader's time, so one
+ * ends early or late by as much as that time gains or loses on true time during its life. Between any two moments, only
+ * slewing may explain that. The exception is a start of the whole cluster, which may move the time as far as the true
+ * errors of the clocks explain. Whether there was such a start follows from which processes ran, not from what they claim.
+ */
+export class TimeChecker {
+  readonly #processes = new Map<NodeId, Process>();
+  #electedTerm: Term = 0;
+  #appliedIndex = 0;
+  #logTimeMs = 0;
+  #current: Recorded = { offsetMs: 0, untilMs: 0 };
+  readonly #history = [this.#current];
+  #steppedBackAtMs = Number.NEGATIVE_INFINITY;
+  /** A state of version 5 stores neither the time of a step nor the offset before the step. */
+  #hasRunVersion5 = false;
+  #last: Measurement | undefined;
+  /** How early and how late a session could end now, beyond the slewing, if it was stored at the worst moment. */
+  #earlyMs = 0;
+  #lateMs = 0;
+  #isInDoubt = false;
+  /** A first leader reads the clocks shortly after its election, so steps count until it has chosen its time. */
+  readonly #clockReaders = new Map<Replica, () => void>();
+
+  /** Wrong clocks at a start may have moved log time, so a workload cannot tell when its sessions expire. */
+  get isInDoubt(): boolean {
+    return this.#isInDoubt;
+  }
+
+  noteProcess(replica: Replica, clock: MachineClock, incarnation: Incarnation, realMs: number): void {
+    const ended = new Set(
+      [...this.#processes.values()].flatMap((other) => (other.incarnation.isAlive ? [] : other.incarnation)),
+    );
+    this.#processes.set(replica.raft.id, { clock, incarnation, startedAtMs: realMs, ended, term: 0 });
+    if (this.#last !== undefined) return;
+    // The check begins anew after a recovery, but log time continues from the survivor's state.
+    const { logTimeMs: entryMs, wallOffsetMs, stepBack } = replica.machine;
+    this.#current = { offsetMs: stepBack?.fromOffsetMs ?? 0, untilMs: 0 };
+    this.#history.splice(0, 1, this.#current);
+    this.observe(replica);
+    const aheadMs = Math.max(entryMs - WALL_START_MS - realMs, clock.wallErrorMs - wallOffsetMs);
+    this.#last = { aheadMs, atMs: realMs, entryMs, steps: this.#history.length, starts: [] };
+  }
+
+  /** A node has begun to lead or follow. The cluster was stopped if a quorum of its voters has not seen the last leader. */
+  noteLeader(replica: Replica, incarnation: Incarnation): void {
+    const { raft, machine } = replica;
+    const own = this.#processes.get(raft.id);
+    if (own?.incarnation !== incarnation) return;
+    if (raft.isLeader && own.term === 0) {
+      const voters = machine.conf.voters.flatMap((id) => this.#processes.get(id) ?? []);
+      const present = voters.filter((voter) => !own.ended.has(voter.incarnation));
+      const running = present.filter(
+        (voter) => voter.incarnation.isAlive && voter.term >= Math.max(1, this.#electedTerm),
+      );
+      const quorum = (voters.length >> 1) + 1;
+      if (present.length - running.length >= quorum || machine.version < sinceVersion.timeTerm) {
+        const start: Start = { sinceMs: own.startedAtMs, quorum, clocks: [] };
+        const readClocks = (): void => {
+          start.clocks = present.map(({ clock }) => clock.wallErrorsSince(own.startedAtMs));
+          this.#isInDoubt ||= start.clocks.flat().some((errorMs) => Math.abs(errorMs) > WRONG_MS);
+          if (replica.clusterClock.term >= raft.term || !raft.isLeader) this.#clockReaders.delete(replica);
+        };
+        this.#clockReaders.set(replica, readClocks);
+        readClocks();
+        this.#last?.starts.push(start);
+        this.#isInDoubt ||= this.#history.length > 1;
+      }
+    }
+    own.term = raft.term;
+    this.#electedTerm = Math.max(this.#electedTerm, raft.term);
+  }
+
+  /** Call after every event that has reached a node. */
+  noteEvent(replica: Replica): void {
+    this.#clockReaders.get(replica)?.();
+  }
+
+  /** Call after a node has applied entries. */
+  observe({ machine }: Replica): void {
+    this.#hasRunVersion5 ||= machine.version === sinceVersion.wallOffset;
+    if (machine.appliedIndex <= this.#appliedIndex) return;
+    this.#appliedIndex = machine.appliedIndex;
+    this.#logTimeMs = machine.logTimeMs;
+    if (machine.wallOffsetMs < this.#current.offsetMs) this.#steppedBackAtMs = machine.logTimeMs;
+    if (machine.wallOffsetMs !== this.#current.offsetMs) {
+      this.#current = { offsetMs: machine.wallOffsetMs, untilMs: 0 };
+      this.#history.push(this.#current);
+    }
+    this.#current.untilMs = machine.logTimeMs;
+  }
+
+  /** @param timeMs the time by which a serving leader now computes TTLs @throws {Violation} */
+  check(timeMs: number, realMs: number, faults: ReadonlySet<FaultKind>): void {
+    const aheadMs = timeMs - WALL_START_MS - realMs;
+    if (this.#last !== undefined) {
+      const [leastMs, mostMs] = this.#explainedMs(this.#last, realMs);
+      const gainMs = aheadMs - Math.min(Math.max(aheadMs, leastMs), mostMs);
+      const slewMs = (realMs - this.#last.atMs) * (faults.has('clock-drift') ? DRIFTING_SLEW_MAX : SLEW_MAX);
+      this.#earlyMs = Math.max(0, this.#earlyMs + gainMs - slewMs);
+      this.#lateMs = Math.max(0, this.#lateMs - gainMs - slewMs);
+    }
+    this.#last = { aheadMs, atMs: realMs, entryMs: this.#logTimeMs, steps: this.#history.length, starts: [] };
+    const hiddenMs = Math.max(...[...this.#processes.values()].map(({ clock }) => clock.hiddenSleepMs));
+    const sleepMs = faults.has('sleep') ? SLEEP_ERROR_MS + hiddenMs : 0;
+    const isEarly = this.#earlyMs > EARLY_MS_MAX + sleepMs;
+    if (!isEarly && this.#lateMs <= LATE_MS_MAX + sleepMs) return;
+    const error = isEarly ? `${Math.round(this.#earlyMs)} ms early` : `${Math.round(this.#lateMs)} ms late`;
+    throw new Violation('sessions expire on time', `sessions end ${error}, beyond what slewing and the clocks explain`);
+  }
+
+  /** The range of log time minus true time that the starts since the last measurement explain. */
+  #explainedMs({ aheadMs, entryMs, steps, starts }: Measurement, realMs: number): [leastMs: number, mostMs: number] {
+    if (starts.length === 0) return [aheadMs, aheadMs];
+    const trueMs = WALL_START_MS + realMs;
+    const offsetsMs = this.#history.slice(steps - 1).map(({ offsetMs }) => offsetMs);
+    const recentMs = allThresholds().find(({ name }) => name === 'sessions.recentStepMs')?.value ?? 0;
+    // After a recent step back, real downtime may be forgiven, up to the size of the step.
+    const mayForgive = this.#hasRunVersion5 || entryMs - this.#steppedBackAtMs < recentMs;
+    const highestMs = Math.max(...offsetsMs, ...(mayForgive ? this.#history.map(({ offsetMs }) => offsetMs) : []));
+    let [leastMs, mostMs] = [aheadMs, aheadMs];
+    for (const { sinceMs, quorum, clocks } of starts) {
+      // Clocks that only return to a recent offset must not expire sessions.
+      const recent = this.#history.slice(0, steps).filter(({ untilMs }, index) => {
+        return trueMs + mostMs + WRONG_MS - untilMs < recentMs && (index === 0 || !this.#hasRunVersion5);
+      });
+      const returnMs = Math.max(...recent.map(({ offsetMs }) => offsetMs), Math.min(...offsetsMs));
+      // The fastest quorum may decide by its median. That is the later of two if the earlier is behind the last entry.
+      const lastEntryMs = Math.min(this.#logTimeMs - WALL_START_MS - sinceMs, mostMs) + Math.max(...offsetsMs);
+      const mayIgnore = Math.min(...clocks.flat()) < lastEntryMs - 0.9 * WRONG_MS;
+      const fastestMs = clocks.map((errorsMs) => Math.max(...errorsMs)).sort((a, b) => b - a);
+      mostMs = Math.max(mostMs, (fastestMs[(mayIgnore ? quorum - 1 : quorum) >> 1] ?? 0) - returnMs);
+      // Any slow clock may decide, except a single one that is behind the last entry.
+      const dead = clocks.find(
+        (errorsMs) => trueMs + Math.max(...errorsMs) - Math.min(...offsetsMs) < entryMs - WRONG_MS,
+      );
+      const slowMs = Math.min(...clocks.filter((errorsMs) => errorsMs !== dead || clocks.length === 1).flat());
+      leastMs = Math.min(leastMs, Math.max(slowMs - highestMs, entryMs - trueMs));
+    }
+    return [leastMs, mostMs];
+  }
+}
+
+/** Must come true after the faults: no majority of the voters has its clocks on one side of any node's cluster time. */
+export function followsClocks(nodes: readonly { readonly clock: MachineClock; readonly replica: Replica }[]): boolean {
+  const voters = nodes.filter(({ replica }) => replica.machine.conf.voters.includes(replica.raft.id));
+  return nodes.every(({ replica: { machine, clusterClock } }) => {
+    const timeMs = clusterClock.nowMs() + machine.wallOffsetMs;
+    const isMajority = (side: number): boolean =>
+      voters.filter(({ clock }) => side * (clock.wallMs - timeMs) > WRONG_MS).length > voters.length / 2;
+    return machine.version < sinceVersion.wallOffset || !(isMajority(1) || isMajority(-1));
+  });
+}
