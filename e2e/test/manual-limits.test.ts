@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { legacyLimits, limits } from '../../packages/protocol/src/index.ts';
 import {
-  changedMembersMax,
-  keyBytesMax,
-  messageBytesMax,
-  requestBytesMax,
-  writtenKeysMax,
+  CHANGED_MEMBERS_MAX,
+  KEY_BYTES_MAX,
+  MESSAGE_BYTES_MAX,
+  REQUEST_BYTES_MAX,
+  WRITTEN_KEYS_MAX,
 } from '../../packages/redis/src/protocol/limits.ts';
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
@@ -28,7 +28,7 @@ function constant(module: string, name: string): number {
 
 function limitsInCode(): Record<string, string> {
   const luaMs = (file: string, ticks: string) =>
-    constant(file, ticks) * constant('redis/lua/time-limit', 'defaultTickMs');
+    constant(file, ticks) * constant('redis/lua/time-limit', 'DEFAULT_TICK_MS');
   const tokens = 'protocol/operations/cluster/tokens';
   return {
     'Session ID': size(limits.idBytesMax),
@@ -37,7 +37,7 @@ function limitsInCode(): Record<string, string> {
     [`Fields or members of a value over ${size(legacyLimits.valueBytesMax)}`]: count(limits.largeValueMembersMax),
     'Items in a value, at all levels': count(limits.valueItemsMax),
     'Nesting, client': count(limits.valueLevelsMax),
-    'Nesting, HTTP and CLI': count(constant('api-json/read-json', 'depthMax')),
+    'Nesting, HTTP and CLI': count(constant('api-json/read-json', 'DEPTH_MAX')),
     'User name': size(limits.userBytesMax),
     Tags: `${limits.tagsMax}, each ${size(limits.tagBytesMax)}`,
     'TTL, lifetime': years(limits.ttlMsMax),
@@ -50,42 +50,42 @@ function limitsInCode(): Record<string, string> {
     'Value returned by `take`': size(limits.takeBytesMax),
     'List page': `${count(limits.listLimitMax)} sessions or ${size(limits.listPageBytesMax)}`,
     'HTTP URL and headers': size(constant('http/http-port', 'HEAD_BYTES_MAX')),
-    Key: size(keyBytesMax),
-    Request: size(requestBytesMax),
+    Key: size(KEY_BYTES_MAX),
+    Request: size(REQUEST_BYTES_MAX),
     Transaction: [
       size(limits.transactionBytesMax),
-      `${count(constant('redis/connection/transaction', 'commandsMax'))} commands`,
+      `${count(constant('redis/connection/transaction', 'COMMANDS_MAX'))} commands`,
     ].join(', '),
-    'Buffered pipeline': size(constant('redis/connection/client-socket', 'pipelineBytesMax')),
-    Reply: size(constant('redis/protocol/limits', 'replyBytesMax')),
-    'Pub/sub message': size(messageBytesMax),
-    'Lua source': size(constant('redis/commands/scripts', 'scriptBytesMax')),
-    'Lua execution': `${luaMs('redis/lua/time-limit', 'baseTicks')} to ${luaMs('redis/execution/stalls', 'stallTicksMax')} ms, ${constant('redis/lua/machine', 'memoryMiB')} MiB`,
-    'Keys changed by one atomic write': count(writtenKeysMax),
-    'Members changed by one atomic write': count(changedMembersMax),
+    'Buffered pipeline': size(constant('redis/connection/client-socket', 'PIPELINE_BYTES_MAX')),
+    Reply: size(constant('redis/protocol/limits', 'REPLY_BYTES_MAX')),
+    'Pub/sub message': size(MESSAGE_BYTES_MAX),
+    'Lua source': size(constant('redis/commands/scripts', 'SCRIPT_BYTES_MAX')),
+    'Lua execution': `${luaMs('redis/lua/time-limit', 'BASE_TICKS')} to ${luaMs('redis/execution/stalls', 'STALL_TICKS_MAX')} ms, ${constant('redis/lua/lua-vm', 'MEMORY_MIB')} MiB`,
+    'Keys changed by one atomic write': count(WRITTEN_KEYS_MAX),
+    'Members changed by one atomic write': count(CHANGED_MEMBERS_MAX),
     'Members read by one command': [
-      count(constant('redis/commands/collections/work-limit', 'visitedMembersMax')),
-      size(constant('redis/commands/collections/work-limit', 'visitedBytesMax')),
+      count(constant('redis/commands/collections/work-limit', 'VISITED_MEMBERS_MAX')),
+      size(constant('redis/commands/collections/work-limit', 'VISITED_BYTES_MAX')),
     ].join(', '),
     'Members of a collection': count(limits.collectionMembersMax),
     'Size of a collection': size(limits.collectionBytesMax),
-    'Keys listed inside a script or transaction': count(constant('redis/execution/leader', 'listedKeysMax')),
-    'Keys watched by one connection': count(constant('redis/commands/transactions', 'watchedKeysMax')),
-    'New values held by a script or transaction': size(constant('redis/execution/memory-use', 'newBytesMax')),
-    'Connection replies in one transaction': size(constant('redis/connection/transaction', 'deferredBytesMax')),
+    'Keys listed inside a script or transaction': count(constant('redis/execution/leader', 'LISTED_KEYS_MAX')),
+    'Keys watched by one connection': count(constant('redis/commands/transactions', 'WATCHED_KEYS_MAX')),
+    'New values held by a script or transaction': size(constant('redis/execution/memory-use', 'NEW_BYTES_MAX')),
+    'Connection replies in one transaction': size(constant('redis/connection/transaction', 'DEFERRED_BYTES_MAX')),
     'Data read and written by one atomic write': size(limits.commandWorkBytesMax),
     'Data in the events of one write': size(limits.eventDataBytesPerCommandMax),
     'Work of one log entry': size(limits.entryWorkBytesMax),
     'Connections per node': [
       `${count(2 ** 30 / 8 / constant('frontend/resources/connection-limits', 'NATIVE_BYTES'))} native per GiB`,
       `${count(constant('http/http-port', 'CONNECTIONS_MAX'))} HTTP`,
-      `${count(constant('redis/redis-port', 'connectionsMax'))} Redis`,
+      `${count(constant('redis/redis-port', 'CONNECTIONS_MAX'))} Redis`,
     ].join(', '),
     Shards: count(limits.shardsMax),
-    Tokens: count(constant(tokens, 'tokensMax')),
-    'Token prefix': size(constant(tokens, 'prefixBytesMax')),
-    'Token validity': years(constant(tokens, 'validMsMax')),
-    Quotas: count(constant('protocol/operations/cluster/quotas', 'quotasMax')),
+    Tokens: count(constant(tokens, 'TOKENS_MAX')),
+    'Token prefix': size(constant(tokens, 'PREFIX_BYTES_MAX')),
+    'Token validity': years(constant(tokens, 'VALID_MS_MAX')),
+    Quotas: count(constant('protocol/operations/cluster/quotas', 'QUOTAS_MAX')),
     'ID or key': size(legacyLimits.idBytesMax),
     Value: size(legacyLimits.valueBytesMax),
     'Atomic write': `${size(legacyLimits.commandBytesMax)}, ${limits.txnOperationsMax} keys`,

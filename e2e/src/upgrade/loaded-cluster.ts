@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { watch } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { machineVersionMax } from '../../../packages/protocol/src/machine-versions.ts';
+import { MACHINE_VERSION_MAX } from '../../../packages/protocol/src/machine-versions.ts';
 import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
 import { type ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { freePort } from '../free-port.ts';
@@ -135,7 +135,7 @@ export class LoadedCluster implements AsyncDisposable {
 }
 
 export async function untilSwitched(nodes: readonly NodeProcess[]): Promise<void> {
-  const line = `switched to state machine version ${machineVersionMax}`;
+  const line = `switched to state machine version ${MACHINE_VERSION_MAX}`;
   await until('the switch is logged', async () => nodes.every(({ stderr }) => stderr.includes(line)), TIMEOUT_MS);
 }
 

@@ -24,7 +24,7 @@ interface MembersDocument {
 }
 
 /** The Redis listener stores a field name that is not plain text as this character, then one character per byte. */
-const binaryFieldPrefix = '\u0011';
+const BINARY_FIELD_PREFIX = '\u0011';
 
 const documents: Readonly<Record<CollectionKind, (member: CollectionMember, index: number) => MemberDocument>> = {
   hash: ({ name, value }) => ({ field: fieldJson(String(decodeStored(name))), value: toJson(decodeStored(value)) }),
@@ -65,5 +65,5 @@ function bytesJson(bytes: Uint8Array): unknown {
 }
 
 function fieldJson(name: string): unknown {
-  return name.startsWith(binaryFieldPrefix) ? bytesJson(Buffer.from(name.slice(1), 'latin1')) : name;
+  return name.startsWith(BINARY_FIELD_PREFIX) ? bytesJson(Buffer.from(name.slice(1), 'latin1')) : name;
 }

@@ -5,7 +5,7 @@ import { findLostNumber } from './json-numbers.ts';
 import { findJsonProblem } from './json-problem.ts';
 import { decodeText, utf16Error } from './utf8-text.ts';
 
-const depthMax = 200;
+const DEPTH_MAX = 200;
 
 /**
  * @param bytes UTF-8, with an optional byte-order mark
@@ -80,7 +80,7 @@ function checkStorable(value: unknown, source: string, depth: number): void {
     );
   }
   if (typeof value !== 'object' || value === null) return;
-  if (depth >= depthMax) throw invalid(`${source} is nested deeper than ${depthMax} levels`, 'store a flatter value');
+  if (depth >= DEPTH_MAX) throw invalid(`${source} is nested deeper than ${DEPTH_MAX} levels`, 'store a flatter value');
   if (Array.isArray(value)) {
     for (const part of value) checkStorable(part, source, depth + 1);
     return;

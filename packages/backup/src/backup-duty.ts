@@ -1,8 +1,8 @@
-import { type ClusterStatus, isStalled, type NodeStatus, stalledMs } from '@holdfast/protocol';
+import { type ClusterStatus, isStalled, type NodeStatus, STALLED_MS } from '@holdfast/protocol';
 
-const graceMsMin = 3_000;
-const graceMsMax = 60_000;
-const clockDifferenceMsMax = 60_000;
+const GRACE_MS_MIN = 3_000;
+const GRACE_MS_MAX = 60_000;
+const CLOCK_DIFFERENCE_MS_MAX = 60_000;
 /** The inputs from which a node decides whether to take a scheduled backup. */
 export interface BackupDuty {
   /** This node's peer ID. */
@@ -29,19 +29,19 @@ export function isBackupDue({ nodes }: ClusterStatus, { peerId, everyMs, sinceMs
   const began = isNotAhead(sinceMs, nowMs) ? sinceMs : 0;
   const times = nodes.flatMap(({ backup }) => backup?.timeMs ?? []).filter((timeMs) => isNotAhead(timeMs, nowMs));
   const dueMs = times.length === 0 ? began : Math.max(...times) + everyMs;
-  const stalledAtMs = hanging.map(({ backup }) => (backup?.runningMs ?? 0) + stalledMs);
+  const stalledAtMs = hanging.map(({ backup }) => (backup?.runningMs ?? 0) + STALLED_MS);
   // Turns also count from the start or the stall, so that a long overdue backup is not taken by all nodes at once.
   return nowMs >= Math.max(dueMs, began, ...stalledAtMs) + turn * graceMs(everyMs);
 }
 
 /** Whether `timeMs` is not in the future, allowing for clock skew between nodes. */
 export function isNotAhead(timeMs: number, nowMs: number): boolean {
-  return timeMs <= nowMs + clockDifferenceMsMax;
+  return timeMs <= nowMs + CLOCK_DIFFERENCE_MS_MAX;
 }
 
 /** How long a node waits before it retries a failed backup, or takes over another node's turn. */
 export function graceMs(everyMs: number): number {
-  return Math.min(Math.max(everyMs / 4, graceMsMin), graceMsMax);
+  return Math.min(Math.max(everyMs / 4, GRACE_MS_MIN), GRACE_MS_MAX);
 }
 
 function byTurn(left: NodeStatus, right: NodeStatus): number {

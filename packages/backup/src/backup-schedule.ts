@@ -1,7 +1,7 @@
 /** Scheduled backups. They run as a client outside the node's thread, so they cost it no more than any other reader. */
 import { setTimeout } from 'node:timers/promises';
 import { formatTime } from '@holdfast/base';
-import { type BackupStatus, invalid, isRequestError, isStalled, problemOf, stalledMs } from '@holdfast/protocol';
+import { type BackupStatus, invalid, isRequestError, isStalled, problemOf, STALLED_MS } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
 import { graceMs, isBackupDue, isNotAhead } from './backup-duty.ts';
 import type { BackupSeries, TakenInSeries } from './backup-series.ts';
@@ -10,7 +10,7 @@ import type { BackedUpNode, BackupClient, BackupLog } from './ports.ts';
 const POLL_MS_MIN = 200;
 const POLL_MS_MAX = 5_000;
 /** An aborted backup ends within this time, unless its disk hangs. */
-const stopMsMax = 1_000;
+const STOP_MS_MAX = 1_000;
 /** The minimum interval between progress reports to the node. */
 const REPORT_EVERY_MS = 10_000;
 
@@ -48,7 +48,7 @@ export class BackupSchedule {
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#ports.client.close();
-    await Promise.race([this.#running, setTimeout(stopMsMax, undefined, { ref: false })]);
+    await Promise.race([this.#running, setTimeout(STOP_MS_MAX, undefined, { ref: false })]);
   }
 
   async #run(): Promise<void> {
@@ -85,7 +85,7 @@ export class BackupSchedule {
     const { series, client, everyMs, nowMs, log } = this.#ports;
     const timeMs = nowMs();
     this.#updateStatus({ runningMs: timeMs });
-    const watchdog = setInterval(() => this.#warnOfStall(), stalledMs).unref();
+    const watchdog = setInterval(() => this.#warnOfStall(), STALLED_MS).unref();
     try {
       this.#report(await series.take(client, () => this.#onProgress()));
       this.#updateStatus({ timeMs, runningMs: null, problem: null, warning: await series.warning() });

@@ -1,7 +1,7 @@
 /** A series of backup chains, one per subdirectory. A chain is a full backup followed by incremental parts. */
 import { access } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { problemOf, RequestError, stalledMs } from '@holdfast/protocol';
+import { problemOf, RequestError, STALLED_MS } from '@holdfast/protocol';
 import { type BackupPart, describeStorageFailure, StorageError, wallTimeOf } from '@holdfast/storage';
 import { isNotAhead } from './backup-duty.ts';
 import { bytesOf, checkPath, type KeyOptions, lockBackup, openBackup } from './backup-files.ts';
@@ -14,7 +14,7 @@ import { backupsBelow, nameOf } from './series-names.ts';
 import { releaseHold, type TakenPart, takePart } from './take-part.ts';
 
 /** A restore reads a whole chain, so a new chain starts when the incremental parts outgrow both this and the full part. */
-const followingBytesMin = 16 * 1_048_576;
+const FOLLOWING_BYTES_MIN = 16 * 1_048_576;
 /** A new chain also starts after this many parts. */
 const PARTS_MAX = 1_000;
 
@@ -153,7 +153,7 @@ export class BackupSeries {
     const nowMs = this.#options.nowMs();
     if (this.#locked?.path !== path || !isNotAhead(this.#locked.sinceMs, nowMs))
       this.#locked = { path, sinceMs: nowMs };
-    return nowMs - this.#locked.sinceMs >= stalledMs;
+    return nowMs - this.#locked.sinceMs >= STALLED_MS;
   }
 
   async #newest(): Promise<string | undefined> {
@@ -172,7 +172,7 @@ function exists(path: string): Promise<boolean> {
 function isTooLong(parts: readonly BackupPart[]): boolean {
   const [full, ...following] = parts;
   if (full === undefined) return false;
-  return parts.length >= PARTS_MAX || bytesOf(following) >= Math.max(full.bytes, followingBytesMin);
+  return parts.length >= PARTS_MAX || bytesOf(following) >= Math.max(full.bytes, FOLLOWING_BYTES_MIN);
 }
 
 /**

@@ -3,9 +3,9 @@ import { setTimeout } from 'node:timers/promises';
 import type { BackupDirectory } from '@holdfast/storage';
 
 /** The interval at which every byte of the current chain is verified again. */
-const bytesEveryMs = 24 * 3_600_000;
+const BYTES_EVERY_MS = 24 * 3_600_000;
 /** Limits the read rate, to leave disk bandwidth for other work. */
-const bytesPerSecond = 32 * 1_048_576;
+const BYTES_PER_SECOND = 32 * 1_048_576;
 
 export class ChainCheck {
   /** The chain that was last fully verified or written, and when. */
@@ -24,7 +24,7 @@ export class ChainCheck {
   async check(path: string, backup: BackupDirectory, nowMs: number, onProgress: () => void): Promise<void> {
     await backup.checkSizes();
     const { path: readPath, atMs = 0 } = this.#read ?? {};
-    if (readPath === path && Math.abs(nowMs - atMs) < bytesEveryMs) return;
+    if (readPath === path && Math.abs(nowMs - atMs) < BYTES_EVERY_MS) return;
     for (const part of backup.links) await backup.checkBytes(part, throttled(onProgress));
     this.passed(path, nowMs);
   }
@@ -35,7 +35,7 @@ function throttled(onProgress: () => void): (sizeBytes: number) => Promise<void>
   return async (sizeBytes) => {
     onProgress();
     const nowMs = performance.now();
-    nextMs = Math.max(nextMs, nowMs) + (sizeBytes * 1_000) / bytesPerSecond;
+    nextMs = Math.max(nextMs, nowMs) + (sizeBytes * 1_000) / BYTES_PER_SECOND;
     if (nextMs - nowMs > 1) await setTimeout(nextMs - nowMs);
   };
 }

@@ -2,11 +2,11 @@
 import { describe, type Failure, isRequestError, RequestError, type RestoreOutcome } from '@holdfast/protocol';
 import type { BackupClient, ProgressSink, RestoreHost } from './ports.ts';
 
-const pollMs = 5_000;
-const pauseMs = 100;
+const POLL_MS = 5_000;
+const PAUSE_MS = 100;
 /** Give up after two minutes in which no node reports that it is busy. */
-const unansweredPollsMax = 120_000 / pollMs;
-const pollsMax = (6 * 3_600_000) / pollMs;
+const UNANSWERED_POLLS_MAX = 120_000 / POLL_MS;
+const POLLS_MAX = (6 * 3_600_000) / POLL_MS;
 
 /**
  * Commits the staged chunks and waits until they are applied.
@@ -26,15 +26,15 @@ export async function commitRestore(
   const query = { type: 'restore-status', restoreId } as const;
   /** The error of a repeated commit. It is final if the restore is still staging at the next poll. */
   let refusal: Failure | undefined;
-  for (let polls = 0, unanswered = 0; polls < pollsMax && unanswered < unansweredPollsMax; polls += 1) {
+  for (let polls = 0, unanswered = 0; polls < POLLS_MAX && unanswered < UNANSWERED_POLLS_MAX; polls += 1) {
     unanswered += 1;
     try {
-      const outcome = await client.execute<'restore-status'>(query, { timeoutMs: pollMs });
+      const outcome = await client.execute<'restore-status'>(query, { timeoutMs: POLL_MS });
       if (outcome.state === 'done') return outcome;
       if (outcome.state === 'unknown') break;
       if (refusal !== undefined) throw new RequestError(refusal);
       // The first commit was lost or is still in flight. Repeating it is safe, because only one can take effect.
-      await commit(pollMs);
+      await commit(POLL_MS);
     } catch (error) {
       const failure = failureOf(error);
       if (failure === refusal) throw error;
@@ -42,7 +42,7 @@ export async function commitRestore(
       if (failure.code === 'VALIDATION') refusal = failure;
       progress.waiting?.(failure.code === 'NOT_READY' ? failure.problem : describe(failure));
     }
-    await sleep(pauseMs);
+    await sleep(PAUSE_MS);
   }
   throw new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: restoreId });
 }

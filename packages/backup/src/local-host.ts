@@ -6,7 +6,7 @@ import { Keyring, MasterKey, noCompression, openEngine } from '@holdfast/storage
 import type { RestoreHost, ScratchEngine } from './ports.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 
-const keyBytes = 32;
+const KEY_BYTES = 32;
 
 export const localHost: RestoreHost = {
   nowMs: () => Date.now(),
@@ -26,7 +26,7 @@ async function openScratchEngine(): Promise<ScratchEngine> {
       backend: 'disk',
       directory: join(directory.path, 'engine'),
       compression: noCompression,
-      sealing: { keyring: new Keyring([new MasterKey(randomBytes(keyBytes))]) },
+      sealing: { keyring: new Keyring([new MasterKey(randomBytes(KEY_BYTES))]) },
     });
     return { engine, close: () => engine.close().finally(() => directory.remove()) };
   } catch (error) {

@@ -1,6 +1,6 @@
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { invalid, recoveryRevisionGap } from '@holdfast/protocol';
+import { invalid, RECOVERY_REVISION_GAP } from '@holdfast/protocol';
 import type { BackupDirectory } from '@holdfast/storage';
 import { type KeyOptions, linksOf, lockBackup, openBackup } from './backup-files.ts';
 import type { BackupClient, BackupLog, ProgressSink } from './ports.ts';
@@ -45,7 +45,7 @@ export async function removeOldBackups(options: RemovalOptions, progress: Progre
     if (backup === undefined) continue;
     const chain = linksOf(backup, path);
     // A recovery skips revisions. Half the gap suffices, because a backup can be ahead of the recovered node.
-    const precedesRecovery = keptRevision - (chain.at(-1) ?? chain[0]).revision > recoveryRevisionGap / 2;
+    const precedesRecovery = keptRevision - (chain.at(-1) ?? chain[0]).revision > RECOVERY_REVISION_GAP / 2;
     const isKept = whole < keep || (precedesRecovery && (await salvageRevisionOf(client)) !== 0);
     if (!isKept) old.unshift(path);
     else if (await isWhole(backup)) {

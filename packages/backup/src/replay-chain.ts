@@ -7,7 +7,7 @@ import type { ProgressSink, ReplaySource } from './ports.ts';
 import type { RestorePoint } from './restore-point.ts';
 
 /** The state machine is flushed when it has this many dirty bytes. */
-const flushBytes = 64 * 1_048_576;
+const FLUSH_BYTES = 64 * 1_048_576;
 const byteOrderMark = Buffer.from('\ufeff');
 
 /** A state machine on a scratch engine. */
@@ -130,7 +130,7 @@ async function applyParts(
       return;
     }
     if (machine.restores.isMoving) await machine.restores.finish(() => false);
-    if (machine.dirtyBytes >= flushBytes) await machine.flush();
+    if (machine.dirtyBytes >= FLUSH_BYTES) await machine.flush();
     bytes += payload.length;
     progress.at(index - point.full.index, `${formatBytes(bytes)}  link ${part.number}`);
     if (index === part.index && machine.revision < point.revisionMax) compare(replay, part);

@@ -22,7 +22,7 @@ export interface PointOptions {
   readonly warn?: ((warning: string) => void) | undefined;
 }
 
-const steppedWarning =
+const STEPPED_WARNING =
   "the members' clocks were stepped during this backup, and --at counts back from the time that they showed at its end; " +
   'if the cluster restarted with wrong clocks meanwhile, use --to-revision';
 
@@ -40,7 +40,7 @@ export function restorePoint(parts: BackupLinks, { at, toRevision, warn }: Point
   if (at !== undefined) {
     refuseOutside('--at', at, wallTimeOf(full, last), wallTimeOf(last), formatTime);
     const { wallOffsetMs = 0 } = last;
-    if (parts.some((part) => (part.wallOffsetMs ?? 0) !== wallOffsetMs)) warn?.(steppedWarning);
+    if (parts.some((part) => (part.wallOffsetMs ?? 0) !== wallOffsetMs)) warn?.(STEPPED_WARNING);
     const timeMsMax = at - wallOffsetMs;
     // The comparison is strict, because the next part may begin with entries of the same time.
     return { ...endless, replayed: upTo(incremental, ({ logTimeMs }) => logTimeMs > timeMsMax), timeMsMax };

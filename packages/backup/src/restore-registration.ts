@@ -8,10 +8,10 @@ import { restoreIdleMs } from '@holdfast/sessions';
 import type { BackupClient, RestoreHost } from './ports.ts';
 
 const timeout = { timeoutMs: 60_000 };
-const renewalsPerIdlePeriod = 4;
-const attemptMs = 2_000;
+const RENEWALS_PER_IDLE_PERIOD = 4;
+const ATTEMPT_MS = 2_000;
 /** Enough attempts to outlast an idle restore's timeout several times. */
-const attemptsMax = 100;
+const ATTEMPTS_MAX = 100;
 /** How a cluster before state machine version 5 refuses `restore-copy`. */
 const unsupported: readonly FailureCode[] = ['NOT_SUPPORTED', 'UPGRADE_REQUIRED'];
 
@@ -90,9 +90,9 @@ export class Registration {
     for (let attempt = 1; isChanged && this.#isRecorded; attempt += 1) {
       await this.#requireOpen();
       try {
-        return await this.begin({ timeoutMs: attemptMs });
+        return await this.begin({ timeoutMs: ATTEMPT_MS });
       } catch (error) {
-        if (!isRequestError(error) || attempt === attemptsMax) throw error;
+        if (!isRequestError(error) || attempt === ATTEMPTS_MAX) throw error;
       }
       // The copy reveals whether the cluster records deletions. If not, there is no reason to wait.
       if (attempt === 1) await this.copy();
@@ -112,7 +112,7 @@ export class Registration {
 
   async #renewUntil(stop: AbortSignal): Promise<void> {
     while (this.#isRecorded) {
-      await this.#host.sleep(restoreIdleMs.value / renewalsPerIdlePeriod, stop);
+      await this.#host.sleep(restoreIdleMs.value / RENEWALS_PER_IDLE_PERIOD, stop);
       if (stop.aborted) return;
       // If the restore is no longer open, the next step reports that.
       await this.copy().catch(() => {});

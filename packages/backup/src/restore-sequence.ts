@@ -9,7 +9,7 @@
  */
 import { formatTime, Threshold } from '@holdfast/base';
 import { invalid, isRequestError, type RestoreOutcome } from '@holdfast/protocol';
-import { latestExpiryIn, type RestoreChunk, revisionOfOtherCluster, tombstoneKeptMs } from '@holdfast/sessions';
+import { latestExpiryIn, REVISION_OF_OTHER_CLUSTER, type RestoreChunk, TOMBSTONE_KEPT_MS } from '@holdfast/sessions';
 import { type BackupDirectory, type BackupPart, wallTimeOf } from '@holdfast/storage';
 import { type BackupLinks, bytesOf } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink, type RestoreHost } from './ports.ts';
@@ -23,8 +23,8 @@ import { shiftBetween, shifted, timeOf } from './time-shift.ts';
 import { verifyParts } from './verify-parts.ts';
 
 /** The approximate cost of a merge, per session and per byte of data. */
-const mergeSessionsPerSecond = 35_000;
-const mergeBytesPerSecond = 100_000_000;
+const MERGE_SESSIONS_PER_SECOND = 35_000;
+const MERGE_BYTES_PER_SECOND = 100_000_000;
 /** A longer merge first copies the existing sessions, which takes time and disk space but blocks nothing. */
 const blockingMergeMs = new Threshold('backup.blockingMergeMs', 100, [0, 1]);
 
@@ -155,7 +155,7 @@ function lastPartOf({ full, replayed }: RestorePoint): BackupPart {
 
 function deletedAfterOf(revision: number, isOtherCluster: boolean, options: RestoreOptions): number | null {
   if (options.includeDeleted) return null;
-  return isOtherCluster ? revisionOfOtherCluster : revision;
+  return isOtherCluster ? REVISION_OF_OTHER_CLUSTER : revision;
 }
 
 async function verifyAndReplay(run: Run, parts: BackupLinks, point: RestorePoint): Promise<StateAtPoint> {
@@ -206,7 +206,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
     signal?.throwIfAborted();
     progress.waiting?.('until its upgrade is complete, the cluster takes a minute to accept the restore point');
   });
-  const seconds = state.sessions / mergeSessionsPerSecond + state.sizeBytes / mergeBytesPerSecond;
+  const seconds = state.sessions / MERGE_SESSIONS_PER_SECOND + state.sizeBytes / MERGE_BYTES_PER_SECOND;
   const plan = {
     mayBlock: !blockingMergeMs.isReachedBy(1_000 * seconds),
     onBlocking: () => options.warn?.(blockingWarning(seconds)),
@@ -267,8 +267,8 @@ function blockingWarning(seconds: number): string {
 function warnOfUndoneLogouts({ host, isOtherCluster, options: { warn } }: Run, backupTimeMs: number): void {
   if (isOtherCluster) {
     warn?.(`the backup is from another cluster: logouts and deletions after ${formatTime(backupTimeMs)} are undone`);
-  } else if (host.nowMs() - backupTimeMs > tombstoneKeptMs) {
-    const until = formatTime(host.nowMs() - tombstoneKeptMs);
+  } else if (host.nowMs() - backupTimeMs > TOMBSTONE_KEPT_MS) {
+    const until = formatTime(host.nowMs() - TOMBSTONE_KEPT_MS);
     warn?.(`sessions without an expiry are restored even if they were deleted between the backup and ${until}`);
   }
 }

@@ -7,10 +7,10 @@ import type { BackupClient, ProgressSink, RestoreHost } from './ports.ts';
 import type { Registration } from './restore-registration.ts';
 
 /** Enough to keep the cluster busy. Other writes queue behind these bytes. */
-const inFlightBytesMax = 1_500_000;
+const IN_FLIGHT_BYTES_MAX = 1_500_000;
 const timeout = { timeoutMs: 60_000 };
 /** Shorter than the idle minute after which another restore may replace this one. */
-const sweepTimeoutMs = 30_000;
+const SWEEP_TIMEOUT_MS = 30_000;
 
 interface UploadPorts {
   readonly client: BackupClient;
@@ -82,7 +82,7 @@ async function copyExisting(
  * @returns whether the sweep is complete
  */
 export async function sweep(client: BackupClient): Promise<boolean> {
-  return client.execute<'stats'>({ type: 'stats' }, { timeoutMs: sweepTimeoutMs }).then(
+  return client.execute<'stats'>({ type: 'stats' }, { timeoutMs: SWEEP_TIMEOUT_MS }).then(
     () => true,
     () => false,
   );
@@ -103,7 +103,7 @@ class Upload {
   async add(chunk: Uint8Array): Promise<void> {
     this.#inFlight.push({ number: this.count, chunk, reply: awaitedLater(this.#send(this.count, chunk)) });
     this.count += 1;
-    await this.drain(inFlightBytesMax);
+    await this.drain(IN_FLIGHT_BYTES_MAX);
   }
 
   /** Waits until at most `bytesMax` are unacknowledged. */

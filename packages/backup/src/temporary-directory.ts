@@ -12,7 +12,7 @@ export interface TemporaryDirectory {
 }
 
 /** Holds the name of its directory, so that neither a user's directory nor a renamed copy is ever removed. */
-const markerFile = 'temporary';
+const MARKER_FILE = 'temporary';
 const removal = { recursive: true, force: true, maxRetries: 5 } as const;
 
 /**
@@ -29,7 +29,7 @@ export async function temporaryDirectory(prefix: string): Promise<TemporaryDirec
   process.once('exit', removeNow);
   // The lock marks the directory as in use. If locking fails, other processes merely never clean it up.
   const lock = await acquireLock(path).catch(() => undefined);
-  await writeFile(join(path, markerFile), basename(path)).catch(() => undefined);
+  await writeFile(join(path, MARKER_FILE), basename(path)).catch(() => undefined);
   // Best effort, in the background.
   removeAbandoned(prefix).catch(() => {});
   return {
@@ -67,7 +67,7 @@ async function isOwn(path: string): Promise<boolean> {
 
 /** A directory is abandoned if it or its node subdirectories have lock files, and none of those locks is held. */
 async function isAbandoned(path: string): Promise<boolean> {
-  if ((await readFile(join(path, markerFile), 'utf8').catch(() => '')) !== basename(path)) return false;
+  if ((await readFile(join(path, MARKER_FILE), 'utf8').catch(() => '')) !== basename(path)) return false;
   const below = await readdir(path);
   const locked = [path, ...below.map((name) => join(path, name))].filter((one) => existsSync(join(one, 'lock')));
   for (const one of locked) {

@@ -6,7 +6,7 @@ import type { BackupClient } from './ports.ts';
 type ClusterTime = Answers['time'];
 
 /** Correct clocks differ by no more than this. */
-const agreementMs = 1_000;
+const AGREEMENT_MS = 1_000;
 
 export async function timeOf(client: BackupClient): Promise<ClusterTime | undefined> {
   try {
@@ -23,7 +23,7 @@ export function shiftBetween(backup: ClusterTime, target: ClusterTime | undefine
   const shiftMs = backup.wallOffsetMs - (target?.wallOffsetMs ?? 0);
   // A backup from the future was taken with clocks that were ahead. It counts as taken now.
   const mostMs = (target?.logTimeMs ?? Number.POSITIVE_INFINITY) - backup.logTimeMs;
-  return shiftMs > mostMs + agreementMs ? mostMs : shiftMs;
+  return shiftMs > mostMs + AGREEMENT_MS ? mostMs : shiftMs;
 }
 
 export async function* shifted(chunks: AsyncIterable<RestoreChunk>, shiftMs: number): AsyncGenerator<RestoreChunk> {

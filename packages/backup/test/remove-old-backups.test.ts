@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { recoveryRevisionGap } from '@holdfast/protocol';
+import { RECOVERY_REVISION_GAP } from '@holdfast/protocol';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { lockBackup } from '../src/backup-files.ts';
 import { BackupSeries } from '../src/backup-series.ts';
@@ -48,7 +48,7 @@ describe('old backups', () => {
   });
 
   function salvage(): void {
-    cluster.revisionOffset += recoveryRevisionGap;
+    cluster.revisionOffset += RECOVERY_REVISION_GAP;
     cluster.salvageRevision = cluster.revisionOffset;
   }
 

@@ -1,6 +1,6 @@
 /** The order of a restore's steps, against a real state machine with an injected clock. */
 import assert from 'node:assert/strict';
-import { type Command, invalid, machineVersionMax, RequestError, type RestoreStatusQuery } from '@holdfast/protocol';
+import { type Command, invalid, MACHINE_VERSION_MAX, RequestError, type RestoreStatusQuery } from '@holdfast/protocol';
 import type { BackupDirectory } from '@holdfast/storage';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { openBackup } from '../src/backup-files.ts';
@@ -46,7 +46,13 @@ describe('the steps of a restore', () => {
   async function startAt(version: number): Promise<void> {
     target = await FakeCluster.start();
     target.apply(1, { type: 'allocate-member', peerId: 'p', nonce: 'n', name: 'n1', address: 'a' });
-    target.apply(1, { type: 'update-member', nodeId: 1, name: 'n1', address: 'a', machineVersion: machineVersionMax });
+    target.apply(1, {
+      type: 'update-member',
+      nodeId: 1,
+      name: 'n1',
+      address: 'a',
+      machineVersion: MACHINE_VERSION_MAX,
+    });
     target.apply(1, { type: 'set-version', version });
     for (let i = 0; i < 5; i++) target.store(1, 'kept');
   }

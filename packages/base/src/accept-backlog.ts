@@ -8,9 +8,9 @@ const { setImmediate } = globalThis;
 const monotonicMs = performance.now.bind(performance);
 
 /** The longest delay of deferred work: one heartbeat interval, because heartbeats are deferred too. */
-const drainMsMax = 100;
+const DRAIN_MS_MAX = 100;
 /** This many consecutive accepts count as a flood. */
-const floodAccepts = 32;
+const FLOOD_ACCEPTS = 32;
 
 let isDraining = false;
 let hasAccepted = false;
@@ -33,7 +33,7 @@ export function isAccepting(): boolean {
 
 /** Whether connections have been arriving faster than they are accepted. */
 export function isAcceptFlood(): boolean {
-  return isDraining && acceptsInRow >= floodAccepts;
+  return isDraining && acceptsInRow >= FLOOD_ACCEPTS;
 }
 
 /** Runs `work` now, or after the connections that are arriving. */
@@ -43,7 +43,7 @@ export function afterAccepts(work: () => void): void {
 }
 
 /** Accepting lasts no longer than other work has had since the last drain, so a flood takes at most half the time. */
-function drain(untilMs = monotonicMs() + Math.min(drainMsMax, monotonicMs() - drainedAtMs)): void {
+function drain(untilMs = monotonicMs() + Math.min(DRAIN_MS_MAX, monotonicMs() - drainedAtMs)): void {
   const nowMs = monotonicMs();
   if (hasAccepted && nowMs < untilMs) {
     hasAccepted = false;

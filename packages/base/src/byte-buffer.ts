@@ -1,14 +1,14 @@
 const noBytes: Uint8Array = new Uint8Array(0);
 const noView = viewOf(noBytes);
 /** Up to this length a loop is faster than creating a subarray. */
-const loopBytesMax = 48;
+const LOOP_BYTES_MAX = 48;
 
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 export function copyBytes(source: Uint8Array, from: number, to: number, target: Uint8Array, at: number): void {
-  if (to - from > loopBytesMax) target.set(to - from === source.length ? source : source.subarray(from, to), at);
+  if (to - from > LOOP_BYTES_MAX) target.set(to - from === source.length ? source : source.subarray(from, to), at);
   else for (let i = from; i < to; i += 1) target[at + i - from] = source[i] as number;
 }
 

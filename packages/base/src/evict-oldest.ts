@@ -1,8 +1,8 @@
 /** Evicts in order of age with two scans and constant memory. Redis caches and quotas use it. */
 
 /** Each bucket is this much wider than the previous one. */
-const growth = 1.1;
-const stepMs = 100;
+const GROWTH = 1.1;
+const STEP_MS = 100;
 
 /** The items that may be evicted. A weight is in the limit's unit: bytes, or 1 for each item. */
 export interface EvictionCandidates<Item> {
@@ -28,7 +28,7 @@ export async function evictOldest<Item>(
   const buckets: number[] = [];
   let totalWeight = 0;
   await candidates.visit((ageMs, weight) => {
-    const step = Math.floor(Math.log(1 + Math.max(0, ageMs) / stepMs) / Math.log(growth));
+    const step = Math.floor(Math.log(1 + Math.max(0, ageMs) / STEP_MS) / Math.log(GROWTH));
     buckets[step] = (buckets[step] ?? 0) + weight;
     totalWeight += weight;
   });
@@ -50,5 +50,5 @@ export async function evictOldest<Item>(
 }
 
 function startOf(step: number): number {
-  return stepMs * (growth ** step - 1);
+  return STEP_MS * (GROWTH ** step - 1);
 }

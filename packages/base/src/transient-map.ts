@@ -1,4 +1,4 @@
-const setsPerMapMin = 256;
+const SETS_PER_MAP_MIN = 256;
 
 /**
  * A map for entries that live only milliseconds. A `Map` in V8's old generation leaves its discarded hash tables there,
@@ -23,7 +23,7 @@ export class TransientMap<Key, Value> {
 
   set(key: Key, value: Value): void {
     this.#sets += 1;
-    if (this.#sets > setsPerMapMin + 2 * this.#map.size) {
+    if (this.#sets > SETS_PER_MAP_MIN + 2 * this.#map.size) {
       this.#map = new Map(this.#map);
       this.#sets = 0;
     }

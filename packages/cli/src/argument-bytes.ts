@@ -5,7 +5,7 @@
 import { textOfBytes } from '@holdfast/protocol';
 import { usageError } from './parse.ts';
 
-const mark = '\ufffd';
+const MARK = '\ufffd';
 
 /**
  * @param argv the arguments as decoded by Node.js
@@ -13,12 +13,12 @@ const mark = '\ufffd';
  * @throws {RequestError} VALIDATION for an argument that is not UTF-8
  */
 export function refuseOtherEncodings(argv: readonly string[], commandLine: () => Uint8Array | undefined): void {
-  if (!argv.some((argument) => argument.includes(mark))) return;
+  if (!argv.some((argument) => argument.includes(MARK))) return;
   const words = wordsOf(commandLine()).slice(-argv.length);
   for (const [i, argument] of argv.entries()) {
     const word = words[i];
     // A U+FFFD that the user really typed is valid.
-    if (!argument.includes(mark) || (word !== undefined && textOfBytes(word) !== undefined)) continue;
+    if (!argument.includes(MARK) || (word !== undefined && textOfBytes(word) !== undefined)) continue;
     throw usageError(
       `the argument "${argument}" is not UTF-8 text`,
       'switch the terminal or calling script to UTF-8; for binary data, use --raw with a pipe or @FILE',

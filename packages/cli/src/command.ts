@@ -8,17 +8,17 @@ import { Output } from './output.ts';
 import { packageTokenFile } from './package-secret.ts';
 import { addressList, durationOption, pathOption, usageError } from './parse.ts';
 import { readSecrets } from './token-file.ts';
-import { version } from './version.ts';
+import { VERSION } from './version.ts';
 
-export const defaultPort = 7_400;
-const defaultNode = `127.0.0.1:${defaultPort}`;
+export const DEFAULT_PORT = 7_400;
+const DEFAULT_NODE = `127.0.0.1:${DEFAULT_PORT}`;
 
 /** Creates a subcommand. It accepts `--version` but not `-V`, because a session ID may begin with `-V`. */
 export function newCommand(io: Io, name: string): Command {
   return baseCommand(io, name)
     .addOption(new Option('--version').hideHelp())
     .on('option:version', () => {
-      io.stdout.write(`${version}\n`);
+      io.stdout.write(`${VERSION}\n`);
       throw new ExitWith(exitCodes.ok);
     });
 }
@@ -51,7 +51,7 @@ export interface ClusterOptions {
 
 export function clusterCommand(io: Io, name: string): Command {
   return newCommand(io, name)
-    .option('--node <addr,...>', `nodes to connect to, as HOST:PORT (or HOLDFAST_NODE; default ${defaultNode})`)
+    .option('--node <addr,...>', `nodes to connect to, as HOST:PORT (or HOLDFAST_NODE; default ${DEFAULT_NODE})`)
     .option('--json', 'print the result as JSON')
     .addOption(
       new Option('--timeout <duration>', 'request timeout')
@@ -99,7 +99,7 @@ export async function withClient(io: Io, options: ClusterOptions, action: Client
 
 export function nodesOf({ env }: Io, { node }: ClusterOptions): readonly string[] {
   return node === undefined
-    ? addressList('HOLDFAST_NODE', env.HOLDFAST_NODE || defaultNode)
+    ? addressList('HOLDFAST_NODE', env.HOLDFAST_NODE || DEFAULT_NODE)
     : addressList('--node', node);
 }
 

@@ -5,7 +5,7 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
  * full collection, and makes each pause longer. V8 takes a third of this for each semi-space.
  */
 export const YOUNG_GENERATION_MB = 24;
-const V8_FLAGS = [
+const v8Flags = [
   // The live heap is only about 20 MB. By default, 8 MB of network buffers would start a full collection, every second.
   '--heap-growing-percent=200',
   // A burst of requests that waited must not teach V8 that all requests live long.
@@ -17,7 +17,7 @@ const V8_FLAGS = [
 
 /** Sets up V8 for a node or proxy. The flags apply to the whole process. */
 export function tuneGarbageCollector(): void {
-  setFlagsFromString(V8_FLAGS.join(' '));
+  setFlagsFromString(v8Flags.join(' '));
 }
 
 /**

@@ -6,7 +6,7 @@ import { asTyped, shellWord } from './command-name.ts';
 import { exitCodes } from './exit-codes.ts';
 import { printable } from './format.ts';
 import type { Io } from './io.ts';
-import { anyPort, type JsonLine, LocalProcess, NodeFailed } from './local-process.ts';
+import { ANY_PORT, type JsonLine, LocalProcess, NodeFailed } from './local-process.ts';
 import { usageError } from './parse.ts';
 
 export interface LocalClusterOptions {
@@ -26,8 +26,8 @@ interface LocalNode {
   readonly child: LocalProcess;
 }
 
-const pollMs = 50;
-const votersTimeoutMs = 60_000;
+const POLL_MS = 50;
+const VOTERS_TIMEOUT_MS = 60_000;
 
 export class LocalCluster {
   readonly nodes: readonly LocalNode[];
@@ -58,7 +58,7 @@ export class LocalCluster {
         name,
         // The level must be `info`, because the first election is logged at that level.
         args: ['start', '--name', name, '--data', data, '--listen', address, '--log-level', 'info', ...joining],
-        redis: overlaps ? anyPort : `127.0.0.1:${redisPort + index}`,
+        redis: overlaps ? ANY_PORT : `127.0.0.1:${redisPort + index}`,
         portOption: '--redis-port',
         onReady: (ready) => {
           const dashboard = ready.http === undefined ? undefined : `http://${ready.http}`;
@@ -126,14 +126,14 @@ export class LocalCluster {
     const voters = ({ nodes }: ClusterStatus): number =>
       nodes.filter(({ role }) => role === 'leader' || role === 'follower').length;
     try {
-      const deadlineMs = this.#io.nowMs() + votersTimeoutMs;
+      const deadlineMs = this.#io.nowMs() + VOTERS_TIMEOUT_MS;
       while (voters(await client.execute<'status'>({ type: 'status' })) < nodes.length) {
         if (this.#stopping) return;
         if (this.#io.nowMs() > deadlineMs) {
-          const problem = `not all ${nodes.length} nodes became voters within ${votersTimeoutMs / 1000} s`;
+          const problem = `not all ${nodes.length} nodes became voters within ${VOTERS_TIMEOUT_MS / 1000} s`;
           throw new NodeFailed(problem, 'NOT_READY', 'see holdfast status', exitCodes.notReady);
         }
-        await new Promise((resolve) => setTimeout(resolve, pollMs));
+        await new Promise((resolve) => setTimeout(resolve, POLL_MS));
       }
     } finally {
       await client.close();

@@ -35,7 +35,7 @@ export interface LocalProcessOptions {
   onExit(report: string | undefined): void;
 }
 
-export const anyPort = '127.0.0.1:0';
+export const ANY_PORT = '127.0.0.1:0';
 
 export class LocalProcess {
   readonly name: string;
@@ -70,7 +70,7 @@ export class LocalProcess {
       this.#io.stderr.write(
         `warning: ${this.redis} is not available, so ${this.name} uses another Redis port; see ${this.#options.portOption}\n`,
       );
-      this.redis = anyPort;
+      this.redis = ANY_PORT;
       await this.#spawn();
     }
   }

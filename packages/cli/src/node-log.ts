@@ -4,7 +4,7 @@ import { printable } from './format.ts';
 import type { Io, LogLevel, NodeSettings } from './io.ts';
 
 /** Log lines are dropped while this many bytes await the reader of stderr, to bound the node's memory. */
-const backlogBytesMax = 1_048_576;
+const BACKLOG_BYTES_MAX = 1_048_576;
 /** These actions are always logged, because a point-in-time restore that undoes one needs its timestamp. */
 const massDeletions: ReadonlySet<unknown> = new Set(['flushall', 'flushdb', 'delete-matching']);
 
@@ -32,7 +32,7 @@ export function nodeLogger(io: Pick<Io, 'stderr' | 'nowMs'>, lowest: LogLevel, j
   };
   return (level, message, fields = {}) => {
     if (logLevels.indexOf(level) < from && !isAudited(fields)) return;
-    if (dropped === 0 && (io.stderr.backlogBytes ?? 0) < backlogBytesMax) print(level, message, fields);
+    if (dropped === 0 && (io.stderr.backlogBytes ?? 0) < BACKLOG_BYTES_MAX) print(level, message, fields);
     else if (++dropped === 1) void io.stderr.caughtUp().then(reportDropped);
   };
 }

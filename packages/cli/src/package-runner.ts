@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
-const pollMs = 250;
+const POLL_MS = 250;
 const runner = /^(\S*node\S* )?(\S*\/)?(npm|npx|pnpm|pnpx|yarn|bunx?)(-cli)?(\.[cm]?js)?( |$)/;
 const shell = /^(\S*\/)?(sh|dash|bash|ash|zsh) -c /;
 /** Matches the background operator `&`, but not `&&`, `>&` or `&>`. Background jobs may outlive the runner. */
@@ -30,7 +30,7 @@ export function onRunnerEnd(listener: () => void): void {
       listener();
     }
     endedBefore = ended;
-  }, pollMs);
+  }, POLL_MS);
   timer.unref();
 }
 

@@ -10,9 +10,9 @@ import { StopSignals } from './stop-signals.ts';
 import { openScreen } from './top/screen.ts';
 
 /** Time that a child process gets to shut down before it is killed. */
-const stopGraceMs = 60_000;
+const STOP_GRACE_MS = 60_000;
 /** How long a process that has to end waits for readers that have stalled. */
-const readerGraceMs = 2_000;
+const READER_GRACE_MS = 2_000;
 
 export interface ProcessIo extends Io {
   /** Flushes the output. @returns the exit code, changed to a failure if the result could not be written */
@@ -42,7 +42,7 @@ export function processIo(): ProcessIo {
     onUserSignal: (listener) => void process.on('SIGUSR2', listener),
     end: async (exitCode) => {
       // A node that has failed must exit too, so that its supervisor can restart it.
-      const givenUp = (hasNode ? Promise.resolve() : signals.requested).then(() => sleep(readerGraceMs, undefined));
+      const givenUp = (hasNode ? Promise.resolve() : signals.requested).then(() => sleep(READER_GRACE_MS, undefined));
       const problem = await Promise.race([stdout.end(), givenUp]);
       const isLost = problem !== undefined && exitCode === exitCodes.ok && !signals.isRequested;
       if (isLost) stderr.write(`error: the result could not be written: ${problem}\n`);
@@ -109,7 +109,7 @@ function spawnNode(args: readonly string[]): NodeProcess {
     stop: () => {
       // Sent as a message, because on Windows every signal kills. Sending to an exited child fails harmlessly.
       child.send('SIGTERM', () => {});
-      const timer = setTimeout(() => child.kill('SIGKILL'), stopGraceMs);
+      const timer = setTimeout(() => child.kill('SIGKILL'), STOP_GRACE_MS);
       child.once('exit', () => clearTimeout(timer));
     },
   };

@@ -3,9 +3,9 @@ import { Command, CommanderError } from 'commander';
 import { refuseOtherEncodings } from './argument-bytes.ts';
 import { baseCommand } from './command.ts';
 import { commandTable, helpGroupOf } from './command-table.ts';
-import { ExitWith, exitCodes, exitCodesText, isExitWith } from './exit-codes.ts';
+import { EXIT_CODES_TEXT, ExitWith, exitCodes, isExitWith } from './exit-codes.ts';
 import type { Io } from './io.ts';
-import { version } from './version.ts';
+import { VERSION } from './version.ts';
 
 /** @param argv what follows the program's name */
 export async function run(argv: readonly string[], io: Io): Promise<number> {
@@ -44,11 +44,11 @@ async function programFor(argv: readonly string[], io: Io): Promise<Command> {
   const wanted = commandIn(argv);
   const program = baseCommand(io, 'holdfast')
     .description('A fault-tolerant session store, replicated with Raft.')
-    .version(version, '-V, --version', 'print the version')
+    .version(VERSION, '-V, --version', 'print the version')
     .usage('COMMAND [options]')
     .commandsGroup(helpGroupOf('help'))
     .helpCommand('help [command]', 'show help for a command')
-    .addHelpText('after', `\n${exitCodesText}\n\nRun holdfast COMMAND --help for the options of a command.`);
+    .addHelpText('after', `\n${EXIT_CODES_TEXT}\n\nRun holdfast COMMAND --help for the options of a command.`);
   for (const entry of commandTable) {
     const command = entry.name === wanted ? await entry.load(io) : new Command(entry.name);
     program.addCommand(command.summary(entry.summary).helpGroup(helpGroupOf(entry.name)));

@@ -6,7 +6,7 @@ import { reasonOf } from '@holdfast/storage';
 import { checkSecretFile } from '@holdfast/storage/key-file';
 import { usageError } from './parse.ts';
 
-const tokenBytesMax = 4_096;
+const TOKEN_BYTES_MAX = 4_096;
 
 /**
  * Reads a token, ignoring surrounding whitespace and a byte-order mark.
@@ -20,7 +20,8 @@ export async function readToken(path: string, warn: (warning: string) => void, h
     const { refusal, warning } = checkSecretFile(path, stats);
     if (refusal !== undefined) throw usageError(`the token file ${path}: ${refusal.problem}`, refusal.hint);
     const { size } = stats;
-    if (size > tokenBytesMax) throw usageError(`the token file ${path} is larger than ${tokenBytesMax} bytes`, hint);
+    if (size > TOKEN_BYTES_MAX)
+      throw usageError(`the token file ${path} is larger than ${TOKEN_BYTES_MAX} bytes`, hint);
     // Invalid UTF-8 is rejected, because lossy decoding could map two secrets to the same text.
     const token = decodeText(await file.readFile(), `the token file ${path}`).trim();
     if (token === '') throw usageError(`the token file ${path} is empty`, hint);
@@ -30,7 +31,7 @@ export async function readToken(path: string, warn: (warning: string) => void, h
     if (error instanceof RequestError) throw error;
     throw usageError(
       `cannot read the token file ${path}: ${reasonOf(error)}`,
-      isDenied(error) ? accessHint(hint === clientHint) : hint,
+      isDenied(error) ? accessHint(hint === CLIENT_HINT) : hint,
     );
   }
 }
@@ -46,7 +47,7 @@ export type Secrets = readonly [current: Uint8Array] | readonly [current: Uint8A
 export async function readSecrets(
   path: string,
   warn: (warning: string) => void,
-  hint: string = clientHint,
+  hint: string = CLIENT_HINT,
 ): Promise<Secrets> {
   const nextPath = `${path}.next`;
   // Read FILE.next first, so that a concurrent rename to FILE cannot hide the new secret.
@@ -61,14 +62,14 @@ export async function readSecrets(
 
 /** @throws {RequestError} VALIDATION, also for a token: its holder would gain all rights */
 export async function readRootSecrets(path: string, warn: (warning: string) => void): Promise<Secrets> {
-  const secrets = await readSecrets(path, warn, rootSecretHint);
+  const secrets = await readSecrets(path, warn, ROOT_SECRET_HINT);
   const at = secrets.findIndex((secret) => tokenNameOf(secret) !== null);
   if (at < 0) return secrets;
   throw usageError(`${path}${at > 0 ? '.next' : ''} contains a client token`, "a node needs the cluster's root secret");
 }
 
-const clientHint = "specify a file that contains a token, or a copy of the cluster's root secret";
-const rootSecretHint =
+const CLIENT_HINT = "specify a file that contains a token, or a copy of the cluster's root secret";
+const ROOT_SECRET_HINT =
   "copy the cluster's root secret to this file; only for a new cluster, generate it once with: openssl rand -hex 32";
 
 function isDenied(error: unknown): boolean {

@@ -7,11 +7,11 @@ import type { Io } from './io.ts';
 import { usageError } from './parse.ts';
 
 /** JSON text may be longer than the stored value, because of whitespace and escapes. */
-const inputBytesMax = 8 * limits.valueBytesMax;
-const argumentSource = 'the value';
+const INPUT_BYTES_MAX = 8 * limits.valueBytesMax;
+const ARGUMENT_SOURCE = 'the value';
 
 /** After this long, the user is told that the command is waiting for standard input. */
-const noticeAfterMs = 500;
+const NOTICE_AFTER_MS = 500;
 
 export interface InputOptions {
   /** Return the bytes without parsing them as JSON. */
@@ -44,14 +44,14 @@ async function readBytes(
     return { bytes: await readInputFile(argument.slice(1)), source: `the file ${argument.slice(1)}` };
   }
   if (argument !== undefined && argument !== '-') {
-    return { bytes: new TextEncoder().encode(argument), source: argumentSource };
+    return { bytes: new TextEncoder().encode(argument), source: ARGUMENT_SOURCE };
   }
   if (argument === undefined && io.stdin.isTTY) throw noValue();
   const notice = setTimeout(() => {
     if (options.json !== true) io.stderr.write('reading the value from standard input until end of file\n');
-  }, noticeAfterMs);
-  const bytes = await io.stdin.readAll(inputBytesMax).finally(() => clearTimeout(notice));
-  if (bytes === undefined) throw tooLarge('the session data', inputBytesMax + 1, limits.valueBytesMax);
+  }, NOTICE_AFTER_MS);
+  const bytes = await io.stdin.readAll(INPUT_BYTES_MAX).finally(() => clearTimeout(notice));
+  if (bytes === undefined) throw tooLarge('the session data', INPUT_BYTES_MAX + 1, limits.valueBytesMax);
   if (argument === undefined && bytes.length === 0) throw noValue();
   return { bytes, source: 'standard input' };
 }
@@ -64,7 +64,7 @@ async function readInputFile(path: string): Promise<Uint8Array> {
   try {
     await using file = await open(path);
     const { size } = await file.stat();
-    if (size > inputBytesMax) throw tooLarge('the session data', size, limits.valueBytesMax);
+    if (size > INPUT_BYTES_MAX) throw tooLarge('the session data', size, limits.valueBytesMax);
     return await file.readFile();
   } catch (error) {
     if (error instanceof RequestError) throw error;
@@ -74,13 +74,13 @@ async function readInputFile(path: string): Promise<Uint8Array> {
 
 /** @throws {RequestError} VALIDATION naming line and column */
 function parseJson(bytes: Uint8Array, source: string, { raw }: InputOptions): unknown {
-  if (source === argumentSource && /^'[[{"]/.test(Buffer.from(bytes.subarray(0, 2)).toString())) {
+  if (source === ARGUMENT_SOURCE && /^'[[{"]/.test(Buffer.from(bytes.subarray(0, 2)).toString())) {
     throw usageError(
       `${source} begins with a single quote that the shell did not remove`,
       'in this shell, write "{\\"a\\":1}", or use @FILE',
     );
   }
-  const quotes = source === argumentSource ? `inside the shell's quotes: '"text"'` : `around it: "text"`;
+  const quotes = source === ARGUMENT_SOURCE ? `inside the shell's quotes: '"text"'` : `around it: "text"`;
   // `raw` is undefined for commands that have no --raw option.
   const otherwise = `a JSON string needs double quotes ${quotes}${raw === undefined ? '' : '; use --raw to store raw bytes'}`;
   return readJson(bytes, source, otherwise);

@@ -8,7 +8,7 @@ import { openBackup } from '../../backup/src/backup-files.ts';
 import { takePart } from '../../backup/src/take-part.ts';
 import { FakeCluster } from '../../backup/test/fake-cluster.ts';
 import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
-import { revisionOfOtherCluster } from '../../sessions/src/index.ts';
+import { REVISION_OF_OTHER_CLUSTER } from '../../sessions/src/index.ts';
 import { ProgressBar } from '../src/backup/progress-bar.ts';
 import { FakeIo } from './fake-io.ts';
 
@@ -162,7 +162,7 @@ describe('restoring a backup', () => {
     });
     const { stderr } = await io.run(['restore', directory, '--merge']);
     const begin = io.requests.map(({ request }) => request).find((request) => request.type === 'restore-begin');
-    assert.equal(begin?.deletedAfter, revisionOfOtherCluster);
+    assert.equal(begin?.deletedAfter, REVISION_OF_OTHER_CLUSTER);
     assert.match(stderr, /deleted in this cluster: 2; --include-deleted restores/);
   });
 

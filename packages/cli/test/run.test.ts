@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { commandTable } from '../src/command-table.ts';
-import { version } from '../src/version.ts';
+import { VERSION } from '../src/version.ts';
 import { FakeIo } from './fake-io.ts';
 
 describe('command line', () => {
   it('knows the version of its package', async () => {
     const manifest = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
-    assert.equal(version, manifest.version);
-    assert.equal((await new FakeIo().run('version')).stdout, `holdfast ${version}\n`);
-    assert.equal((await new FakeIo().run('--version')).stdout, `${version}\n`);
-    assert.equal(JSON.parse((await new FakeIo().run('version --json')).stdout).version, version);
+    assert.equal(VERSION, manifest.version);
+    assert.equal((await new FakeIo().run('version')).stdout, `holdfast ${VERSION}\n`);
+    assert.equal((await new FakeIo().run('--version')).stdout, `${VERSION}\n`);
+    assert.equal(JSON.parse((await new FakeIo().run('version --json')).stdout).version, VERSION);
   });
 
   it('lists the common commands and options first, and the others as advanced', async () => {

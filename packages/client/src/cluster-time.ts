@@ -3,7 +3,7 @@
 import type { Operation, SessionMetadata } from '@holdfast/protocol';
 
 /** The minimum interval between samples, since the offset changes little. */
-const learnEveryMs = 1_000;
+const LEARN_EVERY_MS = 1_000;
 /** Operations whose `lastAccessedAt` is the time at which they were served. */
 const reportingTime: readonly Operation[] = ['get', 'store', 'touch', 'patch'];
 
@@ -42,7 +42,7 @@ export class ClusterTime {
 
   /** @param atMs on the monotonic clock */
   wantsSample(atMs: number): boolean {
-    return atMs - this.#learnedAtMs >= learnEveryMs;
+    return atMs - this.#learnedAtMs >= LEARN_EVERY_MS;
   }
 
   /** Samples a response, if its operation reports the time. */

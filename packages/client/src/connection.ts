@@ -17,8 +17,8 @@ import {
   limits,
   operationCodes,
   problemOf,
+  REQUEST_HEAD_BYTES,
   RequestError,
-  requestHeadBytes,
   timeouts,
   type Welcome,
   type WireReply,
@@ -31,11 +31,11 @@ import type { Identity } from './identity.ts';
 import { isMovable, Liveness } from './liveness.ts';
 import type { OpenRequest } from './open-request.ts';
 
-const clientProtocol = '/holdfast/client/1';
+const CLIENT_PROTOCOL = '/holdfast/client/1';
 /** Frames are split at this size, so that the node can reply before the last request has arrived. */
-const frameBytes = 1_048_576;
+const FRAME_BYTES = 1_048_576;
 /** While this much is queued on the channel, further requests wait in the client. */
-const queuedBytesMax = 2 * 1_048_576;
+const QUEUED_BYTES_MAX = 2 * 1_048_576;
 /** The limit for request bytes in flight. A node refuses more than 16 MiB from one client. */
 const IN_FLIGHT_BYTES_MAX = 12 * 1_048_576;
 
@@ -62,10 +62,10 @@ export interface ConnectionOptions {
 }
 
 /** No request has this number. */
-const probeNumber = 0;
+const PROBE_NUMBER = 0;
 /** The cheapest linearizable read. Every role may send it. */
 const probeRequest: WireRequest = {
-  number: probeNumber,
+  number: PROBE_NUMBER,
   operationCode: operationCodes.time,
   timeoutMs: timeouts.client.probeMs,
   sequence: 0,
@@ -123,7 +123,7 @@ export class Connection {
    * @throws {TransportError} when there is no such node
    */
   static async open(dialler: Dialler, address: string, options: ConnectionOptions): Promise<Connection> {
-    const channel = await dialler.dial(address, clientProtocol, { signal: options.signal });
+    const channel = await dialler.dial(address, CLIENT_PROTOCOL, { signal: options.signal });
     try {
       const { environment, identity, clusterId, signal } = options;
       const credentials = options.token();
@@ -220,7 +220,7 @@ export class Connection {
 
   /** Whether more requests may be sent now. */
   get isFree(): boolean {
-    return (!this.draining || this.backups > 0) && this.#channel.queuedBytes < queuedBytesMax;
+    return (!this.draining || this.backups > 0) && this.#channel.queuedBytes < QUEUED_BYTES_MAX;
   }
 
   /** Request bytes that may be sent now. The last request may exceed this. */
@@ -236,8 +236,8 @@ export class Connection {
     for (const request of requests) {
       assert(!request.settled && request.connection === undefined, 'a request is in flight once, and only while open');
       assert(request.blockers === 0, 'a request waits for the earlier writes of its sessions');
-      const size = request.body.length + requestHeadBytes;
-      if (wire.length > 0 && (bytes + size > frameBytes || wire.length === limits.itemsPerFrameMax)) {
+      const size = request.body.length + REQUEST_HEAD_BYTES;
+      if (wire.length > 0 && (bytes + size > FRAME_BYTES || wire.length === limits.itemsPerFrameMax)) {
         this.#channel.send(...encodeRequestFrame(wire));
         wire = [];
         bytes = 0;
@@ -339,7 +339,7 @@ export class Connection {
   #nextNumber(): number {
     do {
       this.#lastNumber = (this.#lastNumber + 1) >>> 0;
-    } while (this.#lastNumber === probeNumber || this.#inFlight.has(this.#lastNumber));
+    } while (this.#lastNumber === PROBE_NUMBER || this.#inFlight.has(this.#lastNumber));
     return this.#lastNumber;
   }
 
@@ -371,7 +371,7 @@ export class Connection {
       }
       for (const reply of decodeReplyFrame(frame)) {
         const failure = reply.ok ? undefined : reply.failure;
-        if (reply.number === probeNumber) {
+        if (reply.number === PROBE_NUMBER) {
           this.#probe?.resolve(liveness.onProbeReply(this.#probe.sentAtMs, failure));
           this.#probe = undefined;
           continue;

@@ -4,9 +4,9 @@ import type { ClientClock } from './environment.ts';
 import type { OpenRequest } from './open-request.ts';
 
 /** Open requests are checked at this interval, and also at the earliest deadline. */
-const checkMs = 250;
+const CHECK_MS = 250;
 /** A check that is later than this shows that the process could not read replies for a while. */
-const lateMsMin = 50;
+const LATE_MS_MIN = 50;
 
 export interface DeadlinesPorts {
   readonly clock: ClientClock;
@@ -50,7 +50,7 @@ export class Deadlines {
     if (timeMs >= this.#nextCheckMs) return;
     const { clock } = this.#ports;
     const nowMs = clock.monotonicMs();
-    this.#nextCheckMs = Math.min(timeMs, nowMs + checkMs);
+    this.#nextCheckMs = Math.min(timeMs, nowMs + CHECK_MS);
     this.#timer?.cancel();
     this.#timer = clock.after(this.#nextCheckMs - nowMs, this.#check);
   }
@@ -60,8 +60,8 @@ export class Deadlines {
     const nowMs = clock.monotonicMs();
     // A paused or starved process could not read replies, so overdue requests get one extension.
     const lateMs = nowMs - this.#nextCheckMs;
-    const wasPaused = lateMs > lateMsMin;
-    let nextMs = nowMs + checkMs;
+    const wasPaused = lateMs > LATE_MS_MIN;
+    let nextMs = nowMs + CHECK_MS;
     for (const request of open.values()) {
       if (wasPaused && request.graceMs === 0 && request.deadlineMs <= nowMs) {
         request.graceMs = nowMs + Math.min(timeouts.client.graceMsMax, lateMs, request.timeoutMs) - request.deadlineMs;

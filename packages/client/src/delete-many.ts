@@ -30,9 +30,9 @@ interface Executor {
 }
 
 /** The maximum number of passes over the list. A session that changed during one pass is retried in the next. */
-const passesMax = 20;
+const PASSES_MAX = 20;
 /** Passes that spare a session which changed after it was listed, whatever the filter. */
-const guardedPasses = 2;
+const GUARDED_PASSES = 2;
 /** Conditions that ordinary saves do not affect. */
 const labelConditions: readonly string[] = ['prefix', 'shard', 'user', 'tag'];
 
@@ -121,7 +121,7 @@ async function deleteInSteps(
   const isByLabels = Object.keys(filter).every((name) => labelConditions.includes(name));
   for (let pass = 0; ; pass += 1) {
     // Whoever keeps saving a session must not be able to keep it alive.
-    const isGuarded = pass < guardedPasses || !isByLabels;
+    const isGuarded = pass < GUARDED_PASSES || !isByLabels;
     let missed: string | undefined;
     let cursor: string | null = null;
     do {
@@ -139,7 +139,7 @@ async function deleteInSteps(
       }
     } while (cursor !== null);
     if (missed === undefined) return;
-    if (pass === passesMax - 1) throw new RequestError({ code: 'CONFLICT', id: missed, currentRevision: null });
+    if (pass === PASSES_MAX - 1) throw new RequestError({ code: 'CONFLICT', id: missed, currentRevision: null });
   }
 }
 

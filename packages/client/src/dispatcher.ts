@@ -15,7 +15,7 @@
 import assert from 'node:assert/strict';
 import { TransientMap } from '@holdfast/base';
 import {
-  clientIdBytes,
+  CLIENT_ID_BYTES,
   createdInFutureMs,
   type Failure,
   mayBeApplied,
@@ -338,7 +338,7 @@ export class Dispatcher implements ConnectorEvents {
   /** @param createdMs undefined: the time in the next welcome */
   #newIdentity(createdMs: number | undefined): Identity {
     this.#renewal?.onUsed();
-    return new ClientIdentity(this.#settings.environment.randomBytes(clientIdBytes), createdMs);
+    return new ClientIdentity(this.#settings.environment.randomBytes(CLIENT_ID_BYTES), createdMs);
   }
 
   onReady(connection: Connection): void {

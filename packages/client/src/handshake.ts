@@ -14,10 +14,10 @@ import {
   type Hello,
   handshakeAuthCode,
   isSameAuthCode,
+  NONCE_BYTES,
   nodeAuthCode,
-  nonceBytes,
   offerExtended,
-  protocolVersion,
+  PROTOCOL_VERSION,
   RequestError,
   tokenNameOf,
   verifierOf,
@@ -47,7 +47,7 @@ export async function handshake(
 ): Promise<{ welcome: Welcome; sentAtMs: number }> {
   const { clientId, createdMs, clusterId, clientPeerId, credentials, extensions } = options;
   const { clock, randomBytes } = options.environment;
-  const nonce = offerExtended(randomBytes(nonceBytes));
+  const nonce = offerExtended(randomBytes(NONCE_BYTES));
   let sentAtMs = 0;
   const exchange = async (frame: Uint8Array): Promise<Uint8Array> => {
     const next = nextFrame(channel, options.address, options.signal);
@@ -65,7 +65,9 @@ export async function handshake(
     return { clusterId: node.clusterId, clientPeerId, nodePeerId, clientNonce: nonce, nodeNonce: node.nonce };
   };
 
-  const first = await exchange(encodeHello({ protocolVersion, clientId, createdMs, clusterId, nonce }));
+  const first = await exchange(
+    encodeHello({ protocolVersion: PROTOCOL_VERSION, clientId, createdMs, clusterId, nonce }),
+  );
   if (frameKind(first) === 'welcome') {
     const welcome = decodeWelcome(first);
     const transcript = transcriptOf(welcome);

@@ -55,13 +55,13 @@ export interface Identity {
   refused(lowestUnanswered: number): void;
 }
 
-const free = 0;
-const open = 1;
+const FREE = 0;
+const OPEN = 1;
 /** An open write whose response size is unknown. */
-const openUncounted = 2;
+const OPEN_UNCOUNTED = 2;
 /** The caller gave up, but may retry the request ID, so the response stays cached while there is space. */
-const abandoned = 3;
-const abandonedUncounted = 4;
+const ABANDONED = 3;
+const ABANDONED_UNCOUNTED = 4;
 
 /**
  * A new client ID and its window of sequence numbers. The cluster caches responses from the lowest unanswered number
@@ -92,16 +92,16 @@ export class ClientIdentity implements Identity {
   begin(cachedBytesMax: number | undefined): number | undefined {
     while (!this.#hasCapacity(cachedBytesMax ?? 0)) if (!this.#giveUpLowest()) return undefined;
     const sequence = this.#next++;
-    this.#states[sequence % limits.clientWindow] = cachedBytesMax === undefined ? openUncounted : open;
+    this.#states[sequence % limits.clientWindow] = cachedBytesMax === undefined ? OPEN_UNCOUNTED : OPEN;
     this.#count(sequence, cachedBytesMax ?? 0);
     return sequence;
   }
 
   complete(sequence: number, cachedBytes: number): void {
     if (!this.#isInWindow(sequence)) return;
-    this.#states[sequence % limits.clientWindow] = free;
+    this.#states[sequence % limits.clientWindow] = FREE;
     this.#count(sequence, cachedBytes);
-    while (this.#lowest < this.#next && this.#states[this.#lowest % limits.clientWindow] === free) {
+    while (this.#lowest < this.#next && this.#states[this.#lowest % limits.clientWindow] === FREE) {
       this.#count(this.#lowest, 0);
       this.#lowest++;
     }
@@ -111,12 +111,12 @@ export class ClientIdentity implements Identity {
     if (!this.#isInWindow(sequence)) return;
     const at = sequence % limits.clientWindow;
     const state = this.#states[at];
-    this.#states[at] = state === openUncounted || state === abandonedUncounted ? abandonedUncounted : abandoned;
+    this.#states[at] = state === OPEN_UNCOUNTED || state === ABANDONED_UNCOUNTED ? ABANDONED_UNCOUNTED : ABANDONED;
   }
 
   isAbandoned(sequence: number): boolean {
     const state = this.#states[sequence % limits.clientWindow];
-    return this.#isInWindow(sequence) && (state === abandoned || state === abandonedUncounted);
+    return this.#isInWindow(sequence) && (state === ABANDONED || state === ABANDONED_UNCOUNTED);
   }
 
   giveUpThrough(sequence: number): boolean {
@@ -127,7 +127,7 @@ export class ClientIdentity implements Identity {
   refused(lowestUnanswered: number): void {
     // A whole batch is refused together, and its first refusal has already moved the window.
     if (lowestUnanswered < this.#lowest) return;
-    if (!this.#hasCapacity(0) || this.#states.includes(abandonedUncounted)) this.#giveUpLowest();
+    if (!this.#hasCapacity(0) || this.#states.includes(ABANDONED_UNCOUNTED)) this.#giveUpLowest();
   }
 
   /** A repeated write may be below the window, if it was answered or given up. */

@@ -5,7 +5,7 @@ import type { LeaveReason } from './leaving.ts';
 import { Backoff } from './waits.ts';
 
 /** The first request goes to the main node: a program that makes only one need not dial twice. */
-const requestsBefore = 1;
+const REQUESTS_BEFORE = 1;
 
 /**
  * A second connection that takes writes directly to the leader, which saves the hop from the main node. With lease
@@ -59,7 +59,7 @@ export class LeaderRoute {
   ensureConnected(): void {
     this.#requests += 1;
     const address = this.#address;
-    if (address === null || this.#requests <= requestsBefore || this.#connection !== undefined) return;
+    if (address === null || this.#requests <= REQUESTS_BEFORE || this.#connection !== undefined) return;
     if (this.#connecting !== undefined || !this.#backoff.isOver || this.#connector.hasJustFailed(address)) return;
     const connecting = new AbortController();
     this.#connecting = connecting;

@@ -11,10 +11,10 @@ const DEFAULT_PORT = 7_400;
  */
 export function nodeAddresses(nodes: unknown): string[] {
   const given: unknown = typeof nodes === 'string' ? nodes.split(',') : nodes;
-  if (!Array.isArray(given)) throw invalid(`nodes is ${shown(nodes)}`, `pass addresses, as in nodes: ['${example}']`);
+  if (!Array.isArray(given)) throw invalid(`nodes is ${shown(nodes)}`, `pass addresses, as in nodes: ['${EXAMPLE}']`);
   const addresses = given.map(nodeAddress);
   if (addresses.length === 0)
-    throw invalid('no node address was specified', `pass at least one address, as in nodes: ['${example}']`);
+    throw invalid('no node address was specified', `pass at least one address, as in nodes: ['${EXAMPLE}']`);
   return [...new Set(addresses)];
 }
 
@@ -24,12 +24,12 @@ export function isOnLoopback(address: string): boolean {
   return isLoopback(/:\d+$/.test(address) ? splitHostPort(address).host : address.replace(/^\[|\]$/g, ''));
 }
 
-const example = `127.0.0.1:${DEFAULT_PORT}`;
+const EXAMPLE = `127.0.0.1:${DEFAULT_PORT}`;
 
 function nodeAddress(given: unknown): string {
   const text = typeof given === 'string' ? given.trim() : '';
   const what = `the address of a node is ${shown(given)}`;
-  if (text === '') throw invalid(what, `write it as host:port, such as ${example}`);
+  if (text === '') throw invalid(what, `write it as host:port, such as ${EXAMPLE}`);
   // Multiaddrs are parsed by the transport.
   if (text.startsWith('/')) return text;
   const scheme = /^[a-z][a-z0-9+.-]*:\/\//i.exec(text)?.[0];
@@ -44,7 +44,7 @@ function nodeAddress(given: unknown): string {
   try {
     if (parseHostPort(address).port > 0) return address;
   } catch (error) {
-    throw invalid(problemOf(error), `write it as host:port, such as ${example}, or [::1]:${DEFAULT_PORT}`);
+    throw invalid(problemOf(error), `write it as host:port, such as ${EXAMPLE}, or [::1]:${DEFAULT_PORT}`);
   }
   throw invalid(what, 'specify the port that the node listens on');
 }

@@ -1,4 +1,4 @@
-import { credentialsMax, type Extensions, invalid } from '@holdfast/protocol';
+import { CREDENTIALS_MAX, type Extensions, invalid } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
 import { type Environment, environmentOption, systemEnvironment } from './environment.ts';
 import { nodeAddresses } from './node-addresses.ts';
@@ -120,7 +120,7 @@ function credentialSource(token: ClientOptions['token']): Settings['token'] {
 
 function credentialsOf(given: Credentials): Uint8Array[] {
   const list: readonly unknown[] = Array.isArray(given) ? given : [given];
-  if (list.length >= 1 && list.length <= credentialsMax) return list.map(tokenBytes);
+  if (list.length >= 1 && list.length <= CREDENTIALS_MAX) return list.map(tokenBytes);
   throw invalid(`${list.length} tokens were specified`, 'pass one token, or the old and the new one during a rotation');
 }
 

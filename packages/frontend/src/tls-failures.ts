@@ -3,12 +3,12 @@ import type { Socket } from 'node:net';
 import type { Server, TLSSocket } from 'node:tls';
 import type { ListenerSlots } from './resources/connection-limits.ts';
 
-const noCertificate = 'the client sent no certificate';
-const noTls = 'the client does not use TLS';
+const NO_CERTIFICATE = 'the client sent no certificate';
+const NO_TLS = 'the client does not use TLS';
 const causes: Readonly<Record<string, string>> = {
-  ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: noCertificate,
-  ERR_SSL_WRONG_VERSION_NUMBER: noTls,
-  ERR_SSL_HTTP_REQUEST: noTls,
+  ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: NO_CERTIFICATE,
+  ERR_SSL_WRONG_VERSION_NUMBER: NO_TLS,
+  ERR_SSL_HTTP_REQUEST: NO_TLS,
   ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "the client does not trust this listener's certificate",
   ECONNRESET: "the client closed the connection; it may not trust this listener's certificate",
 };
@@ -27,7 +27,7 @@ export function handleFailedHandshakes(server: Server, slots: ListenerSlots): vo
 /** Why the client's certificate is invalid, if it is. Used by listeners that complete the handshake with any client. */
 export function clientCertificateProblem(socket: TLSSocket): string | undefined {
   // A resumed TLS 1.3 session counts as authorized even if it began without a certificate.
-  return socket.getPeerX509Certificate() === undefined ? noCertificate : verificationProblem(socket);
+  return socket.getPeerX509Certificate() === undefined ? NO_CERTIFICATE : verificationProblem(socket);
 }
 
 function verificationProblem({ authorizationError }: TLSSocket): string | undefined {

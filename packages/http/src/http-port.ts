@@ -37,7 +37,7 @@ const KEEP_ALIVE_MS = 75_000;
 const CHECK_EVERY_MS = 2_000;
 const CONNECTIONS_MAX = 4_096;
 /** The memory of an idle connection, without and with TLS. */
-const CONNECTION_BYTES = { plain: 16_384, tls: 65_536 };
+const bytesPerConnection = { plain: 16_384, tls: 65_536 };
 /** Above this share of the connection limit, idle connections are closed, so that probes can still connect. */
 const CROWDED_SHARE = 0.9;
 /** 16 KiB of headers, and a percent-encoded Redis key of 32 KiB in the path. */
@@ -62,7 +62,7 @@ export class HttpPort {
   static async open(settings: HttpSettings, backend: HttpBackend): Promise<HttpPort | undefined> {
     const certificate = await ServedCertificate.read(settings, 'http', backend.report);
     const { memory, connections } = backend.requests.resources;
-    const connectionBytes = CONNECTION_BYTES[certificate === undefined ? 'plain' : 'tls'];
+    const connectionBytes = bytesPerConnection[certificate === undefined ? 'plain' : 'tls'];
     const slots = connections.listener('http', settings.connectionsMax ?? CONNECTIONS_MAX, connectionBytes);
     const server = createServerFor(certificate, slots);
     const sockets = new OpenSockets(server, slots);

@@ -34,7 +34,7 @@ export interface Tolerance {
 }
 
 const NS_PER_MS = 1_000_000;
-const NO_STATE: readonly SessionState[] = [];
+const noState: readonly SessionState[] = [];
 
 /** The states of one session and the steps between them. */
 export class SessionModel {
@@ -75,29 +75,29 @@ export class SessionModel {
       case 'store':
         if (source.keepTtl !== true) return [this.#written(operation)];
         return [
-          ...(mayBeAlive ? [this.#replaced(state, operation)] : NO_STATE),
-          ...(mayBeGone ? [this.#written(operation)] : NO_STATE),
+          ...(mayBeAlive ? [this.#replaced(state, operation)] : noState),
+          ...(mayBeGone ? [this.#written(operation)] : noState),
         ];
       case 'create':
-        if (operation.isRefused) return mayBeAlive && fits(state.rev, operation.rev) ? [state] : NO_STATE;
-        return mayBeGone ? [this.#written(operation)] : NO_STATE;
+        if (operation.isRefused) return mayBeAlive && fits(state.rev, operation.rev) ? [state] : noState;
+        return mayBeGone ? [this.#written(operation)] : noState;
       case 'cas':
         if (operation.isRefused) return this.#refusedCas(state, operation, mayBeAlive, mayBeGone);
-        if (!mayBeAlive || !mayMatch(state, operation)) return NO_STATE;
+        if (!mayBeAlive || !mayMatch(state, operation)) return noState;
         return [source.keepTtl === true ? this.#replaced(state, operation) : this.#written(operation)];
       case 'get':
-        if (operation.isRefused) return mayBeGone ? [this.absent] : NO_STATE;
-        return mayBeAlive && state.writer === operation.sees && fits(state.rev, operation.rev) ? [state] : NO_STATE;
+        if (operation.isRefused) return mayBeGone ? [this.absent] : noState;
+        return mayBeAlive && state.writer === operation.sees && fits(state.rev, operation.rev) ? [state] : noState;
       case 'delete':
         if (operation.deleted === 1) {
           const isOther = source.output?.value !== undefined && state.writer !== operation.sees;
-          return mayBeAlive && !isOther ? [this.absent] : NO_STATE;
+          return mayBeAlive && !isOther ? [this.absent] : noState;
         }
-        if (operation.deleted === 0) return mayBeGone ? [this.absent] : NO_STATE;
+        if (operation.deleted === 0) return mayBeGone ? [this.absent] : noState;
         return [this.absent];
       case 'touch':
-        if (operation.isRefused) return mayBeGone ? [this.absent] : NO_STATE;
-        return mayBeAlive ? this.#touched(state, operation, source.ttlMs ?? state.ttlMs) : NO_STATE;
+        if (operation.isRefused) return mayBeGone ? [this.absent] : noState;
+        return mayBeAlive ? this.#touched(state, operation, source.ttlMs ?? state.ttlMs) : noState;
     }
   }
 
@@ -108,13 +108,13 @@ export class SessionModel {
     mayBeGone: boolean,
   ): readonly SessionState[] {
     if (mayBeAlive && !mustMatch(state, operation) && fits(state.rev, operation.rev)) return [state];
-    return mayBeGone && operation.rev === null ? [this.absent] : NO_STATE;
+    return mayBeGone && operation.rev === null ? [this.absent] : noState;
   }
 
   #touched(state: SessionState, operation: PreparedOperation, ttlMs: number | null): readonly SessionState[] {
     const { rev } = operation;
     const changesTtl = ttlMs !== state.ttlMs;
-    if (changesTtl ? rev !== null && state.rev !== null && rev <= state.rev : !fits(state.rev, rev)) return NO_STATE;
+    if (changesTtl ? rev !== null && state.rev !== null && rev <= state.rev : !fits(state.rev, rev)) return noState;
     if (ttlMs === null) return [state];
     const revAfter = changesTtl ? rev : state.rev;
     return [this.#expiring(state.writer, revAfter, ttlMs, operation)];

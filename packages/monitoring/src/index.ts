@@ -18,7 +18,7 @@ export {
   MemoryMeter,
   type MemoryStep,
 } from './resource-meters.ts';
-export { type SlowLog, type SlowRequest, slowEntriesMax, slowReasons } from './slow-log.ts';
+export { SLOW_ENTRIES_MAX, type SlowLog, type SlowRequest, slowReasons } from './slow-log.ts';
 export type { Stopwatch } from './stopwatch.ts';
 export type { Mark } from './timeline.ts';
 export { mergeTraffic } from './traffic-report.ts';

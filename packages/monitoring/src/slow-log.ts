@@ -5,7 +5,7 @@ import type { Caller } from './traffic.ts';
 export const slowReasons: readonly SlowReason[] = ['execution', 'size', 'latency'];
 
 /** The limit is per reason, so that the many requests that a script delays do not displace the script. */
-export const slowEntriesMax = 128;
+export const SLOW_ENTRIES_MAX = 128;
 /** The rate limit per token and reason. Slow executions need none, because only so many fit into a second. */
 const PER_SECOND_MAX = 5;
 const LARGE_BYTES = 256 * 1_024;
@@ -114,7 +114,7 @@ export class SlowLog {
       script,
       sizeBytes,
     };
-    if (this.#entries[reason].push(record) > slowEntriesMax) this.#entries[reason].shift();
+    if (this.#entries[reason].push(record) > SLOW_ENTRIES_MAX) this.#entries[reason].shift();
     return record;
   }
 }

@@ -28,7 +28,7 @@ import {
 import type { Channel } from '@holdfast/transport';
 import { settled } from '../../replica/test/manual-clock.ts';
 import { bytes, joined } from '../../replica/test/messages.ts';
-import { ROOT_SECRET } from '../../simulation/src/cluster/platform.ts';
+import { rootSecret } from '../../simulation/src/cluster/platform.ts';
 import type { VirtualCluster } from '../../simulation/src/cluster/virtual-cluster.ts';
 
 interface Submitted {
@@ -92,7 +92,7 @@ export class TestClient {
     const { clusterId, nonce: nodeNonce } = client.welcome as Welcome;
     const peers = { clientPeerId: host.peerId, nodePeerId: client.channel.remote.peerId };
     const handshake = { clusterId, ...peers, clientNonce: bytes(32), nodeNonce };
-    client.channel.send(encodeAuthCode(handshakeAuthCode(ROOT_SECRET, 'client', handshake)));
+    client.channel.send(encodeAuthCode(handshakeAuthCode(rootSecret, 'client', handshake)));
     return client;
   }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { computeAuthCode, machineVersionMax, RequestError } from '@holdfast/protocol';
+import { computeAuthCode, MACHINE_VERSION_MAX, RequestError } from '@holdfast/protocol';
 import fc from 'fast-check';
 import { authenticatorOf } from '../../frontend/test/authenticators.ts';
 import { ManualClock } from '../../replica/test/manual-clock.ts';
@@ -108,7 +108,7 @@ describe('joining', () => {
         nonce: 'directory',
         name: 'n2',
         address: '127.0.0.1:7402',
-        machineVersion: machineVersionMax,
+        machineVersion: MACHINE_VERSION_MAX,
       },
     ]);
   });
@@ -202,7 +202,7 @@ describe('joining', () => {
     assert.deepEqual(await world.join(), reply);
     assert.deepEqual(
       world.requests.map(({ machineVersion }) => machineVersion),
-      [machineVersionMax],
+      [MACHINE_VERSION_MAX],
     );
   });
 

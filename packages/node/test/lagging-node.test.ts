@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatToken, problemOf, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import { formatToken, problemOf, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
 import { TestClient } from '../../replica/test/test-client.ts';
 import { connectRedis } from '../../simulation/src/redis/simulated-socket.ts';
 import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
@@ -38,7 +38,7 @@ describe('a node that has not applied all committed entries', function () {
     const cluster = await new ScriptedCluster({ redis: true }).grow(3);
     const [leader, lagging, client] = [cluster.needLeader(), cluster.node(3), new TestClient(cluster)];
     const create = async (name: string): Promise<string> => {
-      const text = formatToken(name, cluster.world.random.clients.bytes(tokenSecretBytes));
+      const text = formatToken(name, cluster.world.random.clients.bytes(TOKEN_SECRET_BYTES));
       const rights = { name, role: 'app', prefix: null, db: null, validMs: null } as const;
       await client.write(leader, { type: 'create-token', ...rights, ...verifierOf(Buffer.from(text)) });
       await cluster.run(200);

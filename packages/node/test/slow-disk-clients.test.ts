@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { passwordCredential } from '@holdfast/frontend';
-import { formatToken, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import { formatToken, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
 import { connectRedis } from '../../simulation/src/redis/simulated-socket.ts';
 import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
 
@@ -39,7 +39,7 @@ describe('a node with a slow disk and direct clients', () => {
   });
 
   it('accepts a token that has just been created', async () => {
-    const token = formatToken('web', new Uint8Array(tokenSecretBytes));
+    const token = formatToken('web', new Uint8Array(TOKEN_SECRET_BYTES));
     const rights = { name: 'web', role: 'app', prefix: null, db: null, validMs: null } as const;
     const admin = cluster.requester(cluster.needLeader().machine);
     await cluster.complete(admin.execute({ type: 'create-token', ...rights, ...verifierOf(Buffer.from(token)) }));

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 
 /** V8 hashes a longer string by its length alone, so a Map compares it with every key of that length. */
-export const hashedLengthMax = 16_383;
+export const HASHED_LENGTH_MAX = 16_383;
 
 type LongKey = { readonly id: string };
 type Key = string | LongKey;
@@ -34,7 +34,7 @@ export class IdMap<V> {
   }
 
   #keyOf(id: string): Key {
-    if (id.length <= hashedLengthMax) return id;
+    if (id.length <= HASHED_LENGTH_MAX) return id;
     if (id === this.#lastKey?.id) return this.#lastKey;
     const digest = createHash('sha256').update(id).digest('base64');
     this.#keysByDigest ??= new Map();

@@ -83,7 +83,7 @@ export const sinceVersion = {
 } as const;
 
 /** The newest state machine version that this code can run. */
-export const machineVersionMax = 7;
+export const MACHINE_VERSION_MAX = 7;
 
 /** Why a cluster at this version cannot store streams; undefined if it can. */
 export function refuseStreams(version: number): { code: 'NOT_SUPPORTED'; problem: string } | undefined {

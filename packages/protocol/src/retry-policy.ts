@@ -48,7 +48,7 @@ export const retryRules: { readonly [Code in FailureCode]: RetryRule } = {
 };
 
 /** Writes up to this size should finish quickly. A larger one may need its whole timeout even on a healthy node. */
-export const quickWriteBytesMax = 16_384;
+export const QUICK_WRITE_BYTES_MAX = 16_384;
 
 const BACKOFF_MS_MIN = 10;
 const BACKOFF_MS_MAX = 200;

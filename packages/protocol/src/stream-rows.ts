@@ -24,7 +24,7 @@ import { decodeMemberChanges } from './operations/shared/member-changes.ts';
 
 /** Milliseconds in the upper 64 bits, and a sequence number in the lower 64. */
 export type StreamId = bigint;
-export const streamIdMax: StreamId = 2n ** 128n - 1n;
+export const STREAM_ID_MAX: StreamId = 2n ** 128n - 1n;
 
 export const streamLimits = {
   /** The fields and values of one entry, as stored. */
@@ -59,13 +59,13 @@ export type StreamRow<T extends StreamRowType = StreamRowType> = {
  * The bytes that each row adds to a stream's size besides its name and value. They cover the ID's text form in native
  * reads.
  */
-export const streamRowOverheadBytes = 22;
+export const STREAM_ROW_OVERHEAD_BYTES = 22;
 
 const rowTypes = ['head', 'entry', 'group', 'consumer', 'pending', 'owned'] as const;
-const sectionBytes = 6;
-const idBytes = 16;
-const numberMax = 2 ** 46;
-const counterMax = 2n ** 63n - 1n;
+const SECTION_BYTES = 6;
+const ID_BYTES = 16;
+const NUMBER_MAX = 2 ** 46;
+const COUNTER_MAX = 2n ** 63n - 1n;
 /** The size of the length in MessagePack's bin and str formats. A fixstr has its length in the token. */
 const lengthBytesByToken: ReadonlyMap<number, number> = new Map(
   [0xc4, 0xc5, 0xc6, 0xd9, 0xda, 0xdb].map((token, at) => [token, 2 ** (at % 3)]),
@@ -82,16 +82,16 @@ export function streamSection(type: StreamRowType, owner = 0): number {
 }
 
 function sectionOf(name: Uint8Array): { type: StreamRowType; owner: number } {
-  const section = readLength(name, 0, sectionBytes);
+  const section = readLength(name, 0, SECTION_BYTES);
   const owner = Math.max(0, Math.floor(section / 3) - 1);
   return { type: rowTypes[section - 3 * owner] as StreamRowType, owner };
 }
 
 export function streamRowName(section: number, key: StreamId | Buffer = none): Buffer {
-  const name = Buffer.allocUnsafe(sectionBytes + (typeof key === 'bigint' ? idBytes : key.length));
-  name.writeUIntBE(section, 0, sectionBytes);
-  if (typeof key === 'bigint') writeId(name, key, sectionBytes);
-  else name.set(key, sectionBytes);
+  const name = Buffer.allocUnsafe(SECTION_BYTES + (typeof key === 'bigint' ? ID_BYTES : key.length));
+  name.writeUIntBE(section, 0, SECTION_BYTES);
+  if (typeof key === 'bigint') writeId(name, key, SECTION_BYTES);
+  else name.set(key, SECTION_BYTES);
   return name;
 }
 
@@ -100,12 +100,12 @@ export function streamRowName(section: number, key: StreamId | Buffer = none): B
  * sections and milliseconds, so a search rarely loads a leaf to break a tie. It is part of the replicated state.
  */
 export function streamRowScore(name: Uint8Array): number {
-  return readLength(name, 0, sectionBytes) * 2 ** 43 + Math.min(readLength(name, sectionBytes, 8), 2 ** 42);
+  return readLength(name, 0, SECTION_BYTES) * 2 ** 43 + Math.min(readLength(name, SECTION_BYTES, 8), 2 ** 42);
 }
 
-/** The number of rows before a section, or before an ID in it. The ID may be `streamIdMax + 1`. */
+/** The number of rows before a section, or before an ID in it. The ID may be `STREAM_ID_MAX + 1`. */
 export function streamRank(rows: Pick<Collection, 'countBelow'>, section: number, id?: StreamId): number {
-  const name = id !== undefined && id > streamIdMax ? streamRowName(section + 1) : streamRowName(section, id);
+  const name = id !== undefined && id > STREAM_ID_MAX ? streamRowName(section + 1) : streamRowName(section, id);
   return rows.countBelow(streamRowScore(name), name, false);
 }
 
@@ -125,8 +125,8 @@ export function isStreamDelivery(effect: Effect): boolean {
 export function* packedStreamEntries(rows: Collection): Generator<Uint8Array> {
   const section = streamSection('entry');
   for (const { name, value } of rows.range(streamRank(rows, section), streamRank(rows, section + 1))) {
-    if (name.length !== sectionBytes + idBytes) continue;
-    const id = formatStreamId(new RowReader(name, sectionBytes).id());
+    if (name.length !== SECTION_BYTES + ID_BYTES) continue;
+    const id = formatStreamId(new RowReader(name, SECTION_BYTES).id());
     yield Buffer.concat([Uint8Array.of(0x92, 0xd9, id.length), Buffer.from(id), value]);
   }
 }
@@ -156,7 +156,7 @@ export function encodeStreamRow(row: StreamRow): CollectionMember {
 
 /** Rows can come from any client or backup, so this checks all that one row can show. @throws {RequestError} VALIDATION */
 export function decodeStreamRow(member: Pick<CollectionMember, 'name' | 'value'>): StreamRow {
-  const [key, value] = [new RowReader(member.name, sectionBytes), new RowReader(member.value, 0)];
+  const [key, value] = [new RowReader(member.name, SECTION_BYTES), new RowReader(member.value, 0)];
   const row = readRow(member.name, key, value);
   demand(key.isAtEnd && value.isAtEnd, 'it is too long');
   return row;
@@ -165,7 +165,7 @@ export function decodeStreamRow(member: Pick<CollectionMember, 'name' | 'value'>
 /** Validates like `decodeStreamRow` without building an entry's fields, of which one command can hold millions. */
 export function checkStreamRow(member: Pick<CollectionMember, 'name' | 'value'>): StreamRowType {
   if (sectionOf(member.name).type !== 'entry') return decodeStreamRow(member).type;
-  demand(member.name.length === sectionBytes + idBytes, 'its ID has the wrong length');
+  demand(member.name.length === SECTION_BYTES + ID_BYTES, 'its ID has the wrong length');
   visitFields(member.value, () => {});
   return 'entry';
 }
@@ -195,16 +195,16 @@ function readRow(name: Uint8Array, key: RowReader, value: RowReader): StreamRow 
   switch (type) {
     case 'head': {
       const ids = { lastId: value.id(), maxDeletedId: value.id() };
-      return { type, ...ids, entriesAdded: value.counter(), nextNumber: value.number(numberMax) };
+      return { type, ...ids, entriesAdded: value.counter(), nextNumber: value.number(NUMBER_MAX) };
     }
     case 'entry':
       return { type, id: key.id(), fields: value.fields() };
     case 'group': {
-      const group = { type, name: key.name(), number: value.number(numberMax), lastId: value.id() };
+      const group = { type, name: key.name(), number: value.number(NUMBER_MAX), lastId: value.id() };
       return { ...group, entriesRead: value.skipNull() ? null : value.counter() };
     }
     case 'consumer': {
-      const consumer = { type, group: owner, name: key.name(), number: value.number(numberMax) };
+      const consumer = { type, group: owner, name: key.name(), number: value.number(NUMBER_MAX) };
       return { ...consumer, seenAt: value.number(), activeAt: value.skipNull() ? null : value.number() };
     }
     case 'pending': {
@@ -230,7 +230,7 @@ class RowReader {
   }
 
   id(): StreamId {
-    const at = this.#take(idBytes);
+    const at = this.#take(ID_BYTES);
     return (this.#bytes.readBigUInt64BE(at) << 64n) | this.#bytes.readBigUInt64BE(at + 8);
   }
 
@@ -285,7 +285,7 @@ function writeId(to: Buffer, id: StreamId, at: number): void {
 }
 
 function id128(id: StreamId): Buffer {
-  const bytes = Buffer.allocUnsafe(idBytes);
+  const bytes = Buffer.allocUnsafe(ID_BYTES);
   writeId(bytes, id, 0);
   return bytes;
 }
@@ -293,6 +293,6 @@ function id128(id: StreamId): Buffer {
 /** Saturates, because a client can set a counter to its maximum. */
 function i64(value: bigint | number | null): Buffer {
   const bytes = Buffer.allocUnsafe(8);
-  bytes.writeBigInt64BE(value === null ? -1n : value > counterMax ? counterMax : BigInt(value));
+  bytes.writeBigInt64BE(value === null ? -1n : value > COUNTER_MAX ? COUNTER_MAX : BigInt(value));
   return bytes;
 }

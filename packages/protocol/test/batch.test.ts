@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import {
+  BATCH_HEAD_BYTES,
   type BatchHeader,
   batchCommandBytes,
-  batchHeadBytes,
   decodeBatch,
   decodeBatchHeader,
   encodeBatch,
@@ -24,7 +24,7 @@ describe('batches', () => {
     fc.assert(
       fc.property(header, fc.array(batchCommand), (before, commands) => {
         const payload = encodeBatch(before, commands);
-        const sizeBytes = commands.reduce((sum, command) => sum + batchCommandBytes(command), batchHeadBytes);
+        const sizeBytes = commands.reduce((sum, command) => sum + batchCommandBytes(command), BATCH_HEAD_BYTES);
         assert.equal(payload.length, sizeBytes);
         const after = decodeBatch(payload);
         assert.deepEqual(after.header, before);
@@ -54,7 +54,7 @@ describe('batches', () => {
 
   it('of a format, machine version or flag to come ask for an upgrade', () => {
     const command = { identity: undefined, operationCode: 1, body: new Uint8Array(0) };
-    for (const at of [0, 1, 2, batchHeadBytes]) {
+    for (const at of [0, 1, 2, BATCH_HEAD_BYTES]) {
       const payload = encodeBatch(plainHeader, [command]);
       payload[at] = 77;
       assert.throws(() => decodeBatch(payload), isCode('UPGRADE_REQUIRED'), `byte ${at}`);

@@ -7,11 +7,11 @@ import {
   encodeErrorFrame,
   encodeReplyFrame,
   encodeRequestFrame,
-  frameHeadBytes,
+  FRAME_HEAD_BYTES,
   frameKind,
   limits,
-  replyHeadBytes,
-  requestHeadBytes,
+  REPLY_HEAD_BYTES,
+  REQUEST_HEAD_BYTES,
   type WireReply,
   type WireRequest,
 } from '../src/index.ts';
@@ -90,9 +90,9 @@ describe('request and reply frames', () => {
     const requests = [
       { number: 1, operationCode: 1, timeoutMs: 5, sequence: 1, lowestUnanswered: 1, body: new Uint8Array(3) },
     ];
-    assert.equal(joined(encodeRequestFrame(requests)).length, frameHeadBytes + requestHeadBytes + 3);
+    assert.equal(joined(encodeRequestFrame(requests)).length, FRAME_HEAD_BYTES + REQUEST_HEAD_BYTES + 3);
     const replies = [{ number: 1, ok: true as const, body: new Uint8Array(3) }];
-    assert.equal(joined(encodeReplyFrame(replies)).length, frameHeadBytes + replyHeadBytes + 3);
+    assert.equal(joined(encodeReplyFrame(replies)).length, FRAME_HEAD_BYTES + REPLY_HEAD_BYTES + 3);
   });
 
   it('over the limit are refused when they are made', () => {

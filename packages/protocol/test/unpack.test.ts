@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { Packr } from 'msgpackr';
-import { deeperKey } from '../src/bytes/stored-text.ts';
+import { DEEPER_KEY } from '../src/bytes/stored-text.ts';
 import {
   decodeArray,
   decodeFailure,
@@ -61,7 +61,7 @@ describe('the MessagePack decoder', () => {
 
   it('refuses values that are packed into each other more often than encodeValue does', () => {
     let bytes = packr.encode(1);
-    for (let i = 0; i < 100; i += 1) bytes = packr.encode({ [deeperKey]: bytes });
+    for (let i = 0; i < 100; i += 1) bytes = packr.encode({ [DEEPER_KEY]: bytes });
     assert.throws(() => decodeValue(bytes), /nested deeper than 1000 levels/);
   });
 

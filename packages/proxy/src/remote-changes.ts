@@ -9,7 +9,7 @@ import type { Upstream } from './upstream.ts';
 import type { Upstreams } from './upstreams.ts';
 
 /** How long a node waits for a change. With client-side caches, each request also removes the expired keys. */
-const WAIT_MS = { usual: 1_000, forCaches: 200 };
+const pollWaitMs = { usual: 1_000, forCaches: 200 };
 /** The pause between polls, so that a busy cluster returns many changes in few responses. */
 const PAGE_PAUSE_MS = 2;
 const RETRY_MS = 100;
@@ -122,7 +122,7 @@ export class RemoteChanges implements ChangeSource {
     const { upstream, cursor: from = null } = stream;
     const startedAtMs = clock.monotonicMs();
     const removesExpired = [...this.#listeners].some(({ needsExpiries }) => needsExpiries === true);
-    const waitMs = removesExpired ? WAIT_MS.forCaches : WAIT_MS.usual;
+    const waitMs = removesExpired ? pollWaitMs.forCaches : pollWaitMs.usual;
     const query = { type: 'redis-changes', from, waitMs, removesExpired } as const;
     const { next, isCurrent, changes } = await upstream.request(query, { timeoutMs: waitMs + upstream.timeoutMs });
     stream.cursor = next;

@@ -5,20 +5,20 @@ import { databaseOf, keyOf } from '@holdfast/redis/values';
 import { batches } from './batches.ts';
 import { ignoring, readSession } from './cluster-client.ts';
 import type { ImportContext } from './context.ts';
-import { pageSize } from './migration.ts';
+import { PAGE_SIZE } from './migration.ts';
 import { scanKeys } from './redis/scan.ts';
 import { tryIdOf } from './scope.ts';
 import { SourceCollection } from './source/collection.ts';
 import { collectionTooLarge, hasMembers, type SourceKey } from './source/key-reader.ts';
 import type { Source } from './source/source.ts';
-import { keptBytesMax, SourceStream } from './source/stream.ts';
+import { KEPT_BYTES_MAX, SourceStream } from './source/stream.ts';
 import type { SessionWriter, WriteResult } from './target/session-writer.ts';
 import { forEachConcurrently } from './task-pool.ts';
 
 type Pages = AsyncIterable<readonly Buffer[]> | Iterable<readonly Buffer[]>;
 
-const concurrentGroups = 8;
-const groupSize = 64;
+const CONCURRENT_GROUPS = 8;
+const GROUP_SIZE = 64;
 
 export class KeyCopier {
   readonly #context: ImportContext;
@@ -42,7 +42,7 @@ export class KeyCopier {
 
   /** Copies changed keys, and deletes the copies of those that are gone. */
   copyChanged(database: number, keys: readonly Buffer[]): Promise<void> {
-    return this.#copy(database, batches(keys, pageSize), false, false);
+    return this.#copy(database, batches(keys, PAGE_SIZE), false, false);
   }
 
   /** Change tracking reports neither deliveries and acknowledgments, nor changes to groups or to a stream's last ID. */
@@ -53,7 +53,7 @@ export class KeyCopier {
 
   /** Like `copyChanged`, for keys whose deletion has passed the safety checks. */
   deleteMissing(database: number, keys: readonly Buffer[]): Promise<void> {
-    return this.#copy(database, batches(keys, pageSize), false, true);
+    return this.#copy(database, batches(keys, PAGE_SIZE), false, true);
   }
 
   #copy(database: number, pages: Pages, isFirstCopy: boolean, isPlanned: boolean): Promise<void> {
@@ -65,11 +65,11 @@ export class KeyCopier {
     // Reading pauses while a large collection is written, so that collections do not accumulate in memory.
     async function* smallGroups(groups: AsyncIterable<SourceKey[]>): AsyncGenerator<SourceKey[]> {
       for await (const group of groups) {
-        if (group.some(({ data }) => hasMembers(data) && data.sizeBytes > keptBytesMax)) await write(group);
+        if (group.some(({ data }) => hasMembers(data) && data.sizeBytes > KEPT_BYTES_MAX)) await write(group);
         else yield group;
       }
     }
-    return forEachConcurrently(smallGroups(this.#read(database, pages, isPlanned)), concurrentGroups, write);
+    return forEachConcurrently(smallGroups(this.#read(database, pages, isPlanned)), CONCURRENT_GROUPS, write);
   }
 
   async *#read(database: number, pages: Pages, isPlanned: boolean): AsyncGenerator<SourceKey[]> {
@@ -83,7 +83,7 @@ export class KeyCopier {
           if (tracker.needsFullSync) batch = batch.filter(isPresent);
         }
         await this.#context.applicationWrites.poll();
-        yield* batches(batch, groupSize);
+        yield* batches(batch, GROUP_SIZE);
       }
     }
   }

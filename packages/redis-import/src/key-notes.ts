@@ -7,8 +7,8 @@ export interface NotedKeys {
 }
 
 /** Names remembered per reason to avoid counting a key twice. Further keys are only counted. */
-const namesMax = 10_000;
-const sampleMax = 100;
+const NAMES_MAX = 10_000;
+const SAMPLE_MAX = 100;
 
 /** Keys to name in the report, each with one reason. */
 export class KeyNotes {
@@ -24,7 +24,7 @@ export class KeyNotes {
     if (reason === undefined) return;
     const entry = this.#byReason.get(reason) ?? { names: new Set(), overflow: 0 };
     this.#byReason.set(reason, entry);
-    if (entry.names.size < namesMax) entry.names.add(name);
+    if (entry.names.size < NAMES_MAX) entry.names.add(name);
     else if (!this.mayRepeat) entry.overflow += 1;
   }
 
@@ -38,7 +38,7 @@ export class KeyNotes {
     return Array.from(this.#byReason, ([reason, { names, overflow }]) => ({
       reason,
       count: names.size + overflow,
-      keys: [...names].slice(0, sampleMax),
+      keys: [...names].slice(0, SAMPLE_MAX),
     })).filter(({ count }) => count > 0);
   }
 }

@@ -33,16 +33,16 @@ export function startOf(phase: MigrationProgress['phase'], total?: number) {
 }
 
 /** Keys per request. */
-export const pageSize = 1_000;
+export const PAGE_SIZE = 1_000;
 /** Beyond this backlog of changed keys, a full sync replaces the list. */
-export const pendingMax = 1_000_000;
+export const PENDING_MAX = 1_000_000;
 /** A source that needs one full sync after another must not keep the migration from finishing. */
-export const passesMax = 3;
+export const PASSES_MAX = 3;
 
-const pollMs = 100;
-const retryMs = 500;
+const POLL_MS = 100;
+const RETRY_MS = 500;
 /** Retries are unlimited while following. */
-const finalRetriesMax = 5;
+const FINAL_RETRIES_MAX = 5;
 
 /** @param hasStarted failures before the start are probably configuration errors, and are not retried */
 export async function withRetries<T>(
@@ -50,19 +50,19 @@ export async function withRetries<T>(
   hasStarted: () => boolean,
   attempt: () => Promise<T>,
 ): Promise<T> {
-  for (let retries = 0; ; await sleep(retryMs)) {
+  for (let retries = 0; ; await sleep(RETRY_MS)) {
     try {
       return await attempt();
     } catch (error) {
       if (isFinishing(options)) retries += 1;
-      if (!hasStarted() || retries > finalRetriesMax || !isTemporary(error)) throw error;
+      if (!hasStarted() || retries > FINAL_RETRIES_MAX || !isTemporary(error)) throw error;
       options.onWait(problemOf(error));
     }
   }
 }
 
 /** Repeats `sync` until the migration is told to finish. Without `follow`, it returns at once. */
-export async function follow(options: MigrationOptions, sync: () => Promise<void>, pauseMs = pollMs): Promise<void> {
+export async function follow(options: MigrationOptions, sync: () => Promise<void>, pauseMs = POLL_MS): Promise<void> {
   while (!isFinishing(options)) {
     await sync();
     // An abort only cuts the pause short.

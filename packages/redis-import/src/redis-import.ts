@@ -18,7 +18,7 @@ import { ImportLock } from './target/import-lock.ts';
 type SyncResult = Pick<ImportReport, 'sourceName' | 'upToDateAtMs' | 'isExact'>;
 
 /** The pause between full syncs of a source without change tracking. */
-const untrackedPollMs = 5_000;
+const UNTRACKED_POLL_MS = 5_000;
 
 /** @throws {RequestError | RedisUnavailable | LockExpired} keys copied so far are kept, and the next run resumes */
 export async function runImport(client: ClusterClient, options: ImportOptions): Promise<ImportReport> {
@@ -78,7 +78,11 @@ async function warnOfFindings({ options, warn }: ImportContext): Promise<void> {
 
 async function syncUntilStopped(context: ImportContext, source: Source, ownership: Ownership): Promise<SyncResult> {
   const synchronizer = new Synchronizer(context, source, ownership);
-  await follow(context.options, () => synchronizer.sync(false), source.tracker.isActive ? undefined : untrackedPollMs);
+  await follow(
+    context.options,
+    () => synchronizer.sync(false),
+    source.tracker.isActive ? undefined : UNTRACKED_POLL_MS,
+  );
   await synchronizer.sync(true);
   return { sourceName: ownership.name, upToDateAtMs: synchronizer.upToDateAtMs ?? 0, isExact: synchronizer.isExact };
 }

@@ -1,5 +1,5 @@
 import { invalid } from '@holdfast/protocol';
-import { databaseOf, databasesMax, idOf, keyOf, ReplyError } from '@holdfast/redis/values';
+import { DATABASES_MAX, databaseOf, idOf, keyOf, ReplyError } from '@holdfast/redis/values';
 
 /** The keys that an import or export selects. */
 export interface Scope {
@@ -16,8 +16,8 @@ export interface StoredScope {
 
 /** @throws {RequestError} VALIDATION */
 export function scopeOf(database: number | undefined, prefix = ''): Scope {
-  if (database !== undefined && database >= databasesMax) {
-    throw invalid(`Holdfast has no database ${database}`, `choose a database from 0 to ${databasesMax - 1}`);
+  if (database !== undefined && database >= DATABASES_MAX) {
+    throw invalid(`Holdfast has no database ${database}`, `choose a database from 0 to ${DATABASES_MAX - 1}`);
   }
   return { database, prefix: Buffer.from(prefix) };
 }
@@ -27,7 +27,7 @@ export function isEverything({ database, prefix }: Scope): boolean {
 }
 
 export function databasesIn({ database }: Scope): number[] {
-  return database === undefined ? Array.from({ length: databasesMax }, (_, number) => number) : [database];
+  return database === undefined ? Array.from({ length: DATABASES_MAX }, (_, number) => number) : [database];
 }
 
 export function encodeScope({ database, prefix }: Scope): StoredScope {

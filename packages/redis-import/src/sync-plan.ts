@@ -4,7 +4,7 @@ import { databaseOf } from '@holdfast/redis/values';
 import { batches } from './batches.ts';
 import { listSessions } from './cluster-client.ts';
 import type { ImportContext } from './context.ts';
-import { pageSize } from './migration.ts';
+import { PAGE_SIZE } from './migration.ts';
 import type { Ownership } from './ownership.ts';
 import type { RedisConnection } from './redis/connection.ts';
 import { keyWithin } from './scope.ts';
@@ -22,7 +22,7 @@ interface Group {
 }
 
 /** Fewer deletions than this on a verified source are taken for ordinary logouts. */
-const massDeletionMin = 10;
+const MASS_DELETION_MIN = 10;
 
 export class SyncPlanner {
   readonly #context: ImportContext;
@@ -105,7 +105,7 @@ export class SyncPlanner {
   async #checkDeletions({ owner, database, total, missing }: Group, databases: readonly number[]): Promise<void> {
     const { isVerified } = this.#ownership;
     const isSuspicious = ({ length }: readonly Buffer[]) =>
-      length * 2 > total && (length >= massDeletionMin || !isVerified);
+      length * 2 > total && (length >= MASS_DELETION_MIN || !isVerified);
     let lost = missing;
     // Keys that SWAPDB or MOVE put into another database are not lost.
     for (const other of databases) {
@@ -121,7 +121,7 @@ export class SyncPlanner {
   async #missingIn(database: number, keys: readonly Buffer[]): Promise<Buffer[]> {
     await this.#connection.select(database);
     const missing: Buffer[] = [];
-    for (const page of batches(keys, pageSize)) {
+    for (const page of batches(keys, PAGE_SIZE)) {
       const counts = await this.#connection.callAll(page.map((key) => ['EXISTS', key]));
       missing.push(...page.filter((_, i) => counts[i] === 0));
     }

@@ -1,9 +1,9 @@
 /** Keeps the cluster in sync with one connected source: a full sync first, then tracked changes. */
 import { invalid } from '@holdfast/protocol';
-import { databaseOf, databasesMax } from '@holdfast/redis/values';
+import { DATABASES_MAX, databaseOf } from '@holdfast/redis/values';
 import type { ImportContext } from './context.ts';
 import { KeyCopier } from './key-copier.ts';
-import { pageSize, passesMax, startOf } from './migration.ts';
+import { PAGE_SIZE, PASSES_MAX, startOf } from './migration.ts';
 import type { Ownership } from './ownership.ts';
 import { countKeys, inspectServer, type ServerState } from './redis/server.ts';
 import type { Source } from './source/source.ts';
@@ -11,7 +11,7 @@ import { SyncPlanner } from './sync-plan.ts';
 import { writeCheckpoint } from './target/checkpoints.ts';
 import { SessionWriter } from './target/session-writer.ts';
 
-const checkpointIntervalMs = 10_000;
+const CHECKPOINT_INTERVAL_MS = 10_000;
 
 export class Synchronizer {
   readonly #context: ImportContext;
@@ -47,7 +47,7 @@ export class Synchronizer {
     const { tracker } = this.#source;
     this.#warnOfLimitations();
     if (!tracker.isActive || (isFinal && this.#server.swaps === undefined)) tracker.needsFullSync = true;
-    for (let pass = 0; pass < passesMax; pass += 1) {
+    for (let pass = 0; pass < PASSES_MAX; pass += 1) {
       if (tracker.needsFullSync) await this.#fullSync();
       await this.#copyChanges(isFinal);
       if (!tracker.needsFullSync) break;
@@ -72,7 +72,7 @@ export class Synchronizer {
     // Checkpoint only after planning: a server that the planner refuses must not become a known source.
     await this.#checkpoint(true);
     for (const { database, missing } of imported) await this.#copier.deleteMissing(database, missing);
-    for (let database = 0; database < databasesMax; database += 1) {
+    for (let database = 0; database < DATABASES_MAX; database += 1) {
       const keys = [...applicationWrites.onBothSides].flatMap(([id, key]) =>
         databaseOf(id) === database ? [key] : [],
       );
@@ -95,8 +95,8 @@ export class Synchronizer {
       tracker.needsFullSync = true;
     }
     this.#server = server;
-    for (let remaining = tracker.size; remaining > 0 && !tracker.needsFullSync; remaining -= pageSize) {
-      const keys = tracker.take(Math.min(remaining, pageSize));
+    for (let remaining = tracker.size; remaining > 0 && !tracker.needsFullSync; remaining -= PAGE_SIZE) {
+      const keys = tracker.take(Math.min(remaining, PAGE_SIZE));
       // After `take`, so that every database in which these keys changed is known.
       await this.#refreshDatabases();
       for (const database of this.#databases) await this.#copier.copyChanged(database, keys);
@@ -112,7 +112,7 @@ export class Synchronizer {
     const counts = await countKeys(connection, scope.database);
     for (const database of counts.keys()) {
       if (scope.database !== undefined && database !== scope.database) continue;
-      if (database >= databasesMax) skipped.set(database, 'all keys', `in databases beyond ${databasesMax - 1}`);
+      if (database >= DATABASES_MAX) skipped.set(database, 'all keys', `in databases beyond ${DATABASES_MAX - 1}`);
       else if (this.#databases.has(database) || (await connection.select(database))) this.#databases.add(database);
       else
         throw invalid(
@@ -130,7 +130,7 @@ export class Synchronizer {
     const { address, ids, formerPrimaryId = null } = this.#server;
     const source = { name: this.#ownership.name, address, ids, formerPrimaryId };
     const [atMs, state] = [performance.now(), JSON.stringify([source, isOpen, change])];
-    if (state === this.#saved?.state && atMs - this.#saved.atMs < checkpointIntervalMs) return;
+    if (state === this.#saved?.state && atMs - this.#saved.atMs < CHECKPOINT_INTERVAL_MS) return;
     await writeCheckpoint(client, { scope, source, position, isOpen, change });
     this.#saved = { atMs, state };
   }

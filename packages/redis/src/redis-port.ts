@@ -10,9 +10,9 @@ import type { RedisBackend } from './backend.ts';
 import { PopWaiters } from './blocking/pop-waiters.ts';
 import { StreamWaiters } from './blocking/stream-waiters.ts';
 import type { PortContext } from './connection/client-session.ts';
-import { movingPush, movingSeconds } from './connection/moving.ts';
+import { MOVING_SECONDS, movingPush } from './connection/moving.ts';
 import { closeInPauses } from './connection/quick-close.ts';
-import { tooManyClients } from './connection/reserved-commands.ts';
+import { TOO_MANY_CLIENTS } from './connection/reserved-commands.ts';
 import { RespConnection } from './connection/resp-connection.ts';
 import { RunDispatcher } from './execution/run-dispatcher.ts';
 import { environmentOf, portContext } from './port-context.ts';
@@ -22,20 +22,20 @@ import type { RedisSettings } from './settings.ts';
 import type { Statistics } from './statistics.ts';
 
 /** Redis's default `maxclients`. */
-const connectionsMax = 10_000;
+const CONNECTIONS_MAX = 10_000;
 /** The memory of an idle connection, without and with TLS. */
 const connectionBytes = { plain: 8_192, tls: 49_152 };
-const handshakeTimeoutMs = 10_000;
+const HANDSHAKE_TIMEOUT_MS = 10_000;
 /** How long a stopping node waits for replies in flight. */
-const closeWithinMs = 1_000;
-const pollMs = 20;
+const CLOSE_WITHIN_MS = 1_000;
+const POLL_MS = 20;
 /**
  * Clients reconnect without an error if they find the connection closed before they send. A close right after a reply
  * would race with their next command, so a drain waits until a client has been idle for this many polls.
  */
-const pausePolls = 4;
+const PAUSE_POLLS = 4;
 /** After this long, a client that never idles is closed between pipelines, before `MOVING_SECONDS` runs out. */
-const pauseWaitMs = 1_500;
+const PAUSE_WAIT_MS = 1_500;
 
 /** Makes the server listen, and resolves to its address. @throws {RequestError} VALIDATION */
 type Listen = (server: Server, address: string) => Promise<string>;
@@ -68,7 +68,7 @@ export class RedisPort {
   private constructor(server: Server, backend: RedisBackend, statistics: Statistics, isEncrypted = false) {
     this.#server = server;
     const { connections } = backend.requests.resources;
-    const slots = connections.listener('redis', connectionsMax, connectionBytes[isEncrypted ? 'tls' : 'plain']);
+    const slots = connections.listener('redis', CONNECTIONS_MAX, connectionBytes[isEncrypted ? 'tls' : 'plain']);
     this.#sockets = new OpenSockets(server, slots);
     backend.requests.pauses.waitFor(() => this.#hasBacklog());
     this.#backend = backend;
@@ -99,7 +99,7 @@ export class RedisPort {
     const server =
       certificate === undefined
         ? createServer(options)
-        : createTlsServer({ ...options, ...certificate.serverOptions, handshakeTimeout: handshakeTimeoutMs });
+        : createTlsServer({ ...options, ...certificate.serverOptions, handshakeTimeout: HANDSHAKE_TIMEOUT_MS });
     const port = new RedisPort(server, backend, statistics, certificate !== undefined);
     port.certificate = certificate;
     port.#idBase = randomInt(1, 1e6) * 1e9;
@@ -138,14 +138,14 @@ export class RedisPort {
       this.#moving.add(connection);
     }
     const restingPolls = new Map<RespConnection, number>();
-    await this.#pollUntil(movingSeconds * 1_000, (elapsedMs) => {
+    await this.#pollUntil(MOVING_SECONDS * 1_000, (elapsedMs) => {
       for (const connection of open()) {
         // Unblock the client, which moves only once it has all replies. Clients behind a load balancer can simply
         // reconnect.
         if (this.#moving.has(connection) && connection.moving?.wantsAddress) connection.waiter?.unblock(nullList);
-        const polls = connection.isAtRest && connection.idleMs >= pollMs ? (restingPolls.get(connection) ?? 0) + 1 : 0;
+        const polls = connection.isAtRest && connection.idleMs >= POLL_MS ? (restingPolls.get(connection) ?? 0) + 1 : 0;
         restingPolls.set(connection, polls);
-        const mayClose = elapsedMs < pauseWaitMs ? polls >= pausePolls : connection.isAtRest;
+        const mayClose = elapsedMs < PAUSE_WAIT_MS ? polls >= PAUSE_POLLS : connection.isAtRest;
         if (!this.#moving.has(connection) && (graceMs === undefined || mayClose)) connection.close();
       }
       return open().every(({ isEnding }) => isEnding);
@@ -157,14 +157,14 @@ export class RedisPort {
     const { clock } = this.#backend.requests;
     const startMs = clock.monotonicMs();
     while (!isDone(clock.monotonicMs() - startMs) && clock.monotonicMs() < startMs + timeoutMs)
-      await new Promise<void>((resolve) => clock.after(pollMs, resolve));
+      await new Promise<void>((resolve) => clock.after(POLL_MS, resolve));
   }
 
   /** Sends the ready replies before closing. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     await this.sendClientsAway();
-    const timer = setTimeout(() => this.#sockets.destroy(), closeWithinMs);
+    const timer = setTimeout(() => this.#sockets.destroy(), CLOSE_WITHIN_MS);
     await closed;
     clearTimeout(timer);
   }
@@ -189,7 +189,7 @@ export class RedisPort {
     const open = this.#sockets.find(socket);
     if (open?.slot.isReserved === true) {
       meter.rejectedConnections += 1;
-      open.onDisplaced = () => void socket.write(`-${tooManyClients}\r\n`);
+      open.onDisplaced = () => void socket.write(`-${TOO_MANY_CLIENTS}\r\n`);
     }
     const id = this.#idBase + ++meter.acceptedConnections;
     const connection = new RespConnection(id, socket, {

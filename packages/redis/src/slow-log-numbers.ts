@@ -1,16 +1,16 @@
-import { slowEntriesMax, slowReasons } from '@holdfast/monitoring';
+import { SLOW_ENTRIES_MAX, slowReasons } from '@holdfast/monitoring';
 import type { SlowEntry } from '@holdfast/protocol';
 import { BoundedCache } from './bounded-cache.ts';
 
 /** The full logs of 32 nodes. */
-const rememberedMax = 32 * slowReasons.length * slowEntriesMax;
+const REMEMBERED_MAX = 32 * slowReasons.length * SLOW_ENTRIES_MAX;
 
 /**
  * Numbers the entries of the cluster's slow log consecutively, as one listener first sees them. Their own IDs are timestamps,
  * but monitoring tools for Redis take the growth of the newest ID for the number of slow commands.
  */
 export class SlowLogNumbers {
-  readonly #numbers = new BoundedCache<number, number>(rememberedMax, () => 1);
+  readonly #numbers = new BoundedCache<number, number>(REMEMBERED_MAX, () => 1);
   #next = 0;
 
   /** Replaces the IDs. Both lists have the highest ID first. */

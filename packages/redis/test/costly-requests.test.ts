@@ -11,7 +11,7 @@ import { OutcomeUnknown } from '../src/execution/problems.ts';
 import { executeRun } from '../src/execution/run.ts';
 import { executeOnLeader } from '../src/execution/run-dispatcher.ts';
 import type { Unit } from '../src/execution/unit.ts';
-import { writtenKeysMax } from '../src/protocol/limits.ts';
+import { WRITTEN_KEYS_MAX } from '../src/protocol/limits.ts';
 import type { Reply } from '../src/protocol/reply.ts';
 import { encodeText } from '../src/values/text-value.ts';
 import { testAccess } from './test-dispatcher.ts';
@@ -37,7 +37,7 @@ function replyTo(unit: Unit, view: object): unknown {
 }
 
 describe('a Redis read', () => {
-  const keys = Array.from({ length: writtenKeysMax + 1 }, (_, i) => `k${i}`);
+  const keys = Array.from({ length: WRITTEN_KEYS_MAX + 1 }, (_, i) => `k${i}`);
   const viewTaking = (readMs: number) => ({
     read: () => {
       nowMs += readMs;

@@ -12,7 +12,7 @@ import { encodeOutput } from '../src/execution/codec.ts';
 import { WorkTimeExceeded } from '../src/execution/interruptions.ts';
 import { executeRun } from '../src/execution/run.ts';
 import type { Unit } from '../src/execution/unit.ts';
-import { writtenKeysMax } from '../src/protocol/limits.ts';
+import { WRITTEN_KEYS_MAX } from '../src/protocol/limits.ts';
 import { EncodedReply, MapReply, type Reply } from '../src/protocol/reply.ts';
 import { useRedisNode } from './redis-node.ts';
 import { testDispatcher } from './test-dispatcher.ts';
@@ -134,7 +134,7 @@ describe('the limits of Redis execution', () => {
   });
 
   it('refuse an atomic write of too many keys, but run MSET and DEL in steps', async () => {
-    const keys = Array.from({ length: writtenKeysMax + 1 }, (_, i) => `k${i}`);
+    const keys = Array.from({ length: WRITTEN_KEYS_MAX + 1 }, (_, i) => `k${i}`);
     const pairs = keys.flatMap((key) => [key, 'v']);
     await assert.rejects(redis.msetnx(pairs), /limited to 25000 keys/);
     await assert.rejects(redis.multi().mset(pairs.slice(0, 2)).mset(pairs.slice(2)).exec(), /limited to 25000 keys/);

@@ -12,8 +12,8 @@ export {
   decodeMessages,
   encodedMessageBytes,
   encodeMessages,
-  frameHeaderBytes,
-  messagesPerFrameMax,
+  FRAME_HEADER_BYTES,
+  MESSAGES_PER_FRAME_MAX,
   PeerError,
   type PeerFrameHeader,
 } from './peer-codec.ts';

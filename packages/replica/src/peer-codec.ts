@@ -57,28 +57,28 @@ export interface PeerFrameHeader {
 }
 
 /** The maximum size of a frame header. */
-export const frameHeaderBytes = 61;
+export const FRAME_HEADER_BYTES = 61;
 /** The offset of the optional time term, and so the size of a header without it. */
-const timeTermAt = 53;
-const frameKind = 1;
-const frameVersion = 2;
-const messageBytes = 64;
-const entryBytes = 21;
-const snapshotBytes = 25;
-const flagReject = 1;
-const flagSnapshot = 2;
+const TIME_TERM_AT = 53;
+const FRAME_KIND = 1;
+const FRAME_VERSION = 2;
+const MESSAGE_BYTES = 64;
+const ENTRY_BYTES = 21;
+const SNAPSHOT_BYTES = 25;
+const FLAG_REJECT = 1;
+const FLAG_SNAPSHOT = 2;
 /** Limits of one frame; far above what a driver sends in one turn. */
-export const messagesPerFrameMax = 4_096;
-const entriesPerMessageMax = 65_535;
-const confIdsMax = 4_096;
-const nodeIdMax = 0xffff_ffff;
+export const MESSAGES_PER_FRAME_MAX = 4_096;
+const ENTRIES_PER_MESSAGE_MAX = 65_535;
+const CONF_IDS_MAX = 4_096;
+const NODE_ID_MAX = 0xffff_ffff;
 /** The header's status byte holds an index into this list, plus the flags below. */
 const diskStates = ['ok', 'low', 'full'] as const satisfies DiskState[];
 const FLAG_REFUSES_STORES = 4;
 /** Nodes before state machine version 4 reject this flag. */
 const FLAG_LACKS_MEMORY = 8;
 /** Set in the status byte if the header has a time term. Nodes before state machine version 6 reject this flag. */
-const flagTimeTerm = 16;
+const FLAG_TIME_TERM = 16;
 const healthyStatus: ResourceStatus = { disk: 'ok', refusesStores: false };
 
 /** Never renumber: old and new versions meet during an upgrade. Node-local message types have no code. */
@@ -112,8 +112,8 @@ export function encodedMessageBytes(message: Message): number {
 }
 
 function headBytes(message: Message): number {
-  const size = messageBytes + entryBytes * message.entries.length;
-  return message.snapshot === undefined ? size : size + snapshotBytes + 4 * confIds(message.snapshot.conf);
+  const size = MESSAGE_BYTES + ENTRY_BYTES * message.entries.length;
+  return message.snapshot === undefined ? size : size + SNAPSHOT_BYTES + 4 * confIds(message.snapshot.conf);
 }
 
 function confIds(conf: ConfState): number {
@@ -125,10 +125,10 @@ function confIds(conf: ConfState): number {
  * @throws {RangeError} for a caller's bug: a node-local message, or an ID, term or count out of range
  */
 export function encodeMessages(header: PeerFrameHeader, messages: readonly Message[]): Uint8Array[] {
-  if (messages.length > messagesPerFrameMax) throw new RangeError(`${messages.length} messages in one frame`);
+  if (messages.length > MESSAGES_PER_FRAME_MAX) throw new RangeError(`${messages.length} messages in one frame`);
   if (header.epoch > 0xffff_ffff) throw new RangeError(`epoch ${header.epoch} cannot be encoded`);
   const { timeTerm = 0 } = header;
-  const headerBytes = timeTerm === 0 ? timeTermAt : frameHeaderBytes;
+  const headerBytes = timeTerm === 0 ? TIME_TERM_AT : FRAME_HEADER_BYTES;
   let size = headerBytes;
   for (const message of messages) size += headBytes(message);
   // Use Node's buffer pool, since a separate allocation would cost more than the encoding. Every byte is written below.
@@ -136,8 +136,8 @@ export function encodeMessages(header: PeerFrameHeader, messages: readonly Messa
   const head = new Uint8Array(buffer, byteOffset, size);
   const view = new DataView(buffer, byteOffset, size);
   const parts: Uint8Array[] = [head];
-  view.setUint8(0, frameKind);
-  view.setUint8(1, frameVersion);
+  view.setUint8(0, FRAME_KIND);
+  view.setUint8(1, FRAME_VERSION);
   view.setUint16(2, messages.length);
   view.setUint32(4, header.epoch);
   view.setFloat64(8, header.logTimeMs);
@@ -145,9 +145,9 @@ export function encodeMessages(header: PeerFrameHeader, messages: readonly Messa
   view.setUint32(24, size);
   view.setFloat64(28, checkedCount(header.promised?.term ?? 0));
   view.setFloat64(36, checkedCount(header.promised?.index ?? 0));
-  view.setUint8(44, encodeStatus(header.resources ?? healthyStatus) + (timeTerm === 0 ? 0 : flagTimeTerm));
+  view.setUint8(44, encodeStatus(header.resources ?? healthyStatus) + (timeTerm === 0 ? 0 : FLAG_TIME_TERM));
   view.setFloat64(45, checkedCount(header.notedIndex ?? 0));
-  if (timeTerm !== 0) view.setFloat64(timeTermAt, checkedCount(timeTerm));
+  if (timeTerm !== 0) view.setFloat64(TIME_TERM_AT, checkedCount(timeTerm));
   let at = headerBytes;
   for (const message of messages) at = writeMessage(view, at, message, parts);
   return parts;
@@ -156,10 +156,10 @@ export function encodeMessages(header: PeerFrameHeader, messages: readonly Messa
 function writeMessage(view: DataView, start: number, message: Message, parts: Uint8Array[]): number {
   const code = messageCodes[message.type];
   if (code === undefined || message.responses.length > 0) throw new RangeError(`${message.type} never leaves a node`);
-  if (message.entries.length > entriesPerMessageMax) throw new RangeError(`${message.entries.length} entries`);
+  if (message.entries.length > ENTRIES_PER_MESSAGE_MAX) throw new RangeError(`${message.entries.length} entries`);
   const snapshot = message.snapshot;
   view.setUint8(start, code);
-  view.setUint8(start + 1, (message.reject ? flagReject : 0) | (snapshot === undefined ? 0 : flagSnapshot));
+  view.setUint8(start + 1, (message.reject ? FLAG_REJECT : 0) | (snapshot === undefined ? 0 : FLAG_SNAPSHOT));
   view.setUint16(start + 2, message.entries.length);
   view.setUint32(start + 4, checkedNodeId(message.to));
   view.setUint32(start + 8, checkedNodeId(message.from));
@@ -170,14 +170,14 @@ function writeMessage(view: DataView, start: number, message: Message, parts: Ui
   view.setFloat64(start + 40, checkedCount(message.commit));
   view.setFloat64(start + 48, checkedCount(message.rejectHint));
   view.setFloat64(start + 56, checkedCount(message.context));
-  let at = start + messageBytes;
+  let at = start + MESSAGE_BYTES;
   if (snapshot !== undefined) at = writeSnapshot(view, at, snapshot);
   for (const entry of message.entries) {
     view.setFloat64(at, checkedCount(entry.term));
     view.setFloat64(at + 8, checkedCount(entry.index));
     view.setUint8(at + 16, entryTypes.indexOf(entry.type));
     view.setUint32(at + 17, entry.data.length);
-    at += entryBytes;
+    at += ENTRY_BYTES;
     if (entry.data.length > 0) parts.push(entry.data);
   }
   return at;
@@ -185,7 +185,7 @@ function writeMessage(view: DataView, start: number, message: Message, parts: Ui
 
 function writeSnapshot(view: DataView, start: number, snapshot: SnapshotMeta): number {
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = snapshot.conf;
-  if (confIds(snapshot.conf) > confIdsMax) throw new RangeError('too many members in a snapshot');
+  if (confIds(snapshot.conf) > CONF_IDS_MAX) throw new RangeError('too many members in a snapshot');
   view.setFloat64(start, checkedCount(snapshot.index));
   view.setFloat64(start + 8, checkedCount(snapshot.term));
   view.setUint16(start + 16, voters.length);
@@ -193,7 +193,7 @@ function writeSnapshot(view: DataView, start: number, snapshot: SnapshotMeta): n
   view.setUint16(start + 20, learners.length);
   view.setUint16(start + 22, learnersNext.length);
   view.setUint8(start + 24, autoLeave ? 1 : 0);
-  let at = start + snapshotBytes;
+  let at = start + SNAPSHOT_BYTES;
   for (const ids of [voters, votersOutgoing, learners, learnersNext]) {
     for (const id of ids) {
       view.setUint32(at, checkedNodeId(id));
@@ -204,7 +204,7 @@ function writeSnapshot(view: DataView, start: number, snapshot: SnapshotMeta): n
 }
 
 function checkedNodeId(id: number): number {
-  if (!Number.isInteger(id) || id < 0 || id > nodeIdMax) throw new RangeError(`node id ${id} cannot be encoded`);
+  if (!Number.isInteger(id) || id < 0 || id > NODE_ID_MAX) throw new RangeError(`node id ${id} cannot be encoded`);
   return id;
 }
 
@@ -227,23 +227,23 @@ interface Cursor {
  * @throws {PeerError} MALFORMED for anything {@link encodeMessages} does not produce
  */
 export function decodeMessages(frame: Uint8Array): { header: Required<PeerFrameHeader>; messages: readonly Message[] } {
-  const hasTimeTerm = ((frame[44] ?? 0) & flagTimeTerm) !== 0;
-  const headerBytes = hasTimeTerm ? frameHeaderBytes : timeTermAt;
+  const hasTimeTerm = ((frame[44] ?? 0) & FLAG_TIME_TERM) !== 0;
+  const headerBytes = hasTimeTerm ? FRAME_HEADER_BYTES : TIME_TERM_AT;
   if (frame.length < headerBytes) throw malformed('the frame is shorter than its header');
   const view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
-  if (view.getUint8(0) !== frameKind) throw malformed(`frame kind ${view.getUint8(0)}`);
-  if (view.getUint8(1) !== frameVersion) throw malformed(`frame version ${view.getUint8(1)}`);
+  if (view.getUint8(0) !== FRAME_KIND) throw malformed(`frame kind ${view.getUint8(0)}`);
+  if (view.getUint8(1) !== FRAME_VERSION) throw malformed(`frame version ${view.getUint8(1)}`);
   const messageCount = view.getUint16(2);
   const headEnd = view.getUint32(24);
-  if (messageCount > messagesPerFrameMax || headEnd > frame.length)
+  if (messageCount > MESSAGES_PER_FRAME_MAX || headEnd > frame.length)
     throw malformed('the message count or length is out of range');
   const header = {
     epoch: view.getUint32(4),
     logTimeMs: view.getFloat64(8),
-    timeTerm: hasTimeTerm ? count(view, timeTermAt) : 0,
+    timeTerm: hasTimeTerm ? count(view, TIME_TERM_AT) : 0,
     wallMs: view.getFloat64(16),
     promised: { term: count(view, 28), index: count(view, 36) },
-    resources: decodeStatus(view.getUint8(44) & ~flagTimeTerm),
+    resources: decodeStatus(view.getUint8(44) & ~FLAG_TIME_TERM),
     notedIndex: count(view, 45),
   };
   if (!Number.isFinite(header.logTimeMs) || !Number.isFinite(header.wallMs)) throw malformed('invalid timestamp');
@@ -271,12 +271,12 @@ function decodeStatus(byte: number): ResourceStatus {
 
 function readMessage(cursor: Cursor): Message {
   const { view } = cursor;
-  const start = take(cursor, messageBytes);
+  const start = take(cursor, MESSAGE_BYTES);
   const type = messageTypes[view.getUint8(start)];
   if (type === undefined) throw malformed(`message type ${view.getUint8(start)}`);
   const flags = view.getUint8(start + 1);
-  if (flags > (flagReject | flagSnapshot)) throw malformed(`flags ${flags}`);
-  const hasSnapshot = (flags & flagSnapshot) !== 0;
+  if (flags > (FLAG_REJECT | FLAG_SNAPSHOT)) throw malformed(`flags ${flags}`);
+  const hasSnapshot = (flags & FLAG_SNAPSHOT) !== 0;
   const entryCount = view.getUint16(start + 2);
   if (hasSnapshot !== (type === 'MsgSnap')) throw malformed(`the snapshot field does not match message type ${type}`);
   if (entryCount > 0 && type !== 'MsgApp' && type !== 'MsgProp') throw malformed(`${type} must not contain entries`);
@@ -292,7 +292,7 @@ function readMessage(cursor: Cursor): Message {
     commit: count(view, start + 40),
     vote: view.getUint32(start + 12),
     snapshot: hasSnapshot ? readSnapshot(cursor) : undefined,
-    reject: (flags & flagReject) !== 0,
+    reject: (flags & FLAG_REJECT) !== 0,
     rejectHint: count(view, start + 48),
     context: count(view, start + 56),
     responses: noMessages,
@@ -301,7 +301,7 @@ function readMessage(cursor: Cursor): Message {
 
 function readSnapshot(cursor: Cursor): SnapshotMeta {
   const { view } = cursor;
-  const start = take(cursor, snapshotBytes);
+  const start = take(cursor, SNAPSHOT_BYTES);
   const autoLeave = view.getUint8(start + 24);
   if (autoLeave > 1) throw malformed('invalid snapshot flag');
   const conf: ConfState = {
@@ -315,7 +315,7 @@ function readSnapshot(cursor: Cursor): SnapshotMeta {
 }
 
 function readIds(cursor: Cursor, length: number): number[] {
-  if (length > confIdsMax) throw malformed(`${length} members`);
+  if (length > CONF_IDS_MAX) throw malformed(`${length} members`);
   let at = take(cursor, 4 * length);
   const ids: number[] = [];
   for (; at < cursor.at; at += 4) ids.push(cursor.view.getUint32(at));
@@ -324,9 +324,9 @@ function readIds(cursor: Cursor, length: number): number[] {
 
 function readEntries(cursor: Cursor, length: number): Entry[] {
   const { view, frame } = cursor;
-  let at = take(cursor, entryBytes * length);
+  let at = take(cursor, ENTRY_BYTES * length);
   const entries: Entry[] = [];
-  for (; at < cursor.at; at += entryBytes) {
+  for (; at < cursor.at; at += ENTRY_BYTES) {
     const type = entryTypes[view.getUint8(at + 16)];
     const dataEnd = cursor.dataAt + view.getUint32(at + 17);
     if (type === undefined || dataEnd > frame.length) throw malformed('truncated entry or unknown entry type');

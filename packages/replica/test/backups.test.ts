@@ -1,6 +1,6 @@
 /** Backups that are taken from replicas, and go on where they ended. */
 import assert from 'node:assert/strict';
-import { type Answers, type BackupCursor, type ClientCommand, machineVersionMax } from '@holdfast/protocol';
+import { type Answers, type BackupCursor, type ClientCommand, MACHINE_VERSION_MAX } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import { readLogRange, SessionMachine } from '@holdfast/sessions';
 import { checksum, openEngine } from '@holdfast/storage';
@@ -79,7 +79,7 @@ describe('a backup of a replica', () => {
       assert.equal(machine.appliedIndex, begun.index);
       assert.deepEqual(
         { ...machine.info, sizeBytes: 0 },
-        { revision, logTimeMs, wallOffsetMs: 0, sessions, shardsDigest, version: machineVersionMax, sizeBytes: 0 },
+        { revision, logTimeMs, wallOffsetMs: 0, sessions, shardsDigest, version: MACHINE_VERSION_MAX, sizeBytes: 0 },
       );
     }
     return machine;

@@ -2,7 +2,13 @@ import assert from 'node:assert/strict';
 import type { ConfState, Entry, Message } from '@holdfast/raft';
 import fc from 'fast-check';
 import { message } from '../../raft/test/message.ts';
-import { decodeMessages, encodedMessageBytes, encodeMessages, frameHeaderBytes, PeerError } from '../src/peer-codec.ts';
+import {
+  decodeMessages,
+  encodedMessageBytes,
+  encodeMessages,
+  FRAME_HEADER_BYTES,
+  PeerError,
+} from '../src/peer-codec.ts';
 import { bytes, joined } from './messages.ts';
 
 const header = {
@@ -80,7 +86,7 @@ describe('peer codec', () => {
       fc.property(fc.array(anyMessage, { maxLength: 8 }), (messages) => {
         const frame = joined(encodeMessages(header, messages));
         assert.deepEqual(decodeMessages(frame), { header, messages });
-        const size = messages.reduce((sum, each) => sum + encodedMessageBytes(each), frameHeaderBytes);
+        const size = messages.reduce((sum, each) => sum + encodedMessageBytes(each), FRAME_HEADER_BYTES);
         assert.equal(frame.length, size);
       }),
     );

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { machineVersionMax, RequestError } from '@holdfast/protocol';
+import { MACHINE_VERSION_MAX, RequestError } from '@holdfast/protocol';
 import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
 import { codeOf, TestClient } from './test-client.ts';
 
 /** The simulator treats `touch` as a command of the newest version. */
-const [old, recent] = [machineVersionMax - 1, machineVersionMax];
+const [old, recent] = [MACHINE_VERSION_MAX - 1, MACHINE_VERSION_MAX];
 
 describe('a rolling upgrade', () => {
   let cluster: ScriptedCluster;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, rmSync, truncateSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { machineVersionMax } from '@holdfast/protocol';
+import { MACHINE_VERSION_MAX } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
 import { Random } from '../../base/test/random.ts';
 import { Driven, openAtVersion } from '../../sessions/test/harness.ts';
@@ -54,7 +54,7 @@ describe('a salvage after random damage, and a merge of an older backup', functi
     it(`undo no logout and bring back no old value: seed ${seed}, ${damage}`, async () => {
       const random = new Random(seed);
       const version = random.pick([4, 5]);
-      const node = await openAtVersion(seed % 2 === 0 ? machineVersionMax : version);
+      const node = await openAtVersion(seed % 2 === 0 ? MACHINE_VERSION_MAX : version);
       // Where only correctness is checked, most sessions are in use.
       const checksSurvival = seed % 4 === 2;
       const [population, tailEntries] = checksSurvival ? [2_400, 30] : [200, 40];

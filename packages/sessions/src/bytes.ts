@@ -4,23 +4,23 @@ import { viewOf } from '@holdfast/base';
 import { setText, textAt } from '@holdfast/protocol';
 
 /** Longer text is copied by native calls, which cost more than a loop to start. */
-export const shortTextMax = 512;
+export const SHORT_TEXT_MAX = 512;
 
 /**
  * The ID of a hidden record is this byte followed by ASCII. It never occurs in UTF-8, so no client can name such a record.
  * In strings it is a lone surrogate, which IDs of sessions cannot contain either.
  */
-export const hiddenIdByte = 0xff;
-const hiddenIdCode = 0xd800;
-export const hiddenIdPrefix = String.fromCharCode(hiddenIdCode);
+export const HIDDEN_ID_BYTE = 0xff;
+const HIDDEN_ID_CODE = 0xd800;
+export const HIDDEN_ID_PREFIX = String.fromCharCode(HIDDEN_ID_CODE);
 
 export function isHiddenId(id: string): boolean {
   // Characters from U+10000 to U+103FF begin with the same surrogate.
-  return id.charCodeAt(0) === hiddenIdCode && id.charCodeAt(1) < 0x80;
+  return id.charCodeAt(0) === HIDDEN_ID_CODE && id.charCodeAt(1) < 0x80;
 }
 
 function setHiddenId(bytes: Uint8Array, id: string): number {
-  bytes[0] = hiddenIdByte;
+  bytes[0] = HIDDEN_ID_BYTE;
   for (let i = 1; i < id.length; i++) bytes[i] = id.charCodeAt(i);
   return id.length;
 }
@@ -75,10 +75,10 @@ export function utf8Copy(text: string): Uint8Array {
 
 /** Text of UTF-8 bytes, or the ID of a hidden record. @throws {TypeError} when they are not UTF-8 */
 export function textOf(bytes: Uint8Array, from = 0, to = bytes.length): string {
-  const isHidden = to - from > 1 && bytes[from] === hiddenIdByte;
+  const isHidden = to - from > 1 && bytes[from] === HIDDEN_ID_BYTE;
   const text = textAt(bytes, isHidden ? from + 1 : from, to);
   if (text === undefined) throw new TypeError('the bytes are not UTF-8');
-  return isHidden ? hiddenIdPrefix + text : text;
+  return isHidden ? HIDDEN_ID_PREFIX + text : text;
 }
 
 /** The first key after all keys that begin with `prefix`. */

@@ -15,7 +15,7 @@ import { retryExecution } from './commands/effects-command.ts';
 import { deferral, EntryBudget } from './commands/entry-budget.ts';
 import type { EventLog } from './events/event-log.ts';
 import { hashId } from './hash.ts';
-import { groupLength } from './records/record-store.ts';
+import { GROUP_LENGTH } from './records/record-store.ts';
 import { afterEntry, beforeEntry } from './restore/restore-commands.ts';
 import type { Restores } from './restore/restores.ts';
 import type { Applied, ApplyObserver, LogEntry, Reply } from './types.ts';
@@ -86,7 +86,7 @@ export class EntryApplier {
     for (const logged of commands) {
       if (state.revision >= revisionMax) break;
       const next = replies.length;
-      if (next % groupLength === 0) context.records.prefetch(decoded.slice(next, next + groupLength).map(idHashOf));
+      if (next % GROUP_LENGTH === 0) context.records.prefetch(decoded.slice(next, next + GROUP_LENGTH).map(idHashOf));
       const command = decoded[next];
       if (command === undefined) throw new Error('a command was lost in decoding');
       const reply =

@@ -1,13 +1,13 @@
 /** Hashes that are part of the replicated state: none of them may ever change. */
 import { finish, hashIdAt, mix, scramble } from '@holdfast/tables';
-import { shortTextMax, utf8, utf8OfId } from './bytes.ts';
+import { SHORT_TEXT_MAX, utf8, utf8OfId } from './bytes.ts';
 
 /** A checksum that continues from `seed`, the checksum of the preceding bytes, as CRC-32 does. */
 export type HashBytes = (bytes: Uint8Array, seed: number) => number;
 
 /** Hash of an id. Its shard is this modulo the number of shards. */
 export function hashId(id: string): number {
-  if (id.length > shortTextMax) {
+  if (id.length > SHORT_TEXT_MAX) {
     const { view, length } = utf8OfId(id);
     return hashIdAt(view, 0, length);
   }

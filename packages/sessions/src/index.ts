@@ -30,10 +30,10 @@ export type {
 } from './types.ts';
 export {
   builtInVersions,
-  firstVersion,
+  FIRST_VERSION,
   type MachineVersions,
-  oldestPeerVersion,
-  previousVersion,
+  OLDEST_PEER_VERSION,
+  PREVIOUS_VERSION,
   refuseAbove,
 } from './versions.ts';
 export { afterStep, stepBackOf, uncorrectedMs, type WallOffset } from './wall-offset.ts';

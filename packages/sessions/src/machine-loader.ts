@@ -1,6 +1,6 @@
 import { limits } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
-import { keyPrefixBytes, readRoot } from '@holdfast/tables';
+import { KEY_PREFIX_BYTES, readRoot } from '@holdfast/tables';
 import { ClientTable } from './clients/client-table.ts';
 import { clientRange } from './engine/keys.ts';
 import { TableStore } from './engine/table-store.ts';
@@ -8,7 +8,7 @@ import { type LoadedEvents, loadEvents } from './events/event-codec.ts';
 import { bootstrapState, decodeState, type MachineState } from './machine-state.ts';
 import type { SessionMachineOptions } from './types.ts';
 
-const defaultShards = 64;
+const DEFAULT_SHARDS = 64;
 const defaultBootstrap = {
   index: 1,
   term: 1,
@@ -35,7 +35,7 @@ export interface LoaderOptions extends SessionMachineOptions {
 export async function loadMachine(engine: Engine, options: LoaderOptions): Promise<Loaded> {
   const root = readRoot(engine);
   if (root === undefined) {
-    const { shards = defaultShards, bootstrap = defaultBootstrap } = options;
+    const { shards = DEFAULT_SHARDS, bootstrap = defaultBootstrap } = options;
     if (!Number.isInteger(shards) || shards < 1 || shards > limits.shardsMax) throw new Error(`${shards} shards`);
     // Blocks without a root are left by an interrupted install or first checkpoint.
     await engine.clear();
@@ -54,7 +54,7 @@ export async function loadSystem(state: MachineState, store: TableStore): Promis
   const system = store.tables.system.openView();
   try {
     for await (const rows of system.scan(clientRange, store.pacer, ({ key, value }) => ({ key, value }))) {
-      for (const { key, value } of rows) clients.load(key.subarray(keyPrefixBytes), value.slice());
+      for (const { key, value } of rows) clients.load(key.subarray(KEY_PREFIX_BYTES), value.slice());
     }
     clients.sortLoaded();
     return { state, store, clients, events: await loadEvents(system, store.pacer) };

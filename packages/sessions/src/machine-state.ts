@@ -10,10 +10,16 @@ import { type MissState, missStatePart, newMissState } from './restore/miss-stat
 import { decodeRestoreState, encodeRestoreState, type RestoreState } from './restore/restore-state.ts';
 import { TokenTable } from './token-table.ts';
 import type { Bootstrap, MemberRecord } from './types.ts';
-import { builtInVersions, firstVersion, type MachineVersions, oldestPeerVersion, upgradeRequired } from './versions.ts';
+import {
+  builtInVersions,
+  FIRST_VERSION,
+  type MachineVersions,
+  OLDEST_PEER_VERSION,
+  upgradeRequired,
+} from './versions.ts';
 import type { StepBack, WallOffset } from './wall-offset.ts';
 
-const stateFormat = 1;
+const STATE_FORMAT = 1;
 const packLimits = { depthMax: 4, itemsMax: 100_000 };
 
 export interface MachineState extends WallOffset {
@@ -54,7 +60,7 @@ export interface MachineState extends WallOffset {
  */
 function bootstrapVersion(members: NonNullable<Bootstrap['members']>): number {
   const common = Math.min(...members.map(({ machineVersion }) => machineVersion));
-  return members.length > 0 && common > oldestPeerVersion ? common : firstVersion;
+  return members.length > 0 && common > OLDEST_PEER_VERSION ? common : FIRST_VERSION;
 }
 
 export function bootstrapState(shards: number, bootstrap: Bootstrap): MachineState {
@@ -108,7 +114,7 @@ export function encodeState(state: MachineState): Uint8Array {
   const { nextId, firstJob, nextJob } = state.collections;
   const { lastRound, stepBack } = state;
   return encodeArray([
-    stateFormat,
+    STATE_FORMAT,
     state.version,
     state.appliedIndex,
     state.appliedTerm,
@@ -136,7 +142,7 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
   const fields = new Fields(decodeArray(bytes, what, packLimits), what);
   const format = fields.integer('format');
   const version = fields.integer('machine version');
-  if (format !== stateFormat) throw unsupportedFormat(`the state has unknown format ${format}`);
+  if (format !== STATE_FORMAT) throw unsupportedFormat(`the state has unknown format ${format}`);
   if (version < versions.min || version > versions.max) throw upgradeRequired('the state', version, versions);
   const state: MachineState = {
     version,
@@ -180,7 +186,7 @@ const memberPart = parts.members<MemberRecord>({
   name: parts.text,
   address: parts.text,
   // States written before versions were registered end here.
-  machineVersion: { ...parts.integer, read: (from, name) => (from.left === 0 ? firstVersion : from.integer(name)) },
+  machineVersion: { ...parts.integer, read: (from, name) => (from.left === 0 ? FIRST_VERSION : from.integer(name)) },
 });
 
 const storedMembers = parts.members({

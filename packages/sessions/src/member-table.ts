@@ -6,10 +6,10 @@ import {
 } from '@holdfast/protocol';
 import type { ConfState, NodeId } from '@holdfast/raft';
 import type { MemberRecord } from './types.ts';
-import { firstVersion } from './versions.ts';
+import { FIRST_VERSION } from './versions.ts';
 
 /** Bounds the table, which includes nodes that got an ID but never joined. */
-const membersMax = 1_000;
+const MEMBERS_MAX = 1_000;
 
 /** Maps Raft IDs to nodes. IDs are never reused. */
 export class MemberTable {
@@ -54,12 +54,12 @@ export class MemberTable {
       this.#members.set(member.nodeId, { ...member, name, address });
       return { nodeId: member.nodeId, created: false };
     }
-    if (this.#members.size >= membersMax) {
-      throw new RequestError({ code: 'OVERLOADED', problem: `${membersMax} nodes have asked to join already` });
+    if (this.#members.size >= MEMBERS_MAX) {
+      throw new RequestError({ code: 'OVERLOADED', problem: `${MEMBERS_MAX} nodes have asked to join already` });
     }
     const nodeId = this.#nextNodeId;
     this.#nextNodeId += 1;
-    this.#members.set(nodeId, { nodeId, peerId, nonce, name, address, machineVersion: firstVersion });
+    this.#members.set(nodeId, { nodeId, peerId, nonce, name, address, machineVersion: FIRST_VERSION });
     return { nodeId, created: true };
   }
 
@@ -76,8 +76,8 @@ export class MemberTable {
 
   /** The newest version of the state machine that every member of the configuration can run. */
   get commonVersion(): number {
-    const versions = idsOf(this.#conf).map((nodeId) => this.#members.get(nodeId)?.machineVersion ?? firstVersion);
-    return versions.length === 0 ? firstVersion : Math.min(...versions);
+    const versions = idsOf(this.#conf).map((nodeId) => this.#members.get(nodeId)?.machineVersion ?? FIRST_VERSION);
+    return versions.length === 0 ? FIRST_VERSION : Math.min(...versions);
   }
 
   /** The members of the configuration that have not registered `version`. */

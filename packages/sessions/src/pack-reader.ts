@@ -1,7 +1,7 @@
 import { viewOf } from '@holdfast/base';
 import { textOf } from './bytes.ts';
 
-const nothing = 0xc0;
+const NOTHING = 0xc0;
 /** By MessagePack type byte: the size of the number or length that follows it. */
 const bytesAfterToken = new Uint8Array(256);
 for (const token of [0xc4, 0xcc]) bytesAfterToken[token] = 1;
@@ -94,7 +94,7 @@ export class PackReader {
   }
 
   #skipNull(): boolean {
-    if (this.#bytes[this.#at] !== nothing) return false;
+    if (this.#bytes[this.#at] !== NOTHING) return false;
     this.#at += 1;
     return true;
   }

@@ -7,10 +7,10 @@ import {
   type Packed,
   parts,
   type RevokeTokenCommand,
+  TOKENS_MAX,
   type TokenInfo,
   type TokenRecord,
   tokenRecordPart,
-  tokensMax,
 } from '@holdfast/protocol';
 
 export class TokenTable {
@@ -46,9 +46,9 @@ export class TokenTable {
       );
     }
     this.#byName.delete(name);
-    if (this.#byName.size >= tokensMax) {
+    if (this.#byName.size >= TOKENS_MAX) {
       const expired = this.list().find((token) => isTokenExpired(token, timeMs));
-      if (expired === undefined) throw invalid(`the limit of ${tokensMax} tokens is reached`, 'revoke unused tokens');
+      if (expired === undefined) throw invalid(`the limit of ${TOKENS_MAX} tokens is reached`, 'revoke unused tokens');
       this.#byName.delete(expired.name);
     }
     const info = { name, role, prefix, db, createdAt: timeMs, expiresAt: validMs === null ? null : timeMs + validMs };

@@ -3,7 +3,7 @@ import {
   type Command,
   decodeCommandBody,
   type Failure,
-  machineVersionMax,
+  MACHINE_VERSION_MAX,
   type RequestError,
   sinceVersion,
   unsupportedFormat,
@@ -12,11 +12,11 @@ import {
 } from '@holdfast/protocol';
 
 /** The version of an empty log. A new cluster leaves it before it serves. */
-export const firstVersion = 1;
+export const FIRST_VERSION = 1;
 /** The lowest version at which a cluster of this release or the previous one can be kept running. */
-export const oldestPeerVersion = 3;
+export const OLDEST_PEER_VERSION = 3;
 /** The newest version of the previous release. */
-export const previousVersion = 6;
+export const PREVIOUS_VERSION = 6;
 
 export interface MachineVersions {
   /** The oldest and the newest version that this machine can run as. */
@@ -29,8 +29,8 @@ export interface MachineVersions {
 }
 
 export const builtInVersions: MachineVersions = {
-  min: firstVersion,
-  max: machineVersionMax,
+  min: FIRST_VERSION,
+  max: MACHINE_VERSION_MAX,
   ofCommand: versionNeededBy,
 };
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
 import { type Command, encodeCommandBody, limits, operationCodes, type Scope } from '@holdfast/protocol';
-import { SessionMachine, tombstoneKeptMs } from '../src/index.ts';
+import { SessionMachine, TOMBSTONE_KEPT_MS } from '../src/index.ts';
 import { Driven, each, openAtVersion, options, store, takeSnapshot } from './harness.ts';
 import { backUp } from './restore-harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
@@ -286,7 +286,7 @@ describe('the record of missed deletions', () => {
     const target = await Target.lacking(['a']);
     target.begin();
     for (const id of madeUp) target.run(logout(id));
-    for (const passedMs of [600_000, 1, tombstoneKeptMs]) {
+    for (const passedMs of [600_000, 1, TOMBSTONE_KEPT_MS]) {
       target.timeMs += passedMs;
       target.run(store('kept'));
       assert.equal(target.node.machine.restores.recordsMisses, false);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { type Command, encodeCommandBody, operationCodes, recoveryRevisionGap } from '@holdfast/protocol';
-import { tombstoneKeptMs } from '../src/index.ts';
+import { type Command, encodeCommandBody, operationCodes, RECOVERY_REVISION_GAP } from '@holdfast/protocol';
+import { TOMBSTONE_KEPT_MS } from '../src/index.ts';
 import { type Driven, openAtVersion, store } from './harness.ts';
 import { backUp, restore } from './restore-harness.ts';
 
@@ -110,12 +110,12 @@ for (const version of [5, 6])
     it('are recorded for a week from the first write; then earlier backups are in doubt', async () => {
       const { node } = await salvaged(version);
       const { restores } = node.machine;
-      node.done(2 * tombstoneKeptMs, logout);
-      node.done(3 * tombstoneKeptMs - 1, logout);
+      node.done(2 * TOMBSTONE_KEPT_MS, logout);
+      node.done(3 * TOMBSTONE_KEPT_MS - 1, logout);
       assert.deepEqual([restores.recordsMisses, restores.isInDoubt(backupPosition)], [true, false]);
-      node.done(3 * tombstoneKeptMs, logout);
+      node.done(3 * TOMBSTONE_KEPT_MS, logout);
       assert.deepEqual([restores.recordsMisses, restores.isInDoubt(backupPosition)], [false, true]);
-      assert.equal(restores.isInDoubt({ revision: node.machine.revision + recoveryRevisionGap, index: 1 }), false);
+      assert.equal(restores.isInDoubt({ revision: node.machine.revision + RECOVERY_REVISION_GAP, index: 1 }), false);
     });
 
     it('a client cannot forge the marks of a salvage', async () => {

@@ -6,7 +6,7 @@ import { type Command, encodeCommandBody, encodeStreamRow, operationCodes, since
 import { skip } from '../../base/test/skip.ts';
 import { proxyWrites } from '../../protocol/src/operations/proxy/writes.ts';
 import { systemWrites, writes } from '../../protocol/src/operations/table.ts';
-import { type LogEntry, legacyRefusal, previousVersion, SessionMachine } from '../src/index.ts';
+import { type LogEntry, legacyRefusal, PREVIOUS_VERSION, SessionMachine } from '../src/index.ts';
 import { edit, effects } from './collection-harness.ts';
 import { each, openAtVersion, options, takeSnapshot } from './harness.ts';
 import { hasHistory, loadPreviousRelease, previousCommit, type Release } from './previous-release.ts';
@@ -25,12 +25,12 @@ const lowLimits = {
   'sessions.restoreCopyBytes': 4_096,
 };
 const logs = [
-  { title: 'at its newest version', versions: [previousVersion], limits: {} },
-  { title: 'with version switches and low limits', versions: [3, 4, 5, previousVersion], limits: lowLimits },
+  { title: 'at its newest version', versions: [PREVIOUS_VERSION], limits: {} },
+  { title: 'with version switches and low limits', versions: [3, 4, 5, PREVIOUS_VERSION], limits: lowLimits },
 ];
 const neverLogged: readonly string[] = ['execute', ...proxyWrites.map(({ type }) => type)];
 const loggedWrites = [...writes, ...systemWrites].filter(
-  ({ type, since }) => since <= previousVersion && !neverLogged.includes(type),
+  ({ type, since }) => since <= PREVIOUS_VERSION && !neverLogged.includes(type),
 );
 const failures = 'NOT_FOUND CONFLICT USER_LIMIT VALIDATION CLIENT_EXPIRED QUOTA_EXCEEDED'.split(' ');
 
@@ -53,7 +53,7 @@ describe('the state machine of the previous release', function () {
       assert.deepEqual(applied, await apply(previous, entry));
       for (const [position, reply] of applied.replies.entries()) {
         if (!reply.ok) outcomes.add(reply.failure.code);
-        else if (current.version === previousVersion) outcomes.add(applied.codes[position]);
+        else if (current.version === PREVIOUS_VERSION) outcomes.add(applied.codes[position]);
       }
       if (entry.index % SNAPSHOT_INTERVAL !== 0 && entry !== log.at(-1)) continue;
       const [ours, theirs] = [(await takeSnapshot(current)).chunks, (await takeSnapshot(previous)).chunks];
@@ -77,7 +77,7 @@ describe('the state machine of the previous release', function () {
     const wrapped = { operationCode: operationCodes[load.type], body: encodeCommandBody(load) };
     const scoped: Command = { type: 'scoped-write', prefix: 's', db: 0, users: [], ...wrapped };
     const commands: readonly Command[] = [create, load, scoped, upload];
-    for (const version of [3, previousVersion]) {
+    for (const version of [3, PREVIOUS_VERSION]) {
       const node = await openAtVersion(version);
       node.done(1, { type: 'restore-begin', restoreId: 'r', mode: 'replace', deletedAfter: null });
       for (const command of commands) assert.equal(node.apply(1, command).ok, false);

@@ -9,8 +9,8 @@ import {
   incrementCommand,
   isInScope,
   patchCommand,
+  QUOTAS_MAX,
   type QuotaLimits,
-  quotasMax,
   type RequestOf,
   saveCommand,
 } from '@holdfast/protocol';
@@ -187,9 +187,9 @@ describe('quotas', () => {
 
   it('are limited in number', async () => {
     const node = await openAtVersion(4);
-    for (let i = 0; i < quotasMax; i++) node.done(1, setQuota({ prefix: `${i}:`, sessionsMax: 1 }));
+    for (let i = 0; i < QUOTAS_MAX; i++) node.done(1, setQuota({ prefix: `${i}:`, sessionsMax: 1 }));
     assert.equal(node.failed(1, setQuota({ sessionsMax: 1 })).code, 'VALIDATION');
-    assert.equal((await audit(node.machine)).quotas.list().length, quotasMax);
+    assert.equal((await audit(node.machine)).quotas.list().length, QUOTAS_MAX);
   });
 
   it('equal a recount and stay within their limits after any writes', async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { revisionOfOtherCluster } from '../src/index.ts';
+import { REVISION_OF_OTHER_CLUSTER } from '../src/index.ts';
 import { audit, Driven, openAtVersion, store } from './harness.ts';
 import { backUp, restore } from './restore-harness.ts';
 
@@ -15,12 +15,12 @@ describe('deletions and a backup of another cluster', () => {
         for (const id of ['s', 'other']) source.done(1_000, store(id));
         const chunks = await backUp(source);
         const node = await openAtVersion(version);
-        await restore(node, 2_000, chunks, 'merge', revisionOfOtherCluster);
+        await restore(node, 2_000, chunks, 'merge', REVISION_OF_OTHER_CLUSTER);
         node.done(3_000, remove);
         const joined = new Driven(node.engine, await audit(node.machine));
         joined.log.entries.push(...node.log.entries);
         for (const replica of [node, joined]) {
-          const { skippedDeleted } = await restore(replica, 4_000, chunks, mode, revisionOfOtherCluster);
+          const { skippedDeleted } = await restore(replica, 4_000, chunks, mode, REVISION_OF_OTHER_CLUSTER);
           assert.deepEqual([skippedDeleted, replica.machine.stats().totalSessions], version === 4 ? [1, 1] : [0, 2]);
         }
       }
@@ -32,16 +32,16 @@ describe('deletions and a backup of another cluster', () => {
     node.done(1_000, store('s'));
     node.done(2_000, remove);
     source.done(2_000, store('s'));
-    assert.equal((await restore(node, 3_000, await backUp(source), 'replace', revisionOfOtherCluster)).restored, 1);
+    assert.equal((await restore(node, 3_000, await backUp(source), 'replace', REVISION_OF_OTHER_CLUSTER)).restored, 1);
   });
 
   it('keeps a logout when the other clock was ahead, or a later backup has a later expiry', async () => {
     const [source, node] = [await openAtVersion(4), await openAtVersion(4)];
     source.done(50_000, store('s', { ttlMs: 5_000, user: 'u' }));
-    await restore(node, 2_000, await backUp(source), 'merge', revisionOfOtherCluster);
+    await restore(node, 2_000, await backUp(source), 'merge', REVISION_OF_OTHER_CLUSTER);
     node.done(3_000, remove);
     source.done(51_000, { type: 'touch', id: 's', ttlMs: 100_000 });
-    assert.equal((await restore(node, 60_000, await backUp(source), 'merge', revisionOfOtherCluster)).restored, 0);
+    assert.equal((await restore(node, 60_000, await backUp(source), 'merge', REVISION_OF_OTHER_CLUSTER)).restored, 0);
   });
 });
 
@@ -96,8 +96,8 @@ describe('a key with a TTL that is written once and deleted, like a lock', () =>
     node.done(2_000, store('s', { ttlMs: 5_000 }));
     node.done(3_000, remove);
     const chunks = await backUp(source);
-    assert.equal((await restore(node, 4_000, chunks, 'merge', revisionOfOtherCluster)).restored, 0);
-    assert.equal((await restore(node, 9_000, chunks, 'merge', revisionOfOtherCluster)).restored, 1);
+    assert.equal((await restore(node, 4_000, chunks, 'merge', REVISION_OF_OTHER_CLUSTER)).restored, 0);
+    assert.equal((await restore(node, 9_000, chunks, 'merge', REVISION_OF_OTHER_CLUSTER)).restored, 1);
   });
 });
 

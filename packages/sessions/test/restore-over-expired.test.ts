@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { machineVersionMax } from '@holdfast/protocol';
+import { MACHINE_VERSION_MAX } from '@holdfast/protocol';
 import { openAtVersion, store } from './harness.ts';
 import { backUp, restore } from './restore-harness.ts';
 
 describe('a merge with deleted sessions over a session that has expired early', () => {
   it('records that end, although the session was not swept, so that a later restore leaves it out', async () => {
-    const node = await openAtVersion(machineVersionMax);
+    const node = await openAtVersion(MACHINE_VERSION_MAX);
     const backUpAs = async (user: string) => {
       node.done(1_000, store('k', { user, ttlMs: 3_600_000 }));
       return { chunks: await backUp(node), revision: node.machine.revision };

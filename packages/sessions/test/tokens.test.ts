@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type CreateTokenCommand, checkCommand, tokensMax, verifierOf } from '@holdfast/protocol';
+import { type CreateTokenCommand, checkCommand, TOKENS_MAX, verifierOf } from '@holdfast/protocol';
 import { SessionMachine } from '../src/index.ts';
 import { type Driven, each, openAtVersion, options, takeSnapshot } from './harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
@@ -38,10 +38,10 @@ describe('token table', () => {
 
   it('is bounded, and evicts only expired tokens', async () => {
     const node = await open();
-    for (let i = 0; i < tokensMax; i++) node.done(10, create(`t${i}`, { validMs: i === 7 ? 10 : null }));
+    for (let i = 0; i < TOKENS_MAX; i++) node.done(10, create(`t${i}`, { validMs: i === 7 ? 10 : null }));
     assert.equal(outcome(node, 19, create('more')), 'VALIDATION');
     assert.equal(outcome(node, 20, create('more')), 'ok');
-    assert.deepEqual([node.machine.tokens.list().length, node.machine.tokens.get('t7')], [tokensMax, undefined]);
+    assert.deepEqual([node.machine.tokens.list().length, node.machine.tokens.get('t7')], [TOKENS_MAX, undefined]);
   });
 
   it('is part of snapshots and the state hash, but not of full backups', async () => {

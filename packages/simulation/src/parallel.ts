@@ -9,7 +9,7 @@ import { newCounts } from './world/counts.ts';
  * GC uses one thread because the other cores run seeds too. The young generation is large because most objects die
  * young.
  */
-const WORKER_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32'];
+const workerFlags = ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32'];
 /** Node.js keeps the waits that a simulated crash leaves unfinished, and with them a few MiB for each seed. */
 const SEEDS_PER_PROCESS = 200;
 
@@ -24,7 +24,7 @@ export async function runSeeds(search: Search, onReport: (report: SeedReport) =>
       const task = { seed: next, options: profile };
       next += 1;
       child ??= fork(new URL(`./worker${extname(import.meta.url)}`, import.meta.url), {
-        execArgv: [...process.execArgv, ...WORKER_FLAGS],
+        execArgv: [...process.execArgv, ...workerFlags],
       });
       onReport(await runTask(child, task, seedTimeoutMs));
       if (count % SEEDS_PER_PROCESS === 0) child.kill();

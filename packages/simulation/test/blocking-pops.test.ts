@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
-import { formatToken, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import { formatToken, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import type { Resp, RespClient } from '../src/redis/resp-client.ts';
@@ -38,7 +38,7 @@ describe('blocking pops in virtual time', function () {
   }
 
   async function login(name: string, prefix: string, role: 'app' | 'read' = 'app'): Promise<RespClient> {
-    const token = formatToken(name, new Uint8Array(tokenSecretBytes).fill(name.length));
+    const token = formatToken(name, new Uint8Array(TOKEN_SECRET_BYTES).fill(name.length));
     const rights = { name, role, prefix, db: null, validMs: null, ...verifierOf(Buffer.from(token)) };
     await cluster.complete(cluster.requester(leader).execute({ type: 'create-token', ...rights }));
     const client = connectRedis(follower);

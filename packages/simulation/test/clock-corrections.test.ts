@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
-import { machineVersionMax, sinceVersion } from '@holdfast/protocol';
+import { MACHINE_VERSION_MAX, sinceVersion } from '@holdfast/protocol';
 import { WALL_START_MS } from '../src/cluster/machine-clock.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 import { ScriptedCluster } from './scripted-cluster.ts';
@@ -29,7 +29,7 @@ describe('a start after the clocks went back', () => {
     await cluster.run(RECORDED_MS);
   }
 
-  async function begin(nodes: number, firstVersion: number = machineVersionMax): Promise<void> {
+  async function begin(nodes: number, firstVersion: number = MACHINE_VERSION_MAX): Promise<void> {
     cluster = new ScriptedCluster({ redis: true, hasDiskEngine: true, firstVersion });
     size = nodes;
     await cluster.grow(size);
@@ -59,7 +59,7 @@ describe('a start after the clocks went back', () => {
     assert.ok(Math.abs(Number(seconds) * 1_000 - WALL_START_MS - cluster.nowMs) < 2_000, 'TIME follows the clocks');
   }
 
-  for (const version of [sinceVersion.wallOffset, machineVersionMax]) {
+  for (const version of [sinceVersion.wallOffset, MACHINE_VERSION_MAX]) {
     for (const nodes of [1, 3]) {
       describe(`with ${nodes} nodes at version ${version}`, () => {
         beforeEach(() => begin(nodes, version));
@@ -134,9 +134,9 @@ describe('a start after the clocks went back', () => {
         await begin(1, sinceVersion.wallOffset);
         await step(-2 * DAY_MS);
         await cluster.run(45_000);
-        cluster.node(1).machine.version = machineVersionMax;
+        cluster.node(1).machine.version = MACHINE_VERSION_MAX;
         await restart(0, { checkpoints });
-        assert.equal(cluster.node(1).replica.machine.version, machineVersionMax);
+        assert.equal(cluster.node(1).replica.machine.version, MACHINE_VERSION_MAX);
         await restart(2 * DAY_MS, { checkpoints });
         await assertTtl();
       }));

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { machineVersionMax, sinceVersion } from '@holdfast/protocol';
+import { MACHINE_VERSION_MAX, sinceVersion } from '@holdfast/protocol';
 import { WALL_START_MS } from '../src/cluster/machine-clock.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 import { ScriptedCluster, type ScriptedNode } from './scripted-cluster.ts';
@@ -16,7 +16,7 @@ describe('a step of the wall clocks', () => {
   const send = ({ machine }: ScriptedNode, ...args: unknown[]) =>
     cluster.complete(connectRedis(machine).send(...args.map(String)));
 
-  async function startWrong(errorMs: number, firstVersion = machineVersionMax): Promise<void> {
+  async function startWrong(errorMs: number, firstVersion = MACHINE_VERSION_MAX): Promise<void> {
     cluster = new ScriptedCluster({ redis: true, firstVersion });
     for (const { clock } of cluster.machines) clock.jump(errorMs);
     await cluster.grow(3);
@@ -70,7 +70,7 @@ describe('a step of the wall clocks', () => {
   it('is followed after the switch, if the cluster was at an older version', async () => {
     await startWrong(2 * HOUR_MS, sinceVersion.wallOffset - 1);
     for (const node of cluster.live) {
-      node.machine.version = machineVersionMax;
+      node.machine.version = MACHINE_VERSION_MAX;
       await cluster.reboot(node);
       await cluster.converge();
     }

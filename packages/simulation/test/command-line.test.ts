@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError, wholeNumber } from '../src/command-line.ts';
-import { checkScope, DEFAULT_SCOPE } from '../src/exploration/scope.ts';
+import { checkScope, defaultScope } from '../src/exploration/scope.ts';
 import { readOptions, USAGE } from '../src/options.ts';
 
 describe('the options of a command of the simulation', () => {
@@ -44,9 +44,9 @@ describe('the options of a command of the simulation', () => {
   });
 
   it('of an exploration keep it within what it can count', () => {
-    assert.throws(() => checkScope({ ...DEFAULT_SCOPE, crashes: 16 }), UsageError);
-    assert.throws(() => checkScope({ ...DEFAULT_SCOPE, nodes: 6 }), UsageError);
-    assert.throws(() => checkScope({ ...DEFAULT_SCOPE, statesMax: 0 }), UsageError);
+    assert.throws(() => checkScope({ ...defaultScope, crashes: 16 }), UsageError);
+    assert.throws(() => checkScope({ ...defaultScope, nodes: 6 }), UsageError);
+    assert.throws(() => checkScope({ ...defaultScope, statesMax: 0 }), UsageError);
   });
 
   it('that are wrong end the process with code 2 and the usage, a history that cannot be written before the run', function () {

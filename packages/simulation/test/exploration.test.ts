@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { explore } from '../src/exploration/explore.ts';
-import { checkScope, DEFAULT_SCOPE, type Scope } from '../src/exploration/scope.ts';
+import { checkScope, defaultScope, type Scope } from '../src/exploration/scope.ts';
 import { walk } from '../src/exploration/walk.ts';
 import { patchedEnvironment } from '../src/patching/source-patch.ts';
 import { plantedBugs } from '../src/planted-bugs/planted-bugs.ts';
 import { Random } from '../src/world/random.ts';
 
 /** One election and one proposal, with slow writes: half a second. */
-const small: Scope = { ...DEFAULT_SCOPE, nodes: 2, terms: 1, campaigns: 1, entries: 1, crashes: 1, duplicates: 1 };
+const small: Scope = { ...defaultScope, nodes: 2, terms: 1, campaigns: 1, entries: 1, crashes: 1, duplicates: 1 };
 
 /** Two elections, a log of up to three entries: a few seconds. */
-const twoTerms: Scope = { ...DEFAULT_SCOPE, writeAtOnce: true };
+const twoTerms: Scope = { ...defaultScope, writeAtOnce: true };
 
 /** Runs the command as a user does, with a planted bug in the sources. */
 function exploreWith(name: string, options: readonly string[]) {
@@ -60,7 +60,7 @@ describe('exploration', function () {
   });
 
   it('goes the same random ways for the same seed', () => {
-    const scope = { ...DEFAULT_SCOPE, entries: 3, crashes: 2, duplicates: 2, product: true, heartbeats: 2 };
+    const scope = { ...defaultScope, entries: 3, crashes: 2, duplicates: 2, product: true, heartbeats: 2 };
     const first = walk(scope, 100, new Random(1, 'walks'));
     assert.equal(first.violation, undefined);
     assert.deepEqual(walk(scope, 100, new Random(1, 'walks')), first);

@@ -4,7 +4,7 @@ import { Client, type ClientOptions } from '@holdfast/client';
 import { type Environment, environmentOption } from '@holdfast/client/internal';
 import type { Machine } from '../src/cluster/machine.ts';
 import { WALL_START_MS } from '../src/cluster/machine-clock.ts';
-import { ROOT_SECRET } from '../src/cluster/platform.ts';
+import { rootSecret } from '../src/cluster/platform.ts';
 import { VirtualCluster, type VirtualClusterOptions } from '../src/cluster/virtual-cluster.ts';
 
 /** `cut off` separates a node from its peers, and `unreachable` from the clients. Neither closes a connection. */
@@ -65,7 +65,7 @@ export function clientOn({ world }: VirtualCluster, { hostAddress }: Machine): C
   };
   const options = {
     nodes: hostAddress,
-    token: ROOT_SECRET,
+    token: rootSecret,
     host: { dial } as typeof host,
     [environmentOption]: environment,
   };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
-import { formatToken, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import { formatToken, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
@@ -28,7 +28,7 @@ describe('Redis clients of a node that cannot serve them', function () {
 
   for (const fault of ['killed', 'frozen']) {
     it(`are disconnected at once when its peers have been ${fault} for long, and PING and INFO say why`, async () => {
-      const token = formatToken('web', new Uint8Array(tokenSecretBytes));
+      const token = formatToken('web', new Uint8Array(TOKEN_SECRET_BYTES));
       const rights = { role: 'app', prefix: null, db: null, validMs: null, ...verifierOf(Buffer.from(token)) } as const;
       await cluster.complete(cluster.requester(leader).execute({ type: 'create-token', name: 'web', ...rights }));
       for (const machine of [leader, third]) fault === 'killed' ? machine.kill() : machine.incarnation?.pause();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatToken, sinceVersion, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import { formatToken, sinceVersion, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
@@ -42,7 +42,7 @@ describe('streams in virtual time', function () {
 
   it('respect the scope of a token', async () => {
     await start();
-    const token = formatToken('app', new Uint8Array(tokenSecretBytes));
+    const token = formatToken('app', new Uint8Array(TOKEN_SECRET_BYTES));
     const rights = { name: 'app', role: 'app', prefix: 'a:', db: null, validMs: null } as const;
     await cluster.complete(
       cluster.requester(leader).execute({ type: 'create-token', ...rights, ...verifierOf(Buffer.from(token)) }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
-import { formatToken, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import { formatToken, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import type { Resp, RespClient } from '../src/redis/resp-client.ts';
@@ -66,7 +66,7 @@ describe('client-side caching', function () {
     return reader.takeInvalidated();
   }
 
-  const tokenOf = (name: string): string => formatToken(name, new Uint8Array(tokenSecretBytes));
+  const tokenOf = (name: string): string => formatToken(name, new Uint8Array(TOKEN_SECRET_BYTES));
 
   async function login(name: string): Promise<Reader> {
     const reader = new Reader(follower);

@@ -146,13 +146,13 @@ export function describeStorageFailure(failure: StorageFailure): string {
   }
 }
 
-const salvageHint =
+const SALVAGE_HINT =
   'If no other member has the data, see what can be rescued with holdfast recover --data DIR --salvage --dry-run';
 
 export function hintForStorageFailure(failure: StorageFailure): string {
   switch (failure.code) {
     case 'LOG_DAMAGED':
-      return `do not repair it manually: restart the node to resynchronize it from the other members. ${salvageHint}`;
+      return `do not repair it manually: restart the node to resynchronize it from the other members. ${SALVAGE_HINT}`;
     case 'LOG_FAILED':
       return 'the node must stop; check the disk, then restart the node';
     case 'LOG_OVERLOADED':
@@ -173,7 +173,7 @@ export function hintForStorageFailure(failure: StorageFailure): string {
     case 'NEWER_VERSION':
       return 'upgrade holdfast on this machine';
     case 'ENGINE_DAMAGED':
-      return `a node that starts rebuilds the engine from its snapshot and log, or from another member. ${salvageHint}`;
+      return `a node that starts rebuilds the engine from its snapshot and log, or from another member. ${SALVAGE_HINT}`;
     case 'ENGINE_FAILED':
       return 'check the disk and its free space, then restart the node';
     case 'ENGINE_FULL':

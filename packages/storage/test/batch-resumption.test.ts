@@ -7,7 +7,7 @@ import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { ByteWriter } from '../src/bytes/bytes.ts';
 import { markerKey } from '../src/engine/engine-markers.ts';
 import { wrapValue } from '../src/engine/engine-values.ts';
-import { VIEWS } from '../src/engine/level-port.ts';
+import { views } from '../src/engine/level-port.ts';
 import { pack } from '../src/envelope/compression.ts';
 import { checksum, noCompression, openEngine } from '../src/index.ts';
 
@@ -38,7 +38,7 @@ describe('a batch file that version 0.1.0 left behind', () => {
     );
     await writeFile(file, contents);
     const key = markerKey(Number.MAX_SAFE_INTEGER);
-    const leveldb = new ClassicLevel<Uint8Array, Uint8Array>(directory, VIEWS);
+    const leveldb = new ClassicLevel<Uint8Array, Uint8Array>(directory, views);
     await leveldb.put(key, wrapValue(key, new ByteWriter().uint32(1).counter(contents.length).uint32(sum).finish()));
     await leveldb.close();
   });

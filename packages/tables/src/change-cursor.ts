@@ -1,7 +1,7 @@
 import { type Cursor, Row } from './blocks/row.ts';
 import type { Entries } from './memory/entries.ts';
 import type { Address } from './memory/heap.ts';
-import { sortByKey, sortLengthMax } from './memory/key-order.ts';
+import { SORT_LENGTH_MAX, sortByKey } from './memory/key-order.ts';
 import type { Pacer } from './pacer.ts';
 import type { TableParts } from './table-parts.ts';
 
@@ -60,7 +60,7 @@ export function* sortedChunks(
       const chunk: Address[] = [];
       let keyBytes = 0;
       const first = from;
-      for (; from < list.length && from - first < sortLengthMax && keyBytes < 64 * sortLengthMax; from += 1) {
+      for (; from < list.length && from - first < SORT_LENGTH_MAX && keyBytes < 64 * SORT_LENGTH_MAX; from += 1) {
         const address = list[from] as number;
         if (address === 0 || !isWanted(entries, address)) continue;
         chunk.push(address);

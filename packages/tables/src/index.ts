@@ -2,16 +2,16 @@
 
 export { type Block, BlockIo, type BlockOptions, closed } from './blocks/block-io.ts';
 export { Directory, DirectoryBuilder, entryBytes } from './blocks/directory.ts';
-export { bitmapKey, keyPrefixBytes, newKey, numberedKey, rootKey } from './blocks/keys.ts';
+export { bitmapKey, KEY_PREFIX_BYTES, newKey, numberedKey, rootKey } from './blocks/keys.ts';
 export { type EncodedState, Manifest, type Root, readRoot } from './blocks/manifest.ts';
 export { noKey, Row } from './blocks/row.ts';
 export { RunCursor } from './blocks/run-cursor.ts';
 export { Run, RunSet } from './blocks/run-set.ts';
-export { isSet, keyLengthBytes, Segment, type SegmentView } from './blocks/segment.ts';
+export { isSet, KEY_LENGTH_BYTES, Segment, type SegmentView } from './blocks/segment.ts';
 export { SparseRunSet } from './blocks/sparse-run-set.ts';
 export { pointToEntry } from './change-cursor.ts';
 export { marks } from './memory/entries.ts';
-export { endOfGroup, never } from './memory/expiry-bounds.ts';
+export { END_OF_GROUP, NEVER } from './memory/expiry-bounds.ts';
 export type { Address } from './memory/heap.ts';
 export { finish, hashIdAt, mix, murmur3, scramble } from './murmur3.ts';
 export { Pacer, type Rest } from './pacer.ts';

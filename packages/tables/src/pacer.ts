@@ -1,7 +1,7 @@
 /** The fixed cost of handling a record, expressed in bytes copied. */
-const recordCostBytes = 384;
+const RECORD_COST_BYTES = 384;
 /** While `rest` throttles a job, its slices shrink to this share, because requests wait for a whole slice. */
-const restingShare = 1 / 8;
+const RESTING_SHARE = 1 / 8;
 
 /** Delays a background job between two slices. Undefined lets it continue in the next turn. */
 export type Rest = (sliceBytes: number) => Promise<void> | undefined;
@@ -21,13 +21,13 @@ export class Pacer {
 
   /** @returns whether the caller should `pause` now */
   spend(records: number, sizeBytes = 0): boolean {
-    this.#spentBytes += records * recordCostBytes + sizeBytes;
+    this.#spentBytes += records * RECORD_COST_BYTES + sizeBytes;
     return this.#spentBytes >= this.#sliceBytes;
   }
 
   pause(): Promise<void> {
     const resting = this.rest?.(this.#spentBytes);
-    this.#spentBytes = resting === undefined ? 0 : (1 - restingShare) * this.#sliceBytes;
+    this.#spentBytes = resting === undefined ? 0 : (1 - RESTING_SHARE) * this.#sliceBytes;
     return resting ?? this.#yieldTurn();
   }
 }

@@ -1,7 +1,7 @@
 import type { Table } from './table.ts';
 
 /** Slots of a table's index that one step visits: a few milliseconds of work. */
-const slotsPerStep = 16_384;
+const SLOTS_PER_STEP = 16_384;
 
 /** Sizes the caches of all tables. What is cached never affects the state. */
 export class TableCaches<Name extends string> {
@@ -48,7 +48,7 @@ export class TableCaches<Name extends string> {
   evictRetired(): number {
     let leftBytes = 0;
     for (const { entries } of Object.values<Table>(this.#tables())) {
-      entries.freeMemory(slotsPerStep);
+      entries.freeMemory(SLOTS_PER_STEP);
       leftBytes += entries.heap.retiredBytes;
     }
     return leftBytes;

@@ -24,8 +24,8 @@ export function keyOf(bytes: Uint8Array): Key {
 /** The stored part of a table, without entries in memory. */
 export type StoredTable = TableParts & Pick<Table, 'compactors'>;
 
-const storageMarks = marks.stored | marks.storedOverflow | marks.sameOverflow;
-const prefetchedMin = 4;
+const STORAGE_MARKS = marks.stored | marks.storedOverflow | marks.sameOverflow;
+const PREFETCHED_MIN = 4;
 const prefetched = new Uint32Array(1_024);
 
 /**
@@ -103,7 +103,7 @@ export class Table implements TableParts {
 
   /** Speeds up the next lookups of these hashes. @param areCold most of them have no entry */
   prefetch(hashes: readonly number[], areCold = false): void {
-    if (hashes.length < prefetchedMin) return;
+    if (hashes.length < PREFETCHED_MIN) return;
     if (this.entries.currentBytes > 0) this.entries.prefetch(scratchCopyOf(hashes));
     if (areCold) this.stored.prefetch(scratchCopyOf(hashes));
   }
@@ -124,7 +124,7 @@ export class Table implements TableParts {
       this.entries.add(address);
       this.changes.add(address);
     } else {
-      this.entries.mark(address, this.#marksAfter(old) & (hasSameOverflow ? storageMarks : ~marks.sameOverflow));
+      this.entries.mark(address, this.#marksAfter(old) & (hasSameOverflow ? STORAGE_MARKS : ~marks.sameOverflow));
       this.changes.replace(old, address);
     }
     this.#noteExpiry(address);
@@ -151,7 +151,7 @@ export class Table implements TableParts {
       return copy;
     }
     if (!isFresh) {
-      entries.mark(address, storageMarks, false);
+      entries.mark(address, STORAGE_MARKS, false);
       entries.mark(address, this.#marksAfter(address));
       changes.add(address);
       this.#noteExpiry(address);
@@ -178,10 +178,10 @@ export class Table implements TableParts {
   /** The marks for the entry that replaces `old`. They say which rows the runs will hold when that entry is written. */
   #marksAfter(old: Address): number {
     const { entries } = this;
-    if (this.changes.isFresh(old)) return entries.marksOf(old) & storageMarks;
+    if (this.changes.isFresh(old)) return entries.marksOf(old) & STORAGE_MARKS;
     if (entries.hasMark(old, marks.deleted)) return 0;
     const overflowBytes = this.format.overflow?.sizeOf(entries.slabOf(old).view, entries.valueAt(old)) ?? 0;
-    return overflowBytes > 0 ? storageMarks : marks.stored;
+    return overflowBytes > 0 ? STORAGE_MARKS : marks.stored;
   }
 
   #noteExpiry(address: Address): void {

@@ -8,8 +8,8 @@ import { createServer, type Server, type ServerOpts } from 'node:net';
 import { isAcceptFlood, tcpKeepAlive } from '@holdfast/base';
 
 /** Linux's default maximum. Beyond it, the kernel drops connection attempts, and each is repeated only after seconds. */
-export const backlog = 4_096;
-const copies = 15;
+export const BACKLOG = 4_096;
+const COPIES = 15;
 
 /** Like `dup`, which Node.js lacks. Undefined if it fails. */
 export type CopyDescriptor = (descriptor: number) => number | undefined;
@@ -34,7 +34,7 @@ export class Acceptors {
 
   readonly #copyInFlood = (): void => {
     const server = this.#server;
-    while (this.#copies.length < copies && isAcceptFlood() && server.listening) {
+    while (this.#copies.length < COPIES && isAcceptFlood() && server.listening) {
       // Node's types omit `_handle`.
       const fd = this.#copyDescriptor((server as unknown as { _handle: { fd: number } })._handle.fd);
       if (fd === undefined) return;
@@ -42,7 +42,7 @@ export class Acceptors {
       const copy = createServer({ allowHalfOpen, noDelay, ...tcpKeepAlive }, (socket) =>
         server.emit('connection', socket),
       );
-      this.#copies.push(copy.on('error', () => {}).listen({ fd }, backlog));
+      this.#copies.push(copy.on('error', () => {}).listen({ fd }, BACKLOG));
     }
   };
 }

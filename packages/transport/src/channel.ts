@@ -6,9 +6,9 @@ import type { Channel, Remote } from './ports.ts';
 import { clearInterval, clearTimeout, queueMicrotask, setInterval, setTimeout } from './timers.ts';
 
 /** `close` aborts the channel if the send queue does not shrink for this long. */
-const stalledMs = 10_000;
+const STALLED_MS = 10_000;
 /** How long `close` waits for the peer to close its half. */
-const farCloseMs = 1_000;
+const FAR_CLOSE_MS = 1_000;
 
 /** The identities of a channel's two ends. */
 export type ChannelEnds = Required<Pick<Channel, 'remote' | 'selfId'>>;
@@ -117,7 +117,7 @@ export class StreamChannel implements Channel {
     const stalled = setInterval(() => {
       if (this.queuedBytes >= queuedBytes) this.abort(this.#broken(new Error('the connection is no longer writable')));
       queuedBytes = this.queuedBytes;
-    }, stalledMs);
+    }, STALLED_MS);
     try {
       await this.#sender.emptied();
       this.#receiver.stop();
@@ -130,7 +130,7 @@ export class StreamChannel implements Channel {
     // If the peer's half is still open, wait for the stream's close event. After the timeout, finish without a reset,
     // which would make a slow reader lose data.
     if (this.#receiver.farEnded) this.#finish(undefined);
-    else if (!this.#isClosed()) this.#farTimer = setTimeout(() => this.#finish(undefined), farCloseMs);
+    else if (!this.#isClosed()) this.#farTimer = setTimeout(() => this.#finish(undefined), FAR_CLOSE_MS);
   }
 
   #isClosed(): boolean {

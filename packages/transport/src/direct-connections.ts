@@ -19,7 +19,7 @@ export const tuning = { highWaterMark: 262_144 };
 export const tlsSettings = { minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3', ecdhCurve: 'X25519:P-256' } as const;
 
 /** How long `close` lets channels send what they have queued. */
-const closeTimeoutMs = 1_500;
+const CLOSE_TIMEOUT_MS = 1_500;
 const unsent = { code: 'CLOSED', problem: 'the transport closed before all data was sent' } as const;
 
 export function tuneSocket(socket: Socket): void {
@@ -70,7 +70,7 @@ export class DirectConnections {
 export async function closeChannels(open: { values(): Iterable<Channel> }): Promise<void> {
   const timer = setTimeout(() => {
     for (const channel of open.values()) channel.abort(new TransportError(unsent));
-  }, closeTimeoutMs);
+  }, CLOSE_TIMEOUT_MS);
   await Promise.all([...open.values()].map((channel) => channel.close()));
   clearTimeout(timer);
 }

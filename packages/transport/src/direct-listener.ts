@@ -10,7 +10,7 @@ import type { OwnContext } from './secure-context.ts';
 import { clearTimeout, monotonicMs, setImmediate, setTimeout } from './timers.ts';
 
 /** The first byte of TLS. libp2p begins with 19, the length of a protocol name. */
-const tlsHandshake = 0x16;
+const TLS_HANDSHAKE = 0x16;
 /**
  * The TLS alert `internal_error`, which tells a client that the node refuses more connections. After a silent close, an
  * older client would assume that the node supports only libp2p, and connect again.
@@ -21,9 +21,9 @@ const REFUSAL_TIMEOUT_MS = 500;
  * Handshakes started per event loop turn. Each takes about 1 ms of CPU, so a burst of hundreds would otherwise stall
  * other work, such as leading the cluster.
  */
-const handshakesPerTurn = 4;
+const HANDSHAKES_PER_TURN = 4;
 /** One extra handshake is allowed per this much of the turn's duration, so that the rate does not fall under load. */
-const turnMsPerHandshake = 10;
+const TURN_MS_PER_HANDSHAKE = 10;
 
 /** An accepted socket that has not finished its handshake. */
 interface Pending {
@@ -111,7 +111,7 @@ export class DirectListener {
       // Put the bytes back, so that TLS or libp2p reads from the start.
       socket.pause();
       socket.unshift(bytes);
-      if (bytes[0] !== tlsHandshake) {
+      if (bytes[0] !== TLS_HANDSHAKE) {
         this.#settle(socket);
         try {
           leave();
@@ -164,7 +164,7 @@ export class DirectListener {
 
   readonly #begin = async (): Promise<void> => {
     const context = await this.#options.context().catch(() => undefined);
-    const count = handshakesPerTurn + Math.floor((monotonicMs() - this.#dueAtMs) / turnMsPerHandshake);
+    const count = HANDSHAKES_PER_TURN + Math.floor((monotonicMs() - this.#dueAtMs) / TURN_MS_PER_HANDSHAKE);
     for (const socket of this.#waiting.splice(0, count)) {
       if (context === undefined) socket.destroy();
       else if (!socket.destroyed) this.#secure(socket, context);

@@ -14,9 +14,9 @@ import { type SearchPlan, searchPlan, wordsOf } from './resolv-conf.ts';
 import { clearTimeout, monotonicMs, setTimeout } from './timers.ts';
 
 /** The first search gives each server only this long, so that a dead server or a lost packet costs little. */
-const quickTimeoutMs = 1_000;
+const QUICK_TIMEOUT_MS = 1_000;
 /** Some name servers never answer queries for one address family. The other family's answer waits this long. */
-const otherFamilyMs = 100;
+const OTHER_FAMILY_MS = 100;
 /** If DNS took longer to find nothing, `getaddrinfo` would wait as long again, so it is not called. */
 const PROMPT_RESPONSE_MS = 1_000;
 
@@ -128,7 +128,7 @@ async function searchQuickly({ candidates, servers }: SearchPlan, send: Send): P
   let hasTimedOut = false;
   for (const name of candidates) {
     const outcome = await queryInTurn(servers, async (server) => {
-      const response = await send({ name, server, timeoutMs: quickTimeoutMs });
+      const response = await send({ name, server, timeoutMs: QUICK_TIMEOUT_MS });
       hasTimedOut ||= response === 'timeout';
       return response;
     });
@@ -188,7 +188,7 @@ async function queryBoth(
     } catch (error) {
       if (family === (onlyFamily ?? family)) misses.push(missByCode[Object(error).code] ?? 'failed');
     }
-    if (onlyFamily ? family === onlyFamily : addresses.length > 0) timers.push(setTimeout(stop, otherFamilyMs));
+    if (onlyFamily ? family === onlyFamily : addresses.length > 0) timers.push(setTimeout(stop, OTHER_FAMILY_MS));
   });
   await Promise.all(queries);
   for (const timer of timers) clearTimeout(timer);

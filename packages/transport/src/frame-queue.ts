@@ -1,5 +1,5 @@
 /** Smaller parts are copied into a shared chunk. Larger ones are written without a copy. */
-const copyBytesMax = 16_384;
+const COPY_BYTES_MAX = 16_384;
 /** Limits one write, so that a large frame cannot delay other streams for long. */
 export const CHUNK_BYTES_MAX = 131_072;
 
@@ -42,7 +42,7 @@ export class FrameQueue {
       this.#items.splice(0, this.#index);
       this.#index = 0;
     }
-    if (typeof first !== 'number' && first.length - this.#taken >= copyBytesMax) return this.#takeLarge(first);
+    if (typeof first !== 'number' && first.length - this.#taken >= COPY_BYTES_MAX) return this.#takeLarge(first);
     return this.#takeSmall();
   }
 
@@ -84,7 +84,7 @@ export class FrameQueue {
   #copySize(item: number | Uint8Array, index: number): number {
     if (typeof item === 'number') return 4;
     const rest = item.length - (index === this.#index ? this.#taken : 0);
-    return rest < copyBytesMax ? rest : 0;
+    return rest < COPY_BYTES_MAX ? rest : 0;
   }
 
   #next(): void {

@@ -1,10 +1,10 @@
 import { TransportError } from './errors.ts';
 
 /** Bytes of the big-endian length before every frame. */
-const headerBytes = 4;
+const HEADER_BYTES = 4;
 /** A partial frame's buffer grows 16-fold up to this size, so that most frames are copied once. Beyond it, it doubles. */
-const leapBytesMax = 262_144;
-const leapFactor = 16;
+const LEAP_BYTES_MAX = 262_144;
+const LEAP_FACTOR = 16;
 
 /**
  * Splits a stream of chunks into length-prefixed frames. A frame within one chunk is a view of it. Other frames are
@@ -61,9 +61,9 @@ export class FrameReader {
         }
         return undefined;
       }
-      if (this.#headerRead < headerBytes) {
+      if (this.#headerRead < HEADER_BYTES) {
         this.#readHeader(chunk);
-        if (this.#headerRead === headerBytes && this.#length === 0) return this.#finish(new Uint8Array(0));
+        if (this.#headerRead === HEADER_BYTES && this.#length === 0) return this.#finish(new Uint8Array(0));
       } else {
         const frame = this.#readBody(chunk);
         if (frame !== undefined) return frame;
@@ -72,11 +72,11 @@ export class FrameReader {
   }
 
   #readHeader(chunk: Uint8Array): void {
-    const end = Math.min(chunk.length, this.#offset + headerBytes - this.#headerRead);
+    const end = Math.min(chunk.length, this.#offset + HEADER_BYTES - this.#headerRead);
     for (let at = this.#offset; at < end; at++) this.#length = this.#length * 256 + (chunk[at] ?? 0);
     this.#headerRead += end - this.#offset;
     this.#advance(chunk, end);
-    if (this.#headerRead === headerBytes && this.#length > this.frameBytesMax) {
+    if (this.#headerRead === HEADER_BYTES && this.#length > this.frameBytesMax) {
       throw new TransportError({
         code: 'FRAME_TOO_LARGE',
         sizeBytes: this.#length,
@@ -103,7 +103,7 @@ export class FrameReader {
   #grow(needed: number): Buffer {
     const current = this.#partial;
     if (current !== undefined && current.length >= needed) return current;
-    const larger = Math.max(Math.min(leapBytesMax, needed * leapFactor), needed, (current?.length ?? 0) * 2);
+    const larger = Math.max(Math.min(LEAP_BYTES_MAX, needed * LEAP_FACTOR), needed, (current?.length ?? 0) * 2);
     const grown = Buffer.allocUnsafeSlow(Math.min(this.#length, larger));
     current?.copy(grown, 0, 0, this.#partialRead);
     this.#partial = grown;

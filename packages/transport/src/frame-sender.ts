@@ -4,8 +4,8 @@ import { queueMicrotask } from './timers.ts';
 import { atTurnEnd } from './turn.ts';
 
 /** Half the flow control window. `onDrain` fires when the queue is below this, after reaching `DRAIN_BYTES_MIN`. */
-const drainBytes = 524_288;
-const drainBytesMin = 65_536;
+const DRAIN_BYTES = 524_288;
+const DRAIN_BYTES_MIN = 65_536;
 
 /**
  * The writing half of a channel: batches the frames of one event loop turn into a few chunks, and writes them as fast
@@ -75,7 +75,7 @@ export class FrameSender {
       return;
     }
     if (this.#queue.byteLength === 0) this.#onEmpty?.();
-    if (this.#queuedPeak < drainBytesMin || this.queuedBytes >= drainBytes) return;
+    if (this.#queuedPeak < DRAIN_BYTES_MIN || this.queuedBytes >= DRAIN_BYTES) return;
     this.#queuedPeak = 0;
     this.onDrain?.();
   };

@@ -2,13 +2,13 @@ import type { GossipSub } from '@chainsafe/libp2p-gossipsub';
 import { gossipsub } from '@chainsafe/libp2p-gossipsub';
 import type { PeerId, Stream, Topology } from '@libp2p/interface';
 import { peerIdFromString } from '@libp2p/peer-id';
-import { checkGossipSize, gossipBytesMax } from './limits.ts';
+import { checkGossipSize, GOSSIP_BYTES_MAX } from './limits.ts';
 import type { Gossip } from './ports.ts';
 import { clearTimeout, monotonicMs, setTimeout } from './timers.ts';
 
-const repairEveryMs = 2_000;
+const REPAIR_EVERY_MS = 2_000;
 /** How long a refused stream may stay silent. */
-const refuseAfterMs = 10_000;
+const REFUSE_AFTER_MS = 10_000;
 
 /** Signed messages, no peer exchange. */
 const createGossipsub = gossipsub({
@@ -18,7 +18,7 @@ const createGossipsub = gossipsub({
   fallbackToFloodsub: false,
   // Messages are small and rare, so send them to all peers instead of only along the mesh.
   floodPublish: true,
-  maxInboundDataLength: gossipBytesMax,
+  maxInboundDataLength: GOSSIP_BYTES_MAX,
   maxOutboundBufferSize: 1_048_576,
   // By default, gossipsub silences peers that share an IP address, as nodes on one machine or behind a gateway do.
   scoreParams: { IPColocationFactorWeight: 0 },
@@ -72,7 +72,7 @@ export class GossipsubGossip implements Gossip {
 
   publish(topic: string, message: Uint8Array): void {
     checkGossipSize(message);
-    if (monotonicMs() - this.#repairedAtMs >= repairEveryMs) this.#repair();
+    if (monotonicMs() - this.#repairedAtMs >= REPAIR_EVERY_MS) this.#repair();
     this.service.publish(topic, message).catch(() => {
       // There are no peers, or the message is a recent duplicate. Gossip is best effort.
     });
@@ -131,7 +131,7 @@ export class GossipsubGossip implements Gossip {
  */
 function refuse(stream: Stream): void {
   const reset = (): void => stream.abort(restricted());
-  const timer = setTimeout(reset, refuseAfterMs).unref();
+  const timer = setTimeout(reset, REFUSE_AFTER_MS).unref();
   stream.addEventListener('close', () => clearTimeout(timer));
   stream.addEventListener('message', reset);
 }

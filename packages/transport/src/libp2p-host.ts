@@ -25,7 +25,7 @@ export async function createHost(options: HostOptions): Promise<Host> {
 }
 
 /** libp2p's records of a peer are deleted this long after it disconnects, unless it has reconnected. */
-const forgetPeerMs = 30_000;
+const FORGET_PEER_MS = 30_000;
 
 class Libp2pHost implements Host {
   readonly peerId: string;
@@ -193,7 +193,7 @@ class Libp2pHost implements Host {
       this.#libp2p.peerStore.delete(peer).catch(() => {
         // The peer had no record.
       });
-    }, forgetPeerMs);
+    }, FORGET_PEER_MS);
     timer.unref();
   }
 

@@ -9,7 +9,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { createLibp2p, type Libp2pOptions } from 'libp2p';
-import { backlog, type CopyDescriptor } from './acceptors.ts';
+import { BACKLOG, type CopyDescriptor } from './acceptors.ts';
 import { type Address, formatAddress, parseAddress } from './address.ts';
 import { DirectListener } from './direct-listener.ts';
 import { problemOf, TransportError } from './errors.ts';
@@ -57,7 +57,11 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
   const context = ownContext(identity);
   // By itself libp2p would accept only IPv6 on `[::]`, unlike every other listener.
   const listenOpts = { noDelay: true, ...tcpKeepAlive, ipv6Only: false };
-  const transport = tcp({ dialOpts: { noDelay: true, ...tcpKeepAlive, ...names.connectOptions }, listenOpts, backlog });
+  const transport = tcp({
+    dialOpts: { noDelay: true, ...tcpKeepAlive, ...names.connectOptions },
+    listenOpts,
+    backlog: BACKLOG,
+  });
   const base: Libp2pOptions = {
     privateKey: identity,
     transports: [transport],

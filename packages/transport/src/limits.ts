@@ -30,9 +30,9 @@ export const defaultHostLimits: HostLimits = {
 };
 
 /** A node's gossip message normally has a few hundred bytes. */
-export const gossipBytesMax = 65_536;
+export const GOSSIP_BYTES_MAX = 65_536;
 
 /** @throws {RangeError} */
 export function checkGossipSize({ length }: Uint8Array): void {
-  if (length > gossipBytesMax) throw new RangeError(`a gossip message must not exceed ${gossipBytesMax} bytes`);
+  if (length > GOSSIP_BYTES_MAX) throw new RangeError(`a gossip message must not exceed ${GOSSIP_BYTES_MAX} bytes`);
 }

@@ -8,8 +8,8 @@ import { lookUp } from './dns-lookup.ts';
 import { clearTimeout, setTimeout } from './timers.ts';
 
 /** How long a lookup may take before the last known addresses are used. The lookup continues, and updates them. */
-export const slowLookupMs = 250;
-const knownNamesMax = 1_024;
+export const SLOW_LOOKUP_MS = 250;
+const KNOWN_NAMES_MAX = 1_024;
 
 /** @returns at least one IP address @throws an error with the code `ENOTFOUND` if the name does not exist */
 export type Lookup = (name: string, signal: AbortSignal) => Promise<readonly string[]>;
@@ -72,7 +72,7 @@ export class NameResolver {
     const controller = new AbortController();
     const known = this.#known.get(name);
     const result = new Promise<readonly string[]>((resolve, reject) => {
-      const timer = known && setTimeout(() => resolve(known), slowLookupMs);
+      const timer = known && setTimeout(() => resolve(known), SLOW_LOOKUP_MS);
       const finish = (): void => {
         clearTimeout(timer);
         if (!controller.signal.aborted) this.#pending.delete(name);
@@ -102,7 +102,7 @@ export class NameResolver {
     this.#known.delete(name);
     this.#known.set(name, addresses);
     const [oldest = name] = this.#known.keys();
-    if (this.#known.size > knownNamesMax) this.#known.delete(oldest);
+    if (this.#known.size > KNOWN_NAMES_MAX) this.#known.delete(oldest);
   }
 }
 

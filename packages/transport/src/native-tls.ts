@@ -21,7 +21,7 @@ import { TlsStream } from './tls-stream.ts';
 import { afterTurnEnd } from './turn.ts';
 
 /** A connection that is idle for this long is dead, because yamux sends a keepalive every 30 s. */
-const inactivityTimeoutMs = 120_000;
+const INACTIVITY_TIMEOUT_MS = 120_000;
 /** Limits the bytes sent per event loop turn. Node's types omit this TLS option. */
 const tuning = { highWaterMark: 1_048_576 };
 
@@ -98,7 +98,7 @@ class NativeTls implements ConnectionEncrypter {
       // The stream below would never report a close that has already happened.
       if (connection.status !== 'open') throw new Error('the socket closed during the handshake');
       if (options.remotePeer?.equals(remotePeer) === false) throw new UnexpectedPeerError();
-      secured.setTimeout(inactivityTimeoutMs, () => secured.destroy(new Error('the connection is unresponsive')));
+      secured.setTimeout(INACTIVITY_TIMEOUT_MS, () => secured.destroy(new Error('the connection is unresponsive')));
       corkTurns(secured);
       const streamMuxer = this.#muxers().get(secured.alpnProtocol || '');
       return {

@@ -37,7 +37,7 @@ export function signedBytes(keyInfo: Uint8Array): Uint8Array {
 const ed25519Head = Buffer.from('08011220', 'hex');
 /** The prefix of an Ed25519 key in DER, which Node.js reads. */
 const ed25519InfoHead = Buffer.from('302a300506032b6570032100', 'hex');
-const ed25519Bytes = 32;
+const ED25519_BYTES = 32;
 
 /**
  * Returns the ID of the peer that owns a certificate.
@@ -46,7 +46,7 @@ const ed25519Bytes = 32;
 export function provenPeerId(certificate: X509Certificate): string {
   const { publicKey, signature, signed } = readSignedIdentity(certificate);
   const key = publicKey.subarray(ed25519Head.length);
-  if (!ed25519Head.equals(publicKey.subarray(0, ed25519Head.length)) || key.length !== ed25519Bytes) {
+  if (!ed25519Head.equals(publicKey.subarray(0, ed25519Head.length)) || key.length !== ED25519_BYTES) {
     throw new Error('the peer identity in the certificate is not an Ed25519 key');
   }
   const verifying = createPublicKey({ key: Buffer.concat([ed25519InfoHead, key]), format: 'der', type: 'spki' });
@@ -57,15 +57,15 @@ export function provenPeerId(certificate: X509Certificate): string {
   return base58(Buffer.concat([Buffer.from([0, publicKey.length]), publicKey]));
 }
 
-const digits = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz';
+const DIGITS = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz';
 
 function base58(bytes: Buffer): string {
   let text = '';
   for (let left = BigInt(`0x${bytes.toString('hex')}`); left > 0n; left /= 58n)
-    text = digits[Number(left % 58n)] + text;
+    text = DIGITS[Number(left % 58n)] + text;
   // Base58 encodes each leading zero byte as a separate digit.
   const zeros = bytes.findIndex((byte) => byte !== 0);
-  return digits.charAt(0).repeat(zeros) + text;
+  return DIGITS.charAt(0).repeat(zeros) + text;
 }
 
 function partsOf(bytes: Uint8Array): { keyInfo: Uint8Array; identity: Uint8Array } {

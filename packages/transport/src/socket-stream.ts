@@ -3,9 +3,9 @@ import type { ByteStream, ByteStreamEvents, Listener } from './byte-stream.ts';
 import { clearTimeout, setTimeout } from './timers.ts';
 
 /** A peer that reads none of its pending data for this long is considered dead. */
-const stalledMs = 120_000;
+const STALLED_MS = 120_000;
 /** After `close`, how long the peer has to read the remaining data and close too, even if it keeps sending. */
-const lingerMs = 30_000;
+const LINGER_MS = 30_000;
 
 /** Adapts a socket to the `ByteStream` of a channel. */
 export class SocketStream implements ByteStream {
@@ -14,7 +14,7 @@ export class SocketStream implements ByteStream {
   #error: Error | undefined;
   #closed: Promise<void> | undefined;
 
-  constructor(socket: Socket, closing = { lingerMs }) {
+  constructor(socket: Socket, closing = { lingerMs: LINGER_MS }) {
     this.#socket = socket;
     this.#lingerMs = closing.lingerMs;
     // An error without a listener would end the process.
@@ -22,7 +22,7 @@ export class SocketStream implements ByteStream {
       this.#error ??= error;
     });
     // Only pending writes time out. TCP keepalive checks idle peers.
-    socket.setTimeout(stalledMs);
+    socket.setTimeout(STALLED_MS);
     socket.on('timeout', () => {
       if (socket.writableLength > 0) this.abort(new Error('the connection is no longer writable'));
     });

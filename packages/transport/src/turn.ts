@@ -8,7 +8,7 @@ import { setImmediate } from './timers.ts';
 let flushes: (() => void)[] = [];
 let uncorks: (() => void)[] = [];
 let scheduled = false;
-const flushRoundsMax = 6;
+const FLUSH_ROUNDS_MAX = 6;
 
 /** Runs `flush` when this turn ends. Calls are not deduplicated, so register it only once per turn. */
 export function atTurnEnd(flush: () => void): void {
@@ -30,7 +30,7 @@ function schedule(): void {
 
 function endTurn(): void {
   // A flush may schedule another in a lower layer, which moves its frame on toward the socket.
-  for (let round = 0; flushes.length > 0 && round < flushRoundsMax; round++) {
+  for (let round = 0; flushes.length > 0 && round < FLUSH_ROUNDS_MAX; round++) {
     const flushing = flushes;
     flushes = [];
     for (const flush of flushing) run(flush);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { lookUp, type NameSources } from '../src/dns-lookup.ts';
 import type { Family } from '../src/families.ts';
-import { NameResolver, slowLookupMs } from '../src/names.ts';
+import { NameResolver, SLOW_LOOKUP_MS } from '../src/names.ts';
 import { addressOf, closeHosts, dialling, directly, listening, protocol } from './hosts.ts';
 import { ManualTime } from './manual-time.ts';
 
@@ -62,7 +62,7 @@ describe('the name resolver', () => {
     using time = new ManualTime();
     const { resolver, calls, last } = await withKnownName();
     const slow = resolver.resolve('n1');
-    await time.advance(slowLookupMs);
+    await time.advance(SLOW_LOOKUP_MS);
     assert.deepEqual(await slow, ['10.0.0.1']);
     assert.deepEqual(await resolver.resolve('n1'), ['10.0.0.1']);
     assert.equal(calls.length, 2);

@@ -1,7 +1,7 @@
 import { idOf } from '@holdfast/key-store';
 
 /** Bounds the memory in a flood of addresses or paths. Rate limit windows are short, so normally few are open. */
-const countsMax = 10_000;
+const COUNTS_MAX = 10_000;
 
 /**
  * Falls back to per-process rate limit counters while the cluster is unavailable. Better Auth counts a request before
@@ -49,7 +49,7 @@ export class RateLimits {
   /** Evicts expired counters from the oldest on, and one live counter if the map is full. */
   #evict(now: number): void {
     for (const [key, { endsAt }] of this.#counts) {
-      if (now < endsAt && this.#counts.size < countsMax) return;
+      if (now < endsAt && this.#counts.size < COUNTS_MAX) return;
       this.#counts.delete(key);
     }
   }

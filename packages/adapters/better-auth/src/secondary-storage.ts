@@ -39,7 +39,7 @@ export interface HoldfastSecondaryStorage {
 }
 
 /** A counter is stored in this field of a session, so that the cluster can increment it atomically. */
-const counter = 'count';
+const COUNTER = 'count';
 /** Unlike Better Auth's other keys, a session token is never reused, so a late deletion cannot remove a newer value. */
 const sessionToken = /^[a-z\d]{32}$/i;
 
@@ -56,7 +56,7 @@ export function secondaryStorage(options: SecondaryStorageOptions): HoldfastSeco
     getAndDelete: async (key) => textOf(await store.take(key)),
     async increment(key, ttlSeconds) {
       const ttlMs = ttlMsOf(ttlSeconds, 1_000);
-      const count = () => store.increment(key, counter, ttlMs);
+      const count = () => store.increment(key, COUNTER, ttlMs);
       // A TTL of 0 creates no counter, so this attempt counts as the first.
       return (RateLimits.counts(key) ? await limits.count(key, ttlMs, count) : await count()) ?? 1;
     },
@@ -83,5 +83,5 @@ export function secondaryStorage(options: SecondaryStorageOptions): HoldfastSeco
 function textOf(found: { readonly value: unknown } | undefined): string | null {
   if (found === undefined) return null;
   const { value } = found;
-  return String(typeof value === 'object' && value !== null && counter in value ? value[counter] : value);
+  return String(typeof value === 'object' && value !== null && COUNTER in value ? value[COUNTER] : value);
 }

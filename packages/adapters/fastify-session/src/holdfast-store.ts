@@ -21,9 +21,9 @@ export interface HoldfastStoreOptions extends SessionStoreOptions, CookieTtlOpti
 type Session = Parameters<FastifySessionStore['set']>[1];
 
 /** The field that carries the state as read (the baseline) to the next save. @fastify/session copies only fields. */
-const carrier = '@holdfast';
+const CARRIER = '@holdfast';
 /** The field in which @fastify/session keeps a session's generation. */
-const metadataField = '__fastifySessionMetadata';
+const METADATA_FIELD = '__fastifySessionMetadata';
 
 /** Wraps a baseline so that JSON serialization omits its field. */
 class Carried {
@@ -110,14 +110,14 @@ export class HoldfastStore implements FastifySessionStore {
     if (found === undefined) return null;
     const { fields, baseline, expiresAt } = found;
     reviveExpiry(fields, expiresAt, this.#options);
-    fields[carrier] = new Carried(baseline);
+    fields[CARRIER] = new Carried(baseline);
     return fields as unknown as Session;
   }
 
   /** @param generation if given, the stored session must have this generation */
   async #set(sessionId: string, session: Session, generation?: string): Promise<void> {
     prepareClassOf(session);
-    const { [carrier]: carried, ...fields } = session as unknown as SessionFields;
+    const { [CARRIER]: carried, ...fields } = session as unknown as SessionFields;
     const ttlMs = ttlMsOf(fields, this.#options);
     const isExpired = ttlMs !== null && ttlMs <= 0;
     const chain = this.#chains.of(session, sessionId, carried instanceof Carried ? carried.baseline : undefined);
@@ -132,10 +132,10 @@ export class HoldfastStore implements FastifySessionStore {
     // Destroying an expired session could end a newer generation, so it is saved with the shortest time to live.
     const leftMs = isExpired ? 1 : ttlMs;
     // Each generation is a new session in the cluster, which drops the saves of earlier ones by itself.
-    const isChange = chain.baseline !== undefined && isExpected(fields[metadataField]);
+    const isChange = chain.baseline !== undefined && isExpected(fields[METADATA_FIELD]);
     const baseline = isChange
       ? await this.#store.save(sessionId, fields, leftMs, chain, isSameCookie)
-      : await this.#store.recreate(sessionId, fields, leftMs, metadataField, isExpected);
+      : await this.#store.recreate(sessionId, fields, leftMs, METADATA_FIELD, isExpected);
     if (baseline === undefined)
       throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' });
     if (!isChange) this.#chains.begin(session, baseline);

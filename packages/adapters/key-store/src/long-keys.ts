@@ -2,16 +2,16 @@
 import { createHash } from 'node:crypto';
 import { legacyLimits } from '@holdfast/protocol';
 
-const mark = '#holdfast-sha256=';
+const MARK = '#holdfast-sha256=';
 const hashed = /#holdfast-sha256=[\w-]{43}$/;
-const headBytesMax = legacyLimits.idBytesMax - mark.length - 43;
+const HEAD_BYTES_MAX = legacyLimits.idBytesMax - MARK.length - 43;
 
 /** Returns a key's session ID, which is the key itself unless it must be hashed. */
 export function idOf(key: string): string {
   // A key that resembles a hashed ID is hashed too, so that no two keys share an ID.
   if (Buffer.byteLength(key) <= legacyLimits.idBytesMax && !/\p{Surrogate}/u.test(key) && !isHashed(key)) return key;
   // JSON escapes unpaired surrogates, which UTF-8 cannot encode.
-  return headOf(key) + mark + createHash('sha256').update(JSON.stringify(key)).digest('base64url');
+  return headOf(key) + MARK + createHash('sha256').update(JSON.stringify(key)).digest('base64url');
 }
 
 export function isHashed(id: string): boolean {
@@ -21,8 +21,8 @@ export function isHashed(id: string): boolean {
 /** Returns the leading part of `text` that a hashed ID preserves, so that prefix listings find hashed keys too. */
 export function headOf(text: string): string {
   const bytes = Buffer.from(text);
-  if (bytes.length <= headBytesMax) return bytes.toString();
-  let end = headBytesMax;
+  if (bytes.length <= HEAD_BYTES_MAX) return bytes.toString();
+  let end = HEAD_BYTES_MAX;
   // Do not cut within a UTF-8 character.
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1;
   return bytes.toString('utf8', 0, end);

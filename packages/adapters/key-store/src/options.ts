@@ -31,7 +31,7 @@ export interface Settings {
 /** @throws {RequestError} VALIDATION */
 export function settingsOf(options: KeyStoreOptions, defaultPrefix: string): Settings {
   if (typeof options !== 'object' || options === null)
-    throw invalid(`the options must be an object, not ${shown(options)}`, neededHint);
+    throw invalid(`the options must be an object, not ${shown(options)}`, NEEDED_HINT);
   const { client, nodes, prefix = defaultPrefix, timeoutMs = 3_000 } = options;
   if (typeof prefix !== 'string')
     throw invalid(`the prefix must be a string, not ${shown(prefix)}`, `use a string, such as ${defaultPrefix}`);
@@ -42,13 +42,13 @@ export function settingsOf(options: KeyStoreOptions, defaultPrefix: string): Set
     throw invalid('the client and nodes options are mutually exclusive', 'specify only one of them');
   }
   if (client !== undefined && typeof client?.store !== 'function') {
-    throw invalid(`the client must be a Holdfast Client, not ${shown(client)}`, neededHint);
+    throw invalid(`the client must be a Holdfast Client, not ${shown(client)}`, NEEDED_HINT);
   }
   return { client: client ?? clientOf(options), ownsClient: client === undefined, prefix, timeoutMs };
 }
 
 function clientOf({ nodes, token }: KeyStoreOptions): Client {
-  if (nodes === undefined) throw invalid('either the client or the nodes option is required', neededHint);
+  if (nodes === undefined) throw invalid('either the client or the nodes option is required', NEEDED_HINT);
   // Build tools such as Nitro load a store and never close it.
   return new Client({ nodes, token, allowExitOnIdle: true });
 }
@@ -67,7 +67,7 @@ export function ttlMsOf(ttl: unknown, unitMs: number): number | undefined {
   return Math.min(Math.ceil(ttl * unitMs), limits.ttlMsMax);
 }
 
-const neededHint = "pass { client } with a Holdfast Client, or { nodes: ['127.0.0.1:7400'] }";
+const NEEDED_HINT = "pass { client } with a Holdfast Client, or { nodes: ['127.0.0.1:7400'] }";
 
 /** Describes an invalid value briefly. Objects are not printed, because they may hold secrets. */
 function shown(value: unknown): string {

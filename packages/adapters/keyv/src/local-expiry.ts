@@ -1,5 +1,5 @@
 /** Below this clock skew, the expiry that Keyv wrote is left unchanged. */
-const sameClockMs = 5_000;
+const SAME_CLOCK_MS = 5_000;
 
 /**
  * Converts the expiry inside a stored value to the local clock. Keyv writes it by the writer's clock but checks it by
@@ -8,7 +8,7 @@ const sameClockMs = 5_000;
 export function withLocalExpiry(stored: unknown, leftMs: number | undefined): unknown {
   if (leftMs === undefined) return stored;
   const endsAt = Date.now() + leftMs;
-  const local = (writtenAt: number) => (Math.abs(endsAt - writtenAt) < sameClockMs ? writtenAt : endsAt);
+  const local = (writtenAt: number) => (Math.abs(endsAt - writtenAt) < SAME_CLOCK_MS ? writtenAt : endsAt);
   if (typeof stored === 'string') {
     return stored.replace(/(?<=,"expires":)\d+(?=\}$)/, (writtenAt) => String(local(Number(writtenAt))));
   }

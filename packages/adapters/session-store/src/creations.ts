@@ -1,5 +1,5 @@
 /** The maximum number of new sessions that are remembered after a failed save. */
-const failedMax = 10_000;
+const FAILED_MAX = 10_000;
 
 /** A session object that has been saved, but is not known to be stored. Its next save would create the session. */
 export class Creation {
@@ -62,7 +62,7 @@ export class Creations {
     this.#failed.add(creation);
     const [oldest] = this.#failed;
     // An evicted creation is ended, because a later logout could no longer reach it.
-    if (oldest !== undefined && this.#failed.size > failedMax) this.#end(oldest);
+    if (oldest !== undefined && this.#failed.size > FAILED_MAX) this.#end(oldest);
   }
 
   #end(creation: Creation): void {

@@ -15,7 +15,7 @@ export type Send = (options: SendOptions) => Promise<Baseline | undefined>;
 export type Prepare = (base: Baseline | Creation) => Send | undefined;
 
 /** Bounds the memory for an object that is saved under many IDs, such as a template. */
-const idsPerObjectMax = 8;
+const IDS_PER_OBJECT_MAX = 8;
 
 /** These errors prove that a save was applied neither by its first attempt nor by its retry. */
 const refusals: readonly FailureCode[] = [
@@ -140,7 +140,7 @@ export class SaveChains {
 
   #add(session: object, chain: SaveChain): SaveChain {
     const others = this.#chains.get(session)?.filter(({ sessionId }) => sessionId !== chain.sessionId) ?? [];
-    this.#chains.set(session, [...others.slice(1 - idsPerObjectMax), chain]);
+    this.#chains.set(session, [...others.slice(1 - IDS_PER_OBJECT_MAX), chain]);
     return chain;
   }
 }

@@ -4,7 +4,7 @@ import { formatTime } from '@holdfast/base';
 import { type BackupDirectory, wallTimeOf } from '@holdfast/storage';
 import { printable } from '../format.ts';
 
-const namesMax = 5;
+const NAMES_MAX = 5;
 
 /** Summarizes a backup: its last part, its total size, and any stray files in its directory. */
 export function summaryOf({ remaining }: BackupDirectory, directory: string, parts: BackupLinks) {
@@ -47,7 +47,7 @@ function lastOf(parts: BackupLinks) {
 }
 
 function namesOf(names: readonly string[]): string {
-  const more = names.length - namesMax;
-  const shown = names.slice(0, namesMax).map(printable).join(', ');
+  const more = names.length - NAMES_MAX;
+  const shown = names.slice(0, NAMES_MAX).map(printable).join(', ');
   return more > 0 ? `${shown} and ${more} more` : shown;
 }

@@ -3,10 +3,10 @@ import type { ProgressSink } from '@holdfast/backup';
 import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
 
-const redrawMs = 100;
-const barWidth = 24;
+const REDRAW_MS = 100;
+const BAR_WIDTH = 24;
 /** Without a terminal, the job is divided into this many steps, with a line printed for each. */
-const steps = 10;
+const STEPS = 10;
 
 export class ProgressBar implements ProgressSink {
   readonly #io: Io;
@@ -31,13 +31,13 @@ export class ProgressBar implements ProgressSink {
     const nowMs = this.#io.nowMs();
     const part = Math.min(1, this.#total === 0 ? 1 : done / this.#total);
     if (this.#io.stderr.isTTY) {
-      if (nowMs - this.#drawnAtMs < redrawMs) return;
+      if (nowMs - this.#drawnAtMs < REDRAW_MS) return;
       this.#drawnAtMs = nowMs;
-      const filled = Math.round(part * barWidth);
-      const bar = `${'='.repeat(filled)}${' '.repeat(barWidth - filled)}`;
+      const filled = Math.round(part * BAR_WIDTH);
+      const bar = `${'='.repeat(filled)}${' '.repeat(BAR_WIDTH - filled)}`;
       this.#io.stderr.write(`\r${this.#title} [${bar}] ${this.#text(part, what, nowMs)}\u001b[K`);
-    } else if (part < 1 && Math.floor(part * steps) > this.#step) {
-      this.#step = Math.floor(part * steps);
+    } else if (part < 1 && Math.floor(part * STEPS) > this.#step) {
+      this.#step = Math.floor(part * STEPS);
       this.#io.stderr.write(`${this.#title} ${this.#text(part, what, nowMs)}\n`);
     }
   }

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import type { TemporaryDirectory } from '@holdfast/backup';
 import { storeCommand } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { defaultPort, newCommand } from '../command.ts';
+import { DEFAULT_PORT, newCommand } from '../command.ts';
 import { asTyped, shellWord } from '../command-name.ts';
 import { exitAfter, exitCodes } from '../exit-codes.ts';
 import type { Io, StopReason } from '../io.ts';
@@ -20,10 +20,10 @@ interface DevOptions {
   readonly proxyPort: number;
 }
 
-const portMax = 65_535;
-const defaultRedisPort = 6379;
+const PORT_MAX = 65_535;
+const DEFAULT_REDIS_PORT = 6379;
 /** The nodes' Redis ports count upwards from 6379, so this port never collides with them. */
-const defaultProxyPort = 6378;
+const DEFAULT_PROXY_PORT = 6378;
 
 export function devCommand(io: Io): Command {
   return newCommand(io, 'dev')
@@ -35,20 +35,20 @@ export function devCommand(io: Io): Command {
     .option(
       '--port <port>',
       'port of the first node; the others use consecutive ports',
-      integerOption('--port', 1, portMax),
-      defaultPort,
+      integerOption('--port', 1, PORT_MAX),
+      DEFAULT_PORT,
     )
     .option(
       '--redis-port <port>',
       'Redis port of the first node; the others use consecutive ports',
-      integerOption('--redis-port', 1, portMax),
-      defaultRedisPort,
+      integerOption('--redis-port', 1, PORT_MAX),
+      DEFAULT_REDIS_PORT,
     )
     .option(
       '--proxy-port <port>',
       'Redis port of the proxy',
-      integerOption('--proxy-port', 1, portMax),
-      defaultProxyPort,
+      integerOption('--proxy-port', 1, PORT_MAX),
+      DEFAULT_PROXY_PORT,
     )
     .action((options: DevOptions) => runDev(io, options));
 }
@@ -56,7 +56,7 @@ export function devCommand(io: Io): Command {
 async function runDev(io: Io, { nodes, data, port, redisPort, proxyPort }: DevOptions): Promise<void> {
   for (const [option, first] of Object.entries({ '--port': port, '--redis-port': redisPort })) {
     const last = first + nodes - 1;
-    if (last > portMax)
+    if (last > PORT_MAX)
       throw usageError(`${nodes} nodes starting at port ${first} would need port ${last}`, `choose a lower ${option}`);
   }
   const stopRequested = new Promise<StopReason>((resolve) => io.onStop(resolve));

@@ -8,12 +8,12 @@ import type { Io } from '../io.ts';
 import { writeJsonLines } from '../migration/json-lines.ts';
 import {
   countOf,
-  followHelp,
+  FOLLOW_HELP,
   isFileName,
   Migration,
   type MigrationFlags,
   printNotes,
-  urlHelp,
+  URL_HELP,
   urlOf,
   withTlsOptions,
 } from '../migration/migration-command.ts';
@@ -27,7 +27,7 @@ interface ExportFlags extends MigrationFlags {
   readonly allowMassDelete?: true;
 }
 
-const forms = 'use holdfast export redis://HOST:PORT, or holdfast export --json > FILE';
+const FORMS = 'use holdfast export redis://HOST:PORT, or holdfast export --json > FILE';
 
 export function exportCommand(io: Io): Command {
   const command = clusterCommand(io, 'export')
@@ -35,10 +35,10 @@ export function exportCommand(io: Io): Command {
       'Copies all keys into a running Redis, with their expiry. Run it again to copy changes and deletions, or use ' +
         '--follow until the cutover. With --json and no URL, prints every session with its metadata as JSON lines.',
     )
-    .argument('[url]', urlHelp)
+    .argument('[url]', URL_HELP)
     .option('--prefix <prefix>', 'export only keys with this literal prefix')
     .option('--db <n>', 'export only this database', integerOption('--db', 0, 15))
-    .option('--follow', followHelp)
+    .option('--follow', FOLLOW_HELP)
     .option('--replace', 'export even if Redis holds data; its other keys in the selection are deleted')
     .option('--replace-streams', 'with --replace, also overwrite and delete streams, such as those of job queues')
     .option('--allow-mass-delete', 'do not ask or warn if --replace deletes most keys of Redis')
@@ -49,10 +49,10 @@ export function exportCommand(io: Io): Command {
 }
 
 async function exportJson(io: Io, flags: ExportFlags): Promise<void> {
-  if (flags.json !== true) throw usageError('export needs a Redis URL or --json', forms);
+  if (flags.json !== true) throw usageError('export needs a Redis URL or --json', FORMS);
   if (flags.follow) throw usageError('--follow needs a Redis URL', 'holdfast watch prints changes as JSON lines');
   if (flags.replace ?? flags.replaceStreams ?? flags.redisCa ?? flags.redisCert ?? flags.redisKey)
-    throw usageError('--replace and the TLS options need a Redis URL', forms);
+    throw usageError('--replace and the TLS options need a Redis URL', FORMS);
   await withClient(io, flags, async (client) => {
     const reader = await SessionReader.open(client, scopeOf(flags.db, flags.prefix));
     const inexact = await writeJsonLines(io, reader, () => client.wallOffsetMs());
@@ -63,7 +63,7 @@ async function exportJson(io: Io, flags: ExportFlags): Promise<void> {
 }
 
 async function exportToRedis(io: Io, url: string, flags: ExportFlags): Promise<void> {
-  if (isFileName(url)) throw usageError('export does not write to a named file', forms);
+  if (isFileName(url)) throw usageError('export does not write to a named file', FORMS);
   const address = parseRedisUrl(urlOf(io, url));
   const database = flags.db ?? address.database;
   if ((address.database ?? database) !== database)

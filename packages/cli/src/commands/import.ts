@@ -8,11 +8,11 @@ import type { Io } from '../io.ts';
 import { adviceForFile } from '../migration/file-advice.ts';
 import {
   countOf,
-  followHelp,
+  FOLLOW_HELP,
   Migration,
   type MigrationFlags,
   printNotes,
-  urlHelp,
+  URL_HELP,
   urlOf,
   withTlsOptions,
 } from '../migration/migration-command.ts';
@@ -33,10 +33,10 @@ export function importCommand(io: Io): Command {
       'Copies the keys of a running Redis into the cluster, with their expiry. Run it again to copy changes, ' +
         'or use --follow until the cutover. Keys written by an application or imported from another source are never overwritten.',
     )
-    .argument('<url>', urlHelp)
+    .argument('<url>', URL_HELP)
     .option('--check', 'only report whether Holdfast fits this Redis, and exit with 10 if not; needs no cluster')
     .option('--prefix <prefix>', 'import only keys with this literal prefix')
-    .option('--follow', followHelp)
+    .option('--follow', FOLLOW_HELP)
     .option(
       '--source <name>',
       'name that identifies this Redis across imports (default: detected from its IDs and address)',

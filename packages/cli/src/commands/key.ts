@@ -8,8 +8,8 @@ import type { Io } from '../io.ts';
 import { Output, text } from '../output.ts';
 import { pathOption, usageError } from '../parse.ts';
 
-const pollEveryMs = 500;
-const pollAttemptsMax = 12;
+const POLL_EVERY_MS = 500;
+const POLL_ATTEMPTS_MAX = 12;
 
 interface FileOptions {
   readonly json?: true;
@@ -79,7 +79,7 @@ async function rotateAll(io: Io, options: ClusterOptions): Promise<void> {
       const progress = `${report.node}: ${report.rotation?.phase}, ${report.rotation?.records} records`;
       if (progress !== shown) output.hint(progress);
       shown = progress;
-      await new Promise((done) => setTimeout(done, pollEveryMs));
+      await new Promise((done) => setTimeout(done, POLL_EVERY_MS));
     }
     const { node, keys, rotation } = report;
     if (rotation?.phase === 'failed') {
@@ -108,7 +108,7 @@ async function poll(query: (rotate: boolean) => Promise<KeyReport>): Promise<Key
       return await query(false);
     } catch (error) {
       const isBusy = isRequestError(error) && ['TIMEOUT', 'OVERLOADED', 'NOT_READY'].includes(error.code);
-      if (!isBusy || attempt === pollAttemptsMax) throw error;
+      if (!isBusy || attempt === POLL_ATTEMPTS_MAX) throw error;
     }
   }
 }

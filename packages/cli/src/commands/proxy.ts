@@ -5,7 +5,7 @@ import { logLevels } from '@holdfast/base';
 import { problemOf, tokenNameOf } from '@holdfast/protocol';
 import type { ProxyConfig } from '@holdfast/proxy';
 import { type Command, Option } from 'commander';
-import { defaultPort, newCommand } from '../command.ts';
+import { DEFAULT_PORT, newCommand } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
 import { limitYoungGeneration, tuneGarbageCollector } from '../garbage-collector.ts';
 import type { Io, LogLevel, StopReason } from '../io.ts';
@@ -15,11 +15,11 @@ import { addressList, definedOf, durationOption, listenAddress, pathOption, size
 import { clientCaOption, idleTimeoutOption } from '../redis-listener-options.ts';
 import { readSecrets } from '../token-file.ts';
 
-const defaultNode = `127.0.0.1:${defaultPort}`;
-const defaultRedis = '127.0.0.1:6379';
-const tokenCheckMs = 2_000;
-const timerMsMax = 2 ** 31 - 1;
-const tokenHint = 'create a token with: holdfast token create NAME --role app';
+const DEFAULT_NODE = `127.0.0.1:${DEFAULT_PORT}`;
+const DEFAULT_REDIS = '127.0.0.1:6379';
+const TOKEN_CHECK_MS = 2_000;
+const TIMER_MS_MAX = 2 ** 31 - 1;
+const TOKEN_HINT = 'create a token with: holdfast token create NAME --role app';
 
 interface ProxyOptions {
   readonly node?: string;
@@ -46,12 +46,12 @@ export function proxyCommand(io: Io): Command {
     )
     .option(
       '--node <addr,...>',
-      `nodes to connect to, as HOST:PORT; the others are discovered (default ${defaultNode})`,
+      `nodes to connect to, as HOST:PORT; the others are discovered (default ${DEFAULT_NODE})`,
     )
     .option('--no-spread', 'try the nodes in the given order (default: pick one at random, so that proxies spread)')
     .option(
       '--redis <address>',
-      `listen address for Redis clients: HOST:PORT, or the path of a Unix socket (default ${defaultRedis})`,
+      `listen address for Redis clients: HOST:PORT, or the path of a Unix socket (default ${DEFAULT_REDIS})`,
       (value) => (/^\.{0,2}\//.test(value) ? resolve(value.trimEnd()) : listenAddress('--redis')(value)),
     )
     .option('--redis-cert <file>', 'TLS certificate chain for the Redis listener (PEM)', pathOption('--redis-cert'))
@@ -93,10 +93,10 @@ export function proxyCommand(io: Io): Command {
 
 async function runProxy(io: Io, options: ProxyOptions, ignoredVariables: readonly string[]): Promise<void> {
   const stopRequested = new Promise<StopReason>((resolve) => io.onStop(resolve));
-  const nodes = addressList('--node', options.node ?? defaultNode);
+  const nodes = addressList('--node', options.node ?? DEFAULT_NODE);
   const log = nodeLogger(io, options.logLevel, options.json === true);
   for (const problem of ignoredVariables) log('warn', problem);
-  const { redis: listen = defaultRedis, redisCert: certificateFile, redisKey: keyFile, localTokenFile } = options;
+  const { redis: listen = DEFAULT_REDIS, redisCert: certificateFile, redisKey: keyFile, localTokenFile } = options;
   const { redisClientCa: clientCaFile, redisIdleTimeout: idleTimeoutMs } = options;
   const fd = inheritedDescriptor(io.env);
   if (options.socketMode !== undefined && fd !== undefined)
@@ -127,7 +127,7 @@ async function runProxy(io: Io, options: ProxyOptions, ignoredVariables: readonl
   const reason = await stopRequested;
   if (reason === 'SIGTERM' && options.shutdownDelay) {
     log('info', 'the proxy stops after its shutdown delay', { delayMs: options.shutdownDelay });
-    await sleep(Math.min(options.shutdownDelay, timerMsMax));
+    await sleep(Math.min(options.shutdownDelay, TIMER_MS_MAX));
   }
   await proxy.stop();
   exitAfter(reason);
@@ -163,14 +163,14 @@ async function followLocalToken(
       if (problemOf(error) !== reported) log('warn', `keeping the previous local token: ${problemOf(error)}`);
       reported = problemOf(error);
     }
-    setTimeout(reload, tokenCheckMs).unref();
+    setTimeout(reload, TOKEN_CHECK_MS).unref();
   };
-  setTimeout(reload, tokenCheckMs).unref();
+  setTimeout(reload, TOKEN_CHECK_MS).unref();
   return { localToken: () => token, localTokenProblem: () => reported };
 }
 
 async function readLocalToken(path: string, warn: (warning: string) => void): Promise<Uint8Array> {
-  const [token] = await readSecrets(path, warn, tokenHint);
+  const [token] = await readSecrets(path, warn, TOKEN_HINT);
   if (tokenNameOf(token) !== null) return token;
-  throw usageError(`${path} contains no token; a root secret would give every local program all rights`, tokenHint);
+  throw usageError(`${path} contains no token; a root secret would give every local program all rights`, TOKEN_HINT);
 }

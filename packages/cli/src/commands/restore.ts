@@ -32,7 +32,7 @@ interface RestoreOptions extends ClusterOptions, KeyOptions, PointOptions {
 
 type Outcome = Awaited<ReturnType<typeof restoreBackup>>;
 
-const registered = 'registered with the cluster: sessions that are deleted from now on stay deleted';
+const REGISTERED = 'registered with the cluster: sessions that are deleted from now on stay deleted';
 const exitCodeBySignal = { SIGINT: exitCodes.interrupted, SIGTERM: exitCodes.terminated, SIGHUP: exitCodes.hungUp };
 
 export function restoreCommand(io: Io): Command {
@@ -72,7 +72,7 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
       warn,
       mode: options.replace ? 'replace' : options.merge ? 'merge' : undefined,
       progressOf: (part, total) => new ProgressBar(io, part, total, isShown),
-      onRegistered: () => isShown && io.stderr.write(`${registered}\n`),
+      onRegistered: () => isShown && io.stderr.write(`${REGISTERED}\n`),
       cancellation: () => abortOnStop(io, isShown),
     });
     printOutcome(output, restored, options);

@@ -80,14 +80,14 @@ async function runNode(io: Io, options: StartOptions, ignoredVariables: readonly
   if (ended instanceof Error) {
     logUnexpected(settings.log, ended);
     // The data is already durable, and the shutdown may hang on the same fault, so the wait is bounded.
-    await Promise.race([stop().catch(() => undefined), sleep(stopAfterFailureMs)]);
+    await Promise.race([stop().catch(() => undefined), sleep(STOP_AFTER_FAILURE_MS)]);
     throw ended;
   }
   await stop();
   exitAfter(ended);
 }
 
-const stopAfterFailureMs = 2_000;
+const STOP_AFTER_FAILURE_MS = 2_000;
 
 /** Reads holdfast.env if this node belongs to the Linux package, which is recognized by its token file. */
 async function packageSettings({ packageDirectory }: Io, options: StartOptions): Promise<SettingsFile | undefined> {

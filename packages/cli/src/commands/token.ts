@@ -7,9 +7,9 @@ import {
   formatToken,
   isRequestError,
   isTokenExpired,
+  TOKEN_SECRET_BYTES,
   type TokenInfo,
   tokenRoles,
-  tokenSecretBytes,
   verifierOf,
 } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
@@ -38,7 +38,7 @@ interface CreateOptions extends ClusterOptions, QuotaOptions {
   readonly fromFile?: string;
 }
 
-const rolesHelp = `
+const ROLES_HELP = `
 Roles:
   monitor  health and dashboard, without ids or values
   read     also reads sessions and keys
@@ -62,7 +62,7 @@ export function tokenCommand(io: Io): Command {
       'create the token that `token generate` wrote there; safe to repeat',
       pathOption('--from-file'),
     )
-    .addHelpText('after', rolesHelp)
+    .addHelpText('after', ROLES_HELP)
     .action((name: string, options: CreateOptions) =>
       options.fromFile === undefined
         ? createToken(io, name, options)
@@ -73,7 +73,7 @@ export function tokenCommand(io: Io): Command {
     .description('Prints a new token without a cluster. It becomes valid with `token create --from-file`.')
     .argument('<name>', 'the name under which it will be created')
     .action((name: string) => {
-      const token = formatToken(name, randomBytes(tokenSecretBytes));
+      const token = formatToken(name, randomBytes(TOKEN_SECRET_BYTES));
       checkCommand(commandOf(name, Buffer.from(token), { role: 'app' }));
       io.stdout.write(`${token}\n`);
     });
@@ -100,7 +100,7 @@ function commandOf(name: string, token: Uint8Array, options: Omit<CreateOptions,
 }
 
 function createToken(io: Io, name: string, options: CreateOptions): Promise<void> {
-  const token = formatToken(name, randomBytes(tokenSecretBytes));
+  const token = formatToken(name, randomBytes(TOKEN_SECRET_BYTES));
   const command = commandOf(name, Buffer.from(token), options);
   const scope = scopeOf(command);
   return withClient(io, options, async (client, output) => {

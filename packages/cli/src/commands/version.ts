@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { newCommand } from '../command.ts';
 import type { Io } from '../io.ts';
 import { Output } from '../output.ts';
-import { version } from '../version.ts';
+import { VERSION } from '../version.ts';
 
 export function versionCommand(io: Io): Command {
   return newCommand(io, 'version')
@@ -10,7 +10,7 @@ export function versionCommand(io: Io): Command {
     .option('--json', 'print the result as JSON')
     .action(({ json }: { json?: true }) => {
       const output = new Output(io, json === true);
-      if (output.json) output.document({ version, node: process.version });
-      else output.line(`holdfast ${version}${output.isTTY ? ` (Node.js ${process.versions.node})` : ''}`);
+      if (output.json) output.document({ version: VERSION, node: process.version });
+      else output.line(`holdfast ${VERSION}${output.isTTY ? ` (Node.js ${process.versions.node})` : ''}`);
     });
 }

@@ -9,7 +9,7 @@ import type { Io, SessionClient } from '../io.ts';
 import { Output } from '../output.ts';
 import { definedOf, integerOption } from '../parse.ts';
 
-const wallOffsetEveryMs = 1_000;
+const WALL_OFFSET_EVERY_MS = 1_000;
 
 interface WatchFlags extends ClusterOptions {
   readonly prefix?: string;
@@ -79,9 +79,9 @@ function currentWallOffset(io: Io, client: SessionClient): () => Promise<number>
   let offsetMs = client.wallOffsetMs();
   let queriedAtMs = io.nowMs();
   return async () => {
-    if (Math.abs(io.nowMs() - queriedAtMs) < wallOffsetEveryMs) return offsetMs;
+    if (Math.abs(io.nowMs() - queriedAtMs) < WALL_OFFSET_EVERY_MS) return offsetMs;
     try {
-      offsetMs = (await client.execute<'time'>({ type: 'time' }, { timeoutMs: wallOffsetEveryMs })).wallOffsetMs;
+      offsetMs = (await client.execute<'time'>({ type: 'time' }, { timeoutMs: WALL_OFFSET_EVERY_MS })).wallOffsetMs;
     } catch (error) {
       // Keep the last offset, for example during an election or on a node that does not support the query.
       if (!isRequestError(error)) throw error;

@@ -18,12 +18,12 @@ export interface MigrationFlags extends ClusterOptions {
   readonly redisKey?: string;
 }
 
-export const urlHelp =
+export const URL_HELP =
   'redis://HOST:PORT, redis://:PASSWORD@HOST:PORT/DATABASE, rediss://…, valkey[s]://… or unix:///PATH (or - for HOLDFAST_REDIS_URL)';
-export const followHelp = 'keep copying changes; Ctrl-C copies the remaining ones and exits';
+export const FOLLOW_HELP = 'keep copying changes; Ctrl-C copies the remaining ones and exits';
 
 /** Keys listed per reason. */
-const namesMax = 5;
+const NAMES_MAX = 5;
 
 export function withTlsOptions(command: Command): Command {
   return command
@@ -106,7 +106,7 @@ export function countOf(notes: readonly NotedKeys[]): number {
 
 export function printNotes(output: Output, title: string, notes: readonly NotedKeys[]): void {
   for (const { reason, count, keys } of notes) {
-    const names = keys.slice(0, namesMax).map((key) => printable(key.length > 200 ? `${key.slice(0, 200)}…` : key));
-    output.hint(`${title}, ${printable(reason)}: ${count} (${names.join(', ')}${count > namesMax ? ', …' : ''})`);
+    const names = keys.slice(0, NAMES_MAX).map((key) => printable(key.length > 200 ? `${key.slice(0, 200)}…` : key));
+    output.hint(`${title}, ${printable(reason)}: ${count} (${names.join(', ')}${count > NAMES_MAX ? ', …' : ''})`);
   }
 }

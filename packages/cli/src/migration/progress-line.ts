@@ -2,9 +2,9 @@
 import type { MigrationProgress } from '@holdfast/redis-import';
 import type { Io } from '../io.ts';
 
-const redrawMs = 200;
+const REDRAW_MS = 200;
 /** Interval between lines when stderr is not a terminal. */
-const lineMs = 10_000;
+const LINE_MS = 10_000;
 
 export class ProgressLine {
   readonly #io: Io;
@@ -25,7 +25,7 @@ export class ProgressLine {
     const nowMs = this.#io.nowMs();
     // The rate of a later phase counts from its own start.
     if (this.#phase !== undefined && progress.phase !== this.#phase) this.#startedAtMs = nowMs;
-    const isDue = nowMs - this.#shownAtMs >= (isTTY ? redrawMs : lineMs);
+    const isDue = nowMs - this.#shownAtMs >= (isTTY ? REDRAW_MS : LINE_MS);
     // A change of phase is shown immediately.
     if (!isDue && progress.phase === this.#phase) return;
     this.#shownAtMs = nowMs;

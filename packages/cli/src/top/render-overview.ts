@@ -15,7 +15,7 @@ export interface Frame {
 const colours = { good: 32, warning: 33, bad: 31 } as const;
 /** The level is also spelled out, so that color is never the only cue. */
 const words = { good: 'ok', warning: 'WARNING', bad: 'BAD' } as const;
-const bars = '▁▂▃▄▅▆▇█';
+const BARS = '▁▂▃▄▅▆▇█';
 const HISTORY_WIDTH = 30;
 
 export function renderOverview(overview: Overview, frame: Frame): readonly string[] {
@@ -64,7 +64,7 @@ function line(samples: readonly (number | null)[]): string {
   const last = samples.slice(-HISTORY_WIDTH);
   const highest = Math.max(1, ...last.map((sample) => sample ?? 0));
   return last
-    .map((sample) => (sample === null ? ' ' : (bars[Math.floor((sample / highest) * (bars.length - 1))] ?? ' ')))
+    .map((sample) => (sample === null ? ' ' : (BARS[Math.floor((sample / highest) * (BARS.length - 1))] ?? ' ')))
     .join('');
 }
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { clientIdBytes, type RequestIdentity, type Scope } from '@holdfast/protocol';
+import { CLIENT_ID_BYTES, type RequestIdentity, type Scope } from '@holdfast/protocol';
 
 /** Caches derived IDs by the original client ID: a connection passes the same array with every write. */
 const derived = new WeakMap<Uint8Array, { readonly scope: Scope; readonly clientId: Uint8Array }>();
@@ -12,7 +12,7 @@ export function scopedIdentity(scope: Scope, identity: RequestIdentity): Request
   let known = derived.get(identity.clientId);
   if (known?.scope.db !== scope.db || known.scope.prefix !== scope.prefix) {
     const digest = createHash('sha256').update(identity.clientId).update(`${scope.db}:${scope.prefix}`).digest();
-    known = { scope, clientId: new Uint8Array(digest.subarray(0, clientIdBytes)) };
+    known = { scope, clientId: new Uint8Array(digest.subarray(0, CLIENT_ID_BYTES)) };
     derived.set(identity.clientId, known);
   }
   return { ...identity, clientId: known.clientId };

@@ -1,6 +1,6 @@
 import { Threshold } from '@holdfast/base';
 import { ClientIdentity, EarlierIdentity, type Identity, parseRequestId } from '@holdfast/client/internal';
-import { clientIdBytes, limits, timeouts } from '@holdfast/protocol';
+import { CLIENT_ID_BYTES, limits, timeouts } from '@holdfast/protocol';
 
 /** Client IDs per token. Each allows 1,024 writes in flight, so together they can fill a node's proposal queue. */
 const IDENTITIES_MAX = 8;
@@ -75,7 +75,7 @@ export class IdentityPools {
   }
 
   #newIdentity(createdMs = this.#ports.birthTimeMs()): PooledIdentity {
-    return new PooledIdentity(this.#ports.randomBytes(clientIdBytes), createdMs);
+    return new PooledIdentity(this.#ports.randomBytes(CLIENT_ID_BYTES), createdMs);
   }
 
   /** Creates a token's pool, and drops idle pools, such as those of revoked tokens. */

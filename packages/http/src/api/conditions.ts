@@ -16,7 +16,7 @@ interface Guard {
 type Tags = '*' | readonly number[];
 type AnyCall = Call<Parameters, unknown>;
 
-const attemptsMax = 100;
+const ATTEMPTS_MAX = 100;
 /** A guard that always fails, because revisions begin at 1. */
 const neverHolds: Guard = { ifRevision: 0 };
 
@@ -70,7 +70,7 @@ async function conditionalWrite(
   let guard = guardFor(
     only === undefined ? ((await call.requester.meta(call.id, readOptions))?.revision ?? null) : only,
   );
-  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
     try {
       return await run({ ...call, query: { ...query, ...guard } });
     } catch (error) {

@@ -6,12 +6,12 @@ import { refused } from '../exchange/refusal.ts';
 import type { HttpRequest } from '../exchange/route.ts';
 import { any, listOf, object, type Schema, schemaOf } from '../openapi/schema.ts';
 
-const jsonType = 'application/json';
-export const bytesType = 'application/octet-stream';
+const JSON_TYPE = 'application/json';
+export const BYTES_TYPE = 'application/octet-stream';
 /** Media types that are parsed as JSON. The form type is included because `curl -d` sends it. */
 const jsonTypes = /^(application\/(json|x-www-form-urlencoded|.+\+json)|text\/(plain|json))?$/;
 /** JSON text may be longer than the stored value, because of whitespace and escapes. */
-const textBytesMax = 3 * limits.valueBytesMax;
+const TEXT_BYTES_MAX = 3 * limits.valueBytesMax;
 
 export interface Content<T> {
   /** The body's schema for each media type. */
@@ -23,24 +23,24 @@ export interface Content<T> {
 
 /** The data of a session: JSON, or bytes that are kept as they are. */
 export const sessionData: Content<unknown> = {
-  schemas: { [jsonType]: any, [bytesType]: { type: 'string', format: 'binary' } },
+  schemas: { [JSON_TYPE]: any, [BYTES_TYPE]: { type: 'string', format: 'binary' } },
   isOptional: false,
   async read(request) {
     const type = typeOf(request);
-    if (type === bytesType) return request.body(limits.valueBytesMax);
-    if (!jsonTypes.test(type)) throw unsupportedFormat(type, `send JSON as ${jsonType}, or bytes as ${bytesType}`);
-    const hint = `enclose a JSON string in double quotes; ${asBytes}`;
-    return readJson(await request.body(textBytesMax), 'the data', hint, limits.valueBytesMax);
+    if (type === BYTES_TYPE) return request.body(limits.valueBytesMax);
+    if (!jsonTypes.test(type)) throw unsupportedFormat(type, `send JSON as ${JSON_TYPE}, or bytes as ${BYTES_TYPE}`);
+    const hint = `enclose a JSON string in double quotes; ${AS_BYTES}`;
+    return readJson(await request.body(TEXT_BYTES_MAX), 'the data', hint, limits.valueBytesMax);
   },
 };
-const asBytes = `to store raw bytes, send Content-Type: ${bytesType}`;
+const AS_BYTES = `to store raw bytes, send Content-Type: ${BYTES_TYPE}`;
 
 /** A body that is a JSON object with the fields in `shape`, which must match `T`. */
 export function fields<T extends object>(shape: Shape, isOptional = false): Content<T> {
   const names = Object.keys(shape);
   const hint = `send it as JSON: {${names.map((name) => `"${name.replace('?', '')}": …`).join(', ')}}`;
   return {
-    schemas: { [jsonType]: schemaOf(shape) },
+    schemas: { [JSON_TYPE]: schemaOf(shape) },
     isOptional,
     async read(request) {
       const bytes = await jsonBytes(request);
@@ -54,7 +54,7 @@ export function fields<T extends object>(shape: Shape, isOptional = false): Cont
 
 export const transaction: Content<Transaction> = {
   schemas: {
-    [jsonType]: object({ 'guards?': oneOf(guardShapes), 'then?': oneOf(txnShapes), 'else?': oneOf(txnShapes) }),
+    [JSON_TYPE]: object({ 'guards?': oneOf(guardShapes), 'then?': oneOf(txnShapes), 'else?': oneOf(txnShapes) }),
   },
   isOptional: false,
   read: async (request) => readTransaction(readJson(await jsonBytes(request), 'the transaction', 'send valid JSON')),
@@ -71,8 +71,8 @@ function oneOf(shapes: Readonly<Record<string, Shape>>): Schema {
 
 async function jsonBytes(request: HttpRequest): Promise<Uint8Array> {
   const type = typeOf(request);
-  if (!jsonTypes.test(type)) throw unsupportedFormat(type, `send JSON as ${jsonType}`);
-  return request.body(textBytesMax);
+  if (!jsonTypes.test(type)) throw unsupportedFormat(type, `send JSON as ${JSON_TYPE}`);
+  return request.body(TEXT_BYTES_MAX);
 }
 
 /** Returns the media type without parameters. Rejects compressed bodies, which would be stored as is or misparsed. */

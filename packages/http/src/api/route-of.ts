@@ -7,7 +7,7 @@ import type { Call, Operation } from './operation.ts';
 import { integer, type Parameter, type Parameters, readQuery, text } from './parameter.ts';
 
 /** A path placeholder for IDs that a URL path cannot hold. The real ID is then in the query. */
-const idInQuery = '-';
+const ID_IN_QUERY = '-';
 
 const timeout: Parameter<number> = {
   schema: { ...integer.schema, minimum: 1, maximum: limits.timeoutMsMax },
@@ -55,9 +55,9 @@ export function routeOf(operation: Operation, backend: HttpBackend): Route {
 /** @throws {RequestError} VALIDATION if both the path and the query give an ID */
 function idOf(inPath = '', inQuery: string | undefined): string {
   if (inQuery === undefined) return inPath;
-  if (inPath === idInQuery) return inQuery;
+  if (inPath === ID_IN_QUERY) return inQuery;
   throw invalid(
     'the session id appears in both the path and the query',
-    `use ${idInQuery} in the path, or omit the id parameter`,
+    `use ${ID_IN_QUERY} in the path, or omit the id parameter`,
   );
 }

@@ -4,7 +4,7 @@ import type { HttpResponse } from '../exchange/http-response.ts';
 import type { Route } from '../exchange/route.ts';
 
 /** Script and style are inlined, so that a load balancer cannot mix assets from nodes of different versions. */
-const html = `<!doctype html>
+const HTML = `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
@@ -24,7 +24,7 @@ const html = `<!doctype html>
 `;
 
 /** The Content Security Policy: run only this script, connect only to this node, and never parse strings as markup. */
-const policy = [
+const POLICY = [
   "default-src 'none'",
   `script-src '${hashOf(script)}'`,
   `style-src '${hashOf(style)}'`,
@@ -46,11 +46,11 @@ export const dashboard: Route = {
     status: 200,
     headers: {
       'content-type': 'text/html; charset=utf-8',
-      'content-security-policy': policy,
+      'content-security-policy': POLICY,
       'referrer-policy': 'no-referrer',
       'cross-origin-opener-policy': 'same-origin',
     },
-    body: html,
+    body: HTML,
   }),
 };
 

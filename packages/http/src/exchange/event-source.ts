@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { isRequestError, isRetryable } from '@holdfast/protocol';
 import { errorDocument, type HttpResponse } from './http-response.ts';
 
-export const streamType = 'text/event-stream';
+export const STREAM_TYPE = 'text/event-stream';
 
 export function failureEvent(error: unknown): string {
   return `event: failed\ndata: ${JSON.stringify(errorDocument(error))}\n\n`;
@@ -14,7 +14,7 @@ export function failureEvent(error: unknown): string {
  * a stream that ends at once. Undefined for other callers and for permanent failures.
  */
 export function reconnectResponse({ method, headers }: IncomingMessage, error: unknown): HttpResponse | undefined {
-  if (method !== 'GET' || headers.accept !== streamType) return undefined;
+  if (method !== 'GET' || headers.accept !== STREAM_TYPE) return undefined;
   if (!isRequestError(error) || !isRetryable(error.failure)) return undefined;
-  return { status: 200, headers: { 'content-type': streamType }, body: `retry: 1000\n${failureEvent(error)}` };
+  return { status: 200, headers: { 'content-type': STREAM_TYPE }, body: `retry: 1000\n${failureEvent(error)}` };
 }

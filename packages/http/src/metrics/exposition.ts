@@ -1,7 +1,7 @@
 /** Prometheus's text exposition format, version 0.0.4. */
 import type { Metric, Sample } from './metric.ts';
 
-export const contentType: string = 'text/plain; version=0.0.4; charset=utf-8';
+export const CONTENT_TYPE: string = 'text/plain; version=0.0.4; charset=utf-8';
 
 export function formatMetric({ name, help, type }: Omit<Metric, 'read'>, samples: readonly Sample[]): string {
   const lines = samples.map(({ metricName = name, labels = {}, value }) => {

@@ -1,6 +1,6 @@
 import type { Gauges, Meters } from '@holdfast/monitoring';
 import type { Route } from '../exchange/route.ts';
-import { contentType, formatMetric } from './exposition.ts';
+import { CONTENT_TYPE, formatMetric } from './exposition.ts';
 import { nodeMetrics } from './node-metrics.ts';
 
 export interface MetricsBackend {
@@ -15,7 +15,7 @@ export function metrics(backend: MetricsBackend): Route {
     method: 'GET',
     path: '/metrics',
     access: 'anyone',
-    handle: async () => ({ status: 200, headers: { 'content-type': contentType }, body: page.text() }),
+    handle: async () => ({ status: 200, headers: { 'content-type': CONTENT_TYPE }, body: page.text() }),
   };
 }
 

@@ -23,7 +23,7 @@ export function describe(operation: Operation, parameters: Parameters): Descript
       ...Object.entries(parameters).map(([name, { schema }]) => ({
         name,
         in: 'query',
-        description: name === 'id' && isOfOne ? idInQuery : meaningOf(name),
+        description: name === 'id' && isOfOne ? ID_IN_QUERY : meaningOf(name),
         schema,
       })),
     ],
@@ -44,7 +44,7 @@ export function describe(operation: Operation, parameters: Parameters): Descript
   };
 }
 
-const idInQuery =
+const ID_IN_QUERY =
   'Session id, used when the path has `-` in its place. For ids that clients or proxies normalize, such as `.` and `..`';
 const idInPath = {
   name: 'id',

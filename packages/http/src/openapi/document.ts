@@ -4,7 +4,7 @@ import type { Route } from '../exchange/route.ts';
 import { schemas } from './components.ts';
 import { ref } from './schema.ts';
 
-const path = '/v1/openapi.json';
+const PATH = '/v1/openapi.json';
 
 /**
  * Returns `routes` plus a route that serves their OpenAPI document.
@@ -13,7 +13,7 @@ const path = '/v1/openapi.json';
 export function withDocument(routes: readonly Route[]): readonly Route[] {
   const own: Route = {
     method: 'GET',
-    path,
+    path: PATH,
     access: 'members',
     description: {
       operationId: 'getOpenApi',

@@ -6,11 +6,11 @@ import type { RequestService } from '@holdfast/frontend';
 import { formatCursor, invalid, parseCursor, RequestError } from '@holdfast/protocol';
 import { operation } from '../api/operation.ts';
 import { flag, integer, text } from '../api/parameter.ts';
-import { failureEvent, streamType } from '../exchange/event-source.ts';
+import { failureEvent, STREAM_TYPE } from '../exchange/event-source.ts';
 import { errorDocument } from '../exchange/http-response.ts';
 import { wallOffsetOf } from './session-response.ts';
 
-const linesType = 'application/x-ndjson';
+const LINES_TYPE = 'application/x-ndjson';
 /** Heartbeats are needed because proxies close connections that are idle for a minute. */
 const HEARTBEAT_MS = 15_000;
 /** The maximum number of event streams per node. */
@@ -24,7 +24,7 @@ export const events = operation({
   path: '/v1/events',
   summary: 'Streams session events, starting now or from an earlier position',
   query: { id: text, prefix: text, user: text, touches: flag, from: text, fromRevision: integer },
-  responses: { [streamType]: 'Event', [linesType]: 'Event' },
+  responses: { [STREAM_TYPE]: 'Event', [LINES_TYPE]: 'Event' },
   async run({ requester, query: { from: fromQuery, fromRevision, ...filter }, options, request }) {
     // A reconnecting browser repeats the original URL, so Last-Event-ID takes precedence.
     const from = request.headers['last-event-id']?.toString() || fromQuery;
@@ -37,7 +37,7 @@ export const events = operation({
     const watch = requester.watch({ ...filter, ...(cursor && { from: formatCursor(cursor) }), ...options, signal });
     await watch.begin();
     const isLines = /\b(x-ndjson|jsonl|json)\b/.test(request.headers.accept ?? '');
-    const headers = { 'content-type': isLines ? linesType : streamType, 'x-accel-buffering': 'no' };
+    const headers = { 'content-type': isLines ? LINES_TYPE : STREAM_TYPE, 'x-accel-buffering': 'no' };
     return { status: 200, headers, body: eventStream(watch, isLines, () => wallOffsetOf(requester)) };
   },
 });

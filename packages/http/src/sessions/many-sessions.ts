@@ -8,7 +8,7 @@ import { flag, integer, text, time } from '../api/parameter.ts';
 import { json } from '../exchange/http-response.ts';
 import { wallOffsetOf } from './session-response.ts';
 
-const path = '/v1/sessions';
+const PATH = '/v1/sessions';
 const filter = {
   prefix: text,
   user: text,
@@ -28,7 +28,7 @@ export const manySessions: readonly Operation[] = [
   operation({
     name: 'listSessions',
     method: 'GET',
-    path,
+    path: PATH,
     summary: 'Lists the sessions that match all filters, one page at a time',
     query: { ...filter, limit: integer, cursor: text, withData: flag },
     responses: { 'application/json': 'Page' },
@@ -59,7 +59,7 @@ export const manySessions: readonly Operation[] = [
   operation({
     name: 'deleteSessions',
     method: 'DELETE',
-    path,
+    path: PATH,
     summary: 'Deletes the sessions that match all filters; use `user` alone to log a user out everywhere',
     query: filter,
     responses: { 'application/json': 'Deleted' },

@@ -10,7 +10,7 @@ import {
   type Shape,
   txnShapes,
 } from '@holdfast/protocol';
-import { bytesType, fields, sessionData } from '../api/content.ts';
+import { BYTES_TYPE, fields, sessionData } from '../api/content.ts';
 import { type Operation, operation } from '../api/operation.ts';
 import { choice, flag, integer, text, texts } from '../api/parameter.ts';
 import { json } from '../exchange/http-response.ts';
@@ -18,8 +18,8 @@ import { save } from './save.ts';
 import { metadataResponse, sessionResponse } from './session-response.ts';
 import { userLimitOf } from './user-limit.ts';
 
-const path = '/v1/sessions/{id}';
-const session = { 'application/json': 'Session', [bytesType]: 'Bytes' } as const;
+const PATH = '/v1/sessions/{id}';
+const session = { 'application/json': 'Session', [BYTES_TYPE]: 'Bytes' } as const;
 const changed = { 'application/json': 'Changed' } as const;
 
 /** An operation's body fields: those it has in a transaction, except the ID and condition, which the URL or headers give. */
@@ -33,7 +33,7 @@ export const oneSession: readonly Operation[] = [
   operation({
     name: 'getSession',
     method: 'GET',
-    path,
+    path: PATH,
     summary: 'Reads a session and records the access',
     query: { stale: flag },
     responses: session,
@@ -43,7 +43,7 @@ export const oneSession: readonly Operation[] = [
   operation({
     name: 'storeSession',
     method: 'PUT',
-    path,
+    path: PATH,
     summary: 'Creates or replaces a session; omitted attributes, such as the TTL, are cleared',
     query: {
       ttlMs: integer,
@@ -71,7 +71,7 @@ export const oneSession: readonly Operation[] = [
   operation({
     name: 'patchSession',
     method: 'PATCH',
-    path,
+    path: PATH,
     summary: 'Sets and removes top-level fields; other fields and the expiry are unchanged',
     query: { ifRevision: integer },
     body: fields<FieldChanges>(shapeOf('patch')),
@@ -88,7 +88,7 @@ export const oneSession: readonly Operation[] = [
   operation({
     name: 'deleteSession',
     method: 'DELETE',
-    path,
+    path: PATH,
     summary: 'Deletes a session; succeeds even if it does not exist',
     query: { ifRevision: integer },
     isRepeatable: true,
@@ -105,7 +105,7 @@ export const oneSession: readonly Operation[] = [
   operation({
     name: 'getMetadata',
     method: 'GET',
-    path: `${path}/metadata`,
+    path: `${PATH}/metadata`,
     summary: "Returns a session's metadata without recording an access",
     query: { stale: flag },
     responses: changed,
@@ -116,7 +116,7 @@ export const oneSession: readonly Operation[] = [
   operation({
     name: 'getMembers',
     method: 'GET',
-    path: `${path}/members`,
+    path: `${PATH}/members`,
     summary: 'Returns one page of a hash, set, list, sorted set or stream without recording an access',
     query: { offset: integer, limit: integer, stale: flag },
     responses: { 'application/json': 'MemberPage' },
@@ -128,7 +128,7 @@ export const oneSession: readonly Operation[] = [
   operation({
     name: 'touchSession',
     method: 'POST',
-    path: `${path}/touch`,
+    path: `${PATH}/touch`,
     summary: "Restarts a session's TTL",
     body: fields<{ readonly ttlMs?: number; readonly skipBelow?: number }>(
       { ...shapeOf('touch'), 'skipBelow?': 'number' },
@@ -145,7 +145,7 @@ export const oneSession: readonly Operation[] = [
   operation({
     name: 'persistSession',
     method: 'POST',
-    path: `${path}/persist`,
+    path: `${PATH}/persist`,
     summary: "Removes a session's TTL; its maximum lifetime still applies",
     isRepeatable: true,
     responses: changed,
@@ -157,7 +157,7 @@ export const oneSession: readonly Operation[] = [
   operation({
     name: 'incrementField',
     method: 'POST',
-    path: `${path}/increment`,
+    path: `${PATH}/increment`,
     summary: 'Increments a numeric top-level field; a missing field starts at 0',
     body: fields<IncrementSettings & { readonly field: string }>(shapeOf('increment')),
     isRepeatable: true,
@@ -171,7 +171,7 @@ export const oneSession: readonly Operation[] = [
   operation({
     name: 'regenerateSession',
     method: 'POST',
-    path: `${path}/regenerate`,
+    path: `${PATH}/regenerate`,
     summary: 'Moves a session to a new id and invalidates the old one, typically after login',
     body: fields<{ readonly newId: string }>(shapeOf('regenerate')),
     isRepeatable: true,
@@ -187,7 +187,7 @@ export const oneSession: readonly Operation[] = [
   operation({
     name: 'takeSession',
     method: 'POST',
-    path: `${path}/take`,
+    path: `${PATH}/take`,
     summary: 'Atomically reads and deletes a session, so that only one caller receives it',
     isRepeatable: true,
     responses: session,

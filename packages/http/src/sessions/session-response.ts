@@ -2,17 +2,17 @@ import { metadataDocument, sessionDocument } from '@holdfast/api-json';
 import type { Requester } from '@holdfast/frontend';
 import { decodeStored, type Session, type SessionMetadata } from '@holdfast/protocol';
 import { etagOf } from '../api/conditions.ts';
-import { bytesType } from '../api/content.ts';
+import { BYTES_TYPE } from '../api/content.ts';
 import { type HttpResponse, json } from '../exchange/http-response.ts';
 import type { HttpRequest } from '../exchange/route.ts';
 
 /** Responds with a session and its data. Binary data is sent raw if the Accept header asks for it. */
 export function sessionResponse(session: Session, { headers, requester }: HttpRequest): HttpResponse {
   const data = decodeStored(session.data);
-  if (!(data instanceof Uint8Array) || !headers.accept?.includes(bytesType)) {
+  if (!(data instanceof Uint8Array) || !headers.accept?.includes(BYTES_TYPE)) {
     return withRevision(json(sessionDocument(session, data, wallOffsetOf(requester))), session.metadata);
   }
-  return withRevision({ status: 200, headers: { 'content-type': bytesType }, body: data }, session.metadata);
+  return withRevision({ status: 200, headers: { 'content-type': BYTES_TYPE }, body: data }, session.metadata);
 }
 
 /** Responds with a session's metadata, without its data. */

@@ -7,7 +7,7 @@ import { duration, milliseconds } from './wording.ts';
 const CLOCK_OFF_MS = 1_000;
 /** The comparison with a client's clock includes the latency of a reply. */
 const CLIENT_CLOCK_OFF_MS = 3_000;
-const enableNtp = 'timedatectl set-ntp true';
+const ENABLE_NTP = 'timedatectl set-ntp true';
 
 export type Released = Pick<JudgedNode, 'version'>;
 
@@ -29,7 +29,7 @@ export const clocks: Check = {
     const nodesOff = measured.flatMap(({ name, errorMs }) => {
       const offMs = isClusterOff ? errorMs - commonMs : errorMs;
       const text = `The clock on ${name} is ${distance(offMs)}. ${howToCorrect(cluster.nodes)}`;
-      return isOff(offMs) ? [warning('clock-off', 'a clock is out of sync', text, enableNtp)] : [];
+      return isOff(offMs) ? [warning('clock-off', 'a clock is out of sync', text, ENABLE_NTP)] : [];
     });
     const clusterOff = isClusterOff ? [clusterTimeOff(-commonMs)] : [];
     return [...clusterOff, ...disagreement(cluster), ...nodesOff, ...cluster.nodes.flatMap(endedByStart)];
@@ -43,7 +43,7 @@ export function clientClockFinding(clientAheadMs: number, nodes: readonly Releas
     `The cluster's time is ${distance(-clientAheadMs)}, compared with this machine. Applications that set absolute ` +
     'expiry times, as with PEXPIREAT, need the same time as the cluster. The wrong clock may be here or on ' +
     `the members. ${howToCorrect(nodes)}`;
-  return warning('client-clock-differs', "the cluster's time differs from this machine's", text, enableNtp);
+  return warning('client-clock-differs', "the cluster's time differs from this machine's", text, ENABLE_NTP);
 }
 
 /** The cluster must keep running, because a restart would mistake an unrecorded clock correction for downtime. */
@@ -71,7 +71,7 @@ function disagreement(cluster: JudgedCluster): TitledFinding[] {
     `The voters' clocks are up to ${rounded(Math.max(...errorsMs) - Math.min(...errorsMs))} apart, and no majority agrees, so ` +
     'any of them may be the wrong one. Correct that before you stop all nodes, because the next start could end ' +
     `sessions early by that much. ${howToCorrect(cluster.nodes)}`;
-  return [warning('clocks-disagree', 'no majority of the clocks agrees', text, enableNtp)];
+  return [warning('clocks-disagree', 'no majority of the clocks agrees', text, ENABLE_NTP)];
 }
 
 function endedByStart({ info }: JudgedNode): TitledFinding[] {

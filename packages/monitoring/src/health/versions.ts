@@ -3,8 +3,8 @@ import { isUp, type JudgedCluster } from './cluster.ts';
 import { listed, names } from './wording.ts';
 
 /** Below this state machine version, which is that of 0.2.0, most Redis writes are refused. */
-const fullServiceVersion = 3;
-const shownHostsMax = 5;
+const FULL_SERVICE_VERSION = 3;
+const SHOWN_HOSTS_MAX = 5;
 
 export const versions: Check = {
   name: 'versions',
@@ -30,9 +30,9 @@ function proxyVersions({ nodes }: JudgedCluster): string[] {
   }
   return Array.from(hostsByVersion, ([version, hostById]) => {
     const hosts = [...new Set(hostById.values())].sort();
-    const others = hosts.length > shownHostsMax ? [`${hosts.length - shownHostsMax} more`] : [];
+    const others = hosts.length > SHOWN_HOSTS_MAX ? [`${hosts.length - SHOWN_HOSTS_MAX} more`] : [];
     const proxies = hostById.size === 1 ? '1 proxy' : `${hostById.size} proxies`;
-    return `${proxies} of ${version} on ${listed([...hosts.slice(0, shownHostsMax), ...others])}`;
+    return `${proxies} of ${version} on ${listed([...hosts.slice(0, SHOWN_HOSTS_MAX), ...others])}`;
   }).sort();
 }
 
@@ -53,7 +53,7 @@ function activeVersion({ nodes }: JudgedCluster): number {
 function heldUpgrade(cluster: JudgedCluster): TitledFinding[] {
   const current = activeVersion(cluster);
   const holders = cluster.nodes.filter(({ info }) => info?.holdUpgrade && (info.machineVersionMax ?? 0) > current);
-  if (holders.length === 0 || current < fullServiceVersion) return [];
+  if (holders.length === 0 || current < FULL_SERVICE_VERSION) return [];
   const text =
     `The upgrade is held at state machine version ${current} by ${names(holders)}: rollback is possible, and features ` +
     'of newer versions are unavailable. To finish it, restart each of these nodes without --hold-upgrade.';
@@ -67,7 +67,7 @@ function waitingUpgrade(cluster: JudgedCluster): TitledFinding[] {
     info?.machineVersion === current && info.upgradeWaitsFor !== undefined ? [info.upgradeWaitsFor] : [],
   );
   const awaited = cluster.nodes.filter(({ name }) => reports.length > 0 && reports.every((one) => one.includes(name)));
-  const isLimited = current < fullServiceVersion;
+  const isLimited = current < FULL_SERVICE_VERSION;
   if (awaited.length === 0 || (!isLimited && awaited.some(isUp))) return [];
   const text =
     `The upgrade is waiting for ${names(awaited)}: the cluster stays at state machine version ${current}` +

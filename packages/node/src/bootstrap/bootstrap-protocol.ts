@@ -17,7 +17,7 @@ import {
 } from '../rpc/schema.ts';
 import type { Candidate } from './rules.ts';
 
-const frameBytesMax = 262_144;
+const FRAME_BYTES_MAX = 262_144;
 
 /** What a node says about itself. Its peer ID is authenticated by the connection. */
 export type BootstrapState = { readonly clusterId: string } | Omit<Candidate, 'peerId'>;
@@ -40,10 +40,10 @@ const states = {
 };
 
 export const bootstrapPoll: Method<Authenticated, Authenticated & BootstrapState> = {
-  request: message('the bootstrap request', frameBytesMax, versioned('found', 1, members({ authCode: bytesOrNull }))),
+  request: message('the bootstrap request', FRAME_BYTES_MAX, versioned('found', 1, members({ authCode: bytesOrNull }))),
   response: message(
     'the bootstrap response',
-    frameBytesMax,
+    FRAME_BYTES_MAX,
     oneOf<Authenticated & BootstrapState>(states, (state) => ('clusterId' in state ? 'member' : 'new')),
   ),
   timeoutMs: 3_000,

@@ -13,8 +13,8 @@ import { type Candidate, decide, type Neighbour, type Step } from './rules.ts';
 import { WaitLogger, waitReason } from './waiting.ts';
 
 /** The shortest pause between polls. Other nodes need time to see a change and react. */
-const pauseMsMin = 100;
-const pauseMsMax = 1_000;
+const PAUSE_MS_MIN = 100;
+const PAUSE_MS_MAX = 1_000;
 
 export interface FindClusterOptions extends PollNodesPorts {
   /** The `--join` addresses of all nodes, including this one. */
@@ -44,7 +44,7 @@ export async function findCluster(options: FindClusterOptions): Promise<Agreemen
   const { names, expect, saveAgreement, propose, join, clock, log, signal } = options;
   const note = new WaitLogger(clock, log);
   let { self } = options;
-  let pauseMs = pauseMsMin;
+  let pauseMs = PAUSE_MS_MIN;
   for (;;) {
     const polledAtMs = clock.monotonicMs();
     const found = await unlessAborted(pollNodes(names, options), signal);
@@ -56,7 +56,7 @@ export async function findCluster(options: FindClusterOptions): Promise<Agreemen
     if (step.kind === 'promise') {
       await saveAgreement(step.agreement);
       self = { ...self, agreement: step.agreement };
-      pauseMs = pauseMsMin;
+      pauseMs = PAUSE_MS_MIN;
       continue;
     }
     const joined = step.kind === 'join' ? await tryToJoin(step, found, join) : undefined;
@@ -65,7 +65,7 @@ export async function findCluster(options: FindClusterOptions): Promise<Agreemen
     options.onWaiting?.(waiting);
     const isChanged = joined === undefined ? note.report(waiting) : note.report(waiting, 0);
     // Back off after a slow poll: on a busy machine, polls must not starve the nodes that are still starting.
-    pauseMs = Math.min(pauseMsMax, Math.max(isChanged ? pauseMsMin : 2 * pauseMs, 2 * tookMs));
+    pauseMs = Math.min(PAUSE_MS_MAX, Math.max(isChanged ? PAUSE_MS_MIN : 2 * pauseMs, 2 * tookMs));
     await unlessAborted(sleep(clock, pauseMs), signal);
   }
 }

@@ -28,8 +28,8 @@ import {
   type Operation,
   operationCodes,
   plainBytes,
+  REPLY_HEAD_BYTES,
   type ReplyTarget,
-  replyHeadBytes,
   timeouts,
   type WireReply,
   type WireRequest,
@@ -39,22 +39,22 @@ import type { Channel } from '@holdfast/transport';
 import { type AcceptedClient, ClientHandshake, type HandshakePorts } from './client-handshake.ts';
 import { encodeResponseWithin } from './size-limits.ts';
 
-const handshakeTimeoutMs = 5_000;
+const HANDSHAKE_TIMEOUT_MS = 5_000;
 /** Limits the memory that an unauthenticated client can use. A hello has a few hundred bytes. */
-const handshakeFrameBytesMax = 4_096;
+const HANDSHAKE_FRAME_BYTES_MAX = 4_096;
 /** How long a restricted connection may keep its slot. */
-const restrictedMs = 60_000;
+const RESTRICTED_MS = 60_000;
 const openRequestsMax = new Threshold('node.openRequests', 4_096, [2, 8]);
 const openBytesMax = new Threshold('node.openRequestBytes', 16 * 1_048_576, [128, 8_192]);
 /** Above this backlog of replies, the node stops reading from the client. */
-const queuedBytesMax = 4 * 1_048_576;
+const QUEUED_BYTES_MAX = 4 * 1_048_576;
 /** Above this backlog of replies, replies to queries, which are safe to retry, are replaced by OVERLOADED. */
 const queuedQueryBytesMax = new Threshold('node.queuedQueryReplyBytes', 16 * 1_048_576, [256, 8_192]);
 /** A frame of replies is sent at this size. The size of a failure is estimated. */
 const replyFrameBytes = new Threshold('node.replyFrameBytes', 2 * 1_048_576, [64, 4_096]);
-const failureBytes = 2_048;
+const FAILURE_BYTES = 2_048;
 /** The approximate memory of a pending request, besides its body. */
-const requestOverheadBytes = 512;
+const REQUEST_OVERHEAD_BYTES = 512;
 
 export interface ClientConnectionPorts extends HandshakePorts {
   readonly clock: Clock;
@@ -105,7 +105,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
       onAccepted: (client) => this.#opened(client),
       onRefused: (error) => this.refuse(failureOf(error)),
     });
-    channel.frameBytesMax = handshakeFrameBytesMax;
+    channel.frameBytesMax = HANDSHAKE_FRAME_BYTES_MAX;
     channel.onFrame = (frame) => this.#receive(frame);
     const { memory } = ports.requests.resources;
     memory.addClient(this);
@@ -121,8 +121,8 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
       this.#closed();
     };
     channel.onDrain = () => this.#drained();
-    this.#timer = ports.clock.after(handshakeTimeoutMs, () => {
-      this.refuse({ code: 'TIMEOUT', timeoutMs: handshakeTimeoutMs });
+    this.#timer = ports.clock.after(HANDSHAKE_TIMEOUT_MS, () => {
+      this.refuse({ code: 'TIMEOUT', timeoutMs: HANDSHAKE_TIMEOUT_MS });
     });
   }
 
@@ -147,7 +147,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   }
 
   get bufferBytes(): number {
-    return this.#partialBytes + this.#openBytes + this.#open.size * requestOverheadBytes + this.waitingReplyBytes;
+    return this.#partialBytes + this.#openBytes + this.#open.size * REQUEST_OVERHEAD_BYTES + this.waitingReplyBytes;
   }
 
   destroy(): void {
@@ -229,7 +229,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     this.#timer?.cancel();
     const { clock, restriction } = this.#ports;
     this.#timer =
-      restriction === undefined ? undefined : clock.after(restrictedMs, () => this.refuse(restriction.refusal));
+      restriction === undefined ? undefined : clock.after(RESTRICTED_MS, () => this.refuse(restriction.refusal));
   }
 
   #identify(client: AcceptedClient, frame: Uint8Array): void {
@@ -251,7 +251,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
       if (this.#state !== 'open') return;
     }
     const { restriction } = this.#ports;
-    this.#ports.requests.resources.memory.allocated(frame.length + requests.length * requestOverheadBytes);
+    this.#ports.requests.resources.memory.allocated(frame.length + requests.length * REQUEST_OVERHEAD_BYTES);
     if (restriction === undefined) return;
     if (requests.every((request) => this.#isServed(request))) restriction.slot.keep();
     else this.refuse(restriction.refusal);
@@ -323,7 +323,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   }
 
   #push(reply: WireReply): void {
-    const sizeBytes = replyHeadBytes + (reply.ok ? reply.body.length : failureBytes);
+    const sizeBytes = REPLY_HEAD_BYTES + (reply.ok ? reply.body.length : FAILURE_BYTES);
     const isFull =
       replyFrameBytes.isExceededBy(this.#repliesBytes + sizeBytes) || this.#replies.length >= limits.itemsPerFrameMax;
     if (this.#replies.length > 0 && isFull) this.#flush();
@@ -339,13 +339,13 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     this.#replies = [];
     this.#repliesBytes = 0;
     this.#channel.send(...encodeReplyFrame(replies));
-    if (this.#isPaused || this.#channel.queuedBytes <= queuedBytesMax) return;
+    if (this.#isPaused || this.#channel.queuedBytes <= QUEUED_BYTES_MAX) return;
     this.#isPaused = true;
     this.#channel.pause();
   };
 
   #drained(): void {
-    if (!this.#isPaused || this.#channel.queuedBytes > queuedBytesMax / 2) return;
+    if (!this.#isPaused || this.#channel.queuedBytes > QUEUED_BYTES_MAX / 2) return;
     this.#isPaused = false;
     this.#channel.resume();
   }

@@ -21,10 +21,10 @@ import {
   handshakeAuthCode,
   invalid,
   isSameAuthCode,
+  NONCE_BYTES,
   nodeAuthCode,
-  nonceBytes,
   offersExtended,
-  protocolVersion,
+  PROTOCOL_VERSION,
   RequestError,
   verifyClientAuthCode,
   type Welcome,
@@ -98,7 +98,7 @@ export class ClientHandshake {
       clientPeerId: remote.peerId,
       nodePeerId: selfPeerId,
       clientNonce: hello.nonce,
-      nodeNonce: randomBytes(nonceBytes),
+      nodeNonce: randomBytes(NONCE_BYTES),
     };
     if (offersExtended(hello.nonce)) this.#extended(hello, transcript);
     else this.#basic(hello, transcript);
@@ -130,7 +130,14 @@ export class ClientHandshake {
         const advice = extensions.adviceNotices === true ? this.#ports.advice() : null;
         const about = { ...welcome, extensions: { ...welcome.extensions, ...offered, ...(advice && { advice }) } };
         this.#channel.send(
-          encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired: false, authCode }),
+          encodeWelcome({
+            protocolVersion: PROTOCOL_VERSION,
+            clusterId,
+            ...about,
+            nonce,
+            tokenRequired: false,
+            authCode,
+          }),
         );
         this.#events.onAccepted({ ...identityOf(hello, about.logTimeMs), principal, extensions });
       });
@@ -148,7 +155,9 @@ export class ClientHandshake {
     const tokenRequired = secret !== undefined && authenticator.anonymous(this.#caller) === undefined;
     if (!tokenRequired) this.#authenticate(this.#caller, [], accept);
     const authCode = secret === undefined ? null : handshakeAuthCode(secret, 'node', transcript);
-    this.#channel.send(encodeWelcome({ protocolVersion, clusterId, ...about, nonce, tokenRequired, authCode }));
+    this.#channel.send(
+      encodeWelcome({ protocolVersion: PROTOCOL_VERSION, clusterId, ...about, nonce, tokenRequired, authCode }),
+    );
     // A local client may send an auth code although none is required; a wrong code is still refused.
     this.#next = (frame) => {
       const given = decodeAuthCode(frame);

@@ -1,25 +1,25 @@
 import { encodeErrorFrame, type Failure } from '@holdfast/protocol';
 import type { Channel, Host } from '@holdfast/transport';
 
-const clientProtocol = '/holdfast/client/1';
-const starting = 'this node is starting';
+const CLIENT_PROTOCOL = '/holdfast/client/1';
+const STARTING = 'this node is starting';
 
 /**
  * Accepts native clients as soon as the node is reachable. Reading the log takes a while, and until then clients get
  * NOT_READY, so that they retry or use another node.
  */
 export class ClientListener {
-  #problem = starting;
+  #problem = STARTING;
   #serve = (channel: Channel): void => refuseClient(channel, { code: 'NOT_READY', problem: this.#problem });
 
   constructor(host: Host) {
     // Clients authenticate with a token, so they need no peer ID.
-    host.handle(clientProtocol, (channel) => this.#serve(channel), { anyone: true });
+    host.handle(CLIENT_PROTOCOL, (channel) => this.#serve(channel), { anyone: true });
   }
 
   /** Tells clients what the start is waiting for, if anything. */
   explain(waiting: string | undefined): void {
-    this.#problem = waiting === undefined ? starting : `${starting}: ${waiting}`;
+    this.#problem = waiting === undefined ? STARTING : `${STARTING}: ${waiting}`;
   }
 
   /** Passes all further connections to `serve`. */

@@ -2,7 +2,7 @@
 import { atTurnEnd, type Channel, type Remote } from '@holdfast/transport';
 
 /** `onDrain` is called when the queue falls below this size. */
-const drainedBytes = 1_048_576;
+const DRAINED_BYTES = 1_048_576;
 
 /** Both ends of a new channel; `remote` is what each sees of the other. */
 export function localChannel(remote: Remote): readonly [LocalChannel, LocalChannel] {
@@ -113,7 +113,7 @@ class LocalChannel implements Channel {
       const before = this.#framesBytes;
       this.#framesBytes -= frame.length;
       this.#onFrame(frame);
-      if (before >= drainedBytes && this.#framesBytes < drainedBytes) this.#far?.onDrain?.();
+      if (before >= DRAINED_BYTES && this.#framesBytes < DRAINED_BYTES) this.#far?.onDrain?.();
     }
     if (this.#ending !== undefined && this.#frames.length === 0 && this.#onClose !== undefined) {
       this.#finish(this.#ending.error);

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { formatAddress, parseAddress } from '@holdfast/transport';
-import { names, slowLookupMs } from '@holdfast/transport/names';
+import { names, SLOW_LOOKUP_MS } from '@holdfast/transport/names';
 
 /** Resolves an address to the addresses to dial. */
 export type ResolveAddress = (address: string) => Promise<readonly string[]>;
@@ -28,7 +28,7 @@ export const resolveAddress: ResolveAddress = async (address) => {
  */
 export const resolvePromptly: ResolveAddress = (address) =>
   new Promise((resolve) => {
-    const timer = setTimeout(() => resolve([address]), 2 * slowLookupMs);
+    const timer = setTimeout(() => resolve([address]), 2 * SLOW_LOOKUP_MS);
     void resolveAddress(address)
       .then(resolve)
       .finally(() => clearTimeout(timer));

@@ -5,12 +5,12 @@ import {
   decodeCommandBody,
   encodeResponse,
   type Failure,
+  FRAME_HEAD_BYTES,
   failureOf,
-  frameHeadBytes,
   legacyLimits,
   type Operation,
   type Query,
-  replyHeadBytes,
+  REPLY_HEAD_BYTES,
   tooLarge,
 } from '@holdfast/protocol';
 
@@ -44,7 +44,7 @@ function failureIn(check: () => void): Failure | undefined {
  */
 export function encodeResponseWithin(frameBytesMax: number, operation: Operation, response: object): Uint8Array {
   const body = encodeResponse(operation, response as Answers[Operation]);
-  if (body.length <= frameBytesMax - frameHeadBytes - replyHeadBytes) return body;
+  if (body.length <= frameBytesMax - FRAME_HEAD_BYTES - REPLY_HEAD_BYTES) return body;
   if (operation === 'list') {
     const page = response as Answers['list'];
     return encodeResponse(operation, { ...page, items: page.items.map((item) => ({ ...item, data: null })) });

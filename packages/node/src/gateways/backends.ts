@@ -15,11 +15,11 @@ export interface CurrentNode {
   node: ServingNode | undefined;
 }
 
-const starting = 'this node is starting';
+const STARTING = 'this node is starting';
 
 export function httpBackend(platform: Platform, backend: Backend, current: CurrentNode, meters: Meters): HttpBackend {
   const member = (): Member => {
-    if (current.member === undefined) throw new RequestError({ code: 'NOT_READY', problem: starting });
+    if (current.member === undefined) throw new RequestError({ code: 'NOT_READY', problem: STARTING });
     return current.member;
   };
   return {
@@ -28,7 +28,7 @@ export function httpBackend(platform: Platform, backend: Backend, current: Curre
     status: () => member().status(),
     overview: () => member().observation.overview(),
     notReady: async (probe, mustVote) =>
-      current.member === undefined ? starting : current.member.observation.readiness.problem(probe, mustVote),
+      current.member === undefined ? STARTING : current.member.observation.readiness.problem(probe, mustVote),
     gauges: () => ({ process: platform.process.gauges(), member: current.member?.observation.gauges() }),
   };
 }
@@ -39,7 +39,7 @@ export function sharedRedisState({ clock, random }: Platform, current: CurrentNo
       clock,
       reachable: () => current.member?.redisPeers.connectedPeers() ?? [],
       request: (nodeId, body) =>
-        current.member?.redisPeers.queryState(nodeId, body) ?? Promise.reject(new Error(starting)),
+        current.member?.redisPeers.queryState(nodeId, body) ?? Promise.reject(new Error(STARTING)),
     },
     random,
   );

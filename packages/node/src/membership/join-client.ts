@@ -19,7 +19,7 @@ import { KeyInUseError } from '../rpc/envelope.ts';
 import type { RpcStream } from '../rpc/stream.ts';
 import { sleep, withTimeout } from '../rpc/timeout.ts';
 import {
-  challengeBytes,
+  CHALLENGE_BYTES,
   type JoinReply,
   joinAdmission,
   joinAuthParts,
@@ -28,7 +28,7 @@ import {
 } from './join-protocol.ts';
 import { refuseOldNode } from './old-releases.ts';
 
-const pauseMs = 200;
+const PAUSE_MS = 200;
 
 export interface JoinOptions {
   /** Members to ask, in this order; `host:port` or multiaddr. */
@@ -100,7 +100,7 @@ async function tryAll(host: Host, options: Attempt): Promise<JoinReply> {
     const last = failures.find(({ code }) => code !== 'UNREACHABLE') ?? allUnreachable(addresses, failures);
     const isGivenUp = last.code === 'UNREACHABLE' && clock.monotonicMs() - startedAtMs >= unreachableMs;
     if (isGivenUp || signal.aborted) throw new RequestError(last);
-    await sleep(clock, pauseMs);
+    await sleep(clock, PAUSE_MS);
     if (signal.aborted) throw new RequestError(last);
   }
 }
@@ -130,7 +130,7 @@ async function exchangeJoin(
   { token, nextToken, name, advertise, nonce, formerNodeId, clusterId, randomBytes }: JoinOptions,
   useNextSecret: boolean,
 ): Promise<JoinReply> {
-  const own = randomBytes(challengeBytes);
+  const own = randomBytes(CHALLENGE_BYTES);
   const response = await stream.call(joinHandshake, { challenge: own, hasToken: token !== undefined, useNextSecret });
   if (clusterId !== undefined && response.clusterId !== clusterId) {
     throw new RequestError({ code: 'WRONG_CLUSTER', expected: clusterId, actual: response.clusterId });

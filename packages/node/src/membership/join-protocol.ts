@@ -18,8 +18,8 @@ import {
 } from '../rpc/schema.ts';
 import type { Member } from './member-directory.ts';
 
-const frameBytesMax = 1_048_576;
-export const challengeBytes = 32;
+const FRAME_BYTES_MAX = 1_048_576;
+export const CHALLENGE_BYTES = 32;
 
 /** What a joining node says about itself. */
 interface Joiner {
@@ -76,7 +76,7 @@ const challenge: Part<Uint8Array> = {
   write: bytes.write,
   read(from, name) {
     const value = from.bytes(name);
-    if (value.length !== challengeBytes) throw from.wrong(name, `${challengeBytes} bytes`);
+    if (value.length !== CHALLENGE_BYTES) throw from.wrong(name, `${CHALLENGE_BYTES} bytes`);
     return value;
   },
 };
@@ -105,7 +105,7 @@ export const joinRequest: Part<JoinRequest> = withJoiner({ peerId: text });
 
 export const joinReply = message<JoinReply>(
   'the join response',
-  frameBytesMax,
+  FRAME_BYTES_MAX,
   ok(
     members<JoinReply>({
       clusterId: text,
@@ -122,19 +122,19 @@ export const joinReply = message<JoinReply>(
 export const joinHandshake = {
   request: message<JoinHello>(
     'the join request',
-    frameBytesMax,
+    FRAME_BYTES_MAX,
     versioned('join', 1, members({ challenge, hasToken: boolean, useNextSecret: added(boolean) })),
   ),
   response: message(
     'the join response',
-    frameBytesMax,
+    FRAME_BYTES_MAX,
     ok(members({ clusterId: text, challenge, tokenRequired: boolean, authCode: bytesOrNull })),
   ),
   timeoutMs: 5_000,
 };
 
 export const joinAdmission: Method<Joiner & { readonly authCode: Uint8Array | null }, JoinReply> = {
-  request: message('the join request', frameBytesMax, withJoiner({ authCode: bytesOrNull })),
+  request: message('the join request', FRAME_BYTES_MAX, withJoiner({ authCode: bytesOrNull })),
   response: joinReply,
   // The member may have to wait for an election and for log entries to commit.
   timeoutMs: 20_000,

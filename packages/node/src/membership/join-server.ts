@@ -14,7 +14,7 @@ import type { Host, Remote } from '@holdfast/transport';
 import { RpcServer } from '../rpc/server.ts';
 import type { RpcStream } from '../rpc/stream.ts';
 import {
-  challengeBytes,
+  CHALLENGE_BYTES,
   type JoinHello,
   type JoinReply,
   type JoinRequest,
@@ -25,7 +25,7 @@ import {
 } from './join-protocol.ts';
 
 /** Bounds the remembered failures, because unauthenticated callers can use any number of keys. */
-const failuresMax = 256;
+const FAILURES_MAX = 256;
 
 export interface JoinServerOptions {
   readonly host: Host;
@@ -51,7 +51,7 @@ export function joinServer(options: JoinServerOptions): RpcServer<JoinHello> {
   function noteFailure(error: unknown, { peerId, address }: Remote): void {
     const problem = problemOf(error);
     if (failures.get(peerId) === problem) return;
-    if (failures.size >= failuresMax) failures.clear();
+    if (failures.size >= FAILURES_MAX) failures.clear();
     failures.set(peerId, problem);
     log('warn', 'a join failed', { peerId, address, problem });
   }
@@ -62,13 +62,13 @@ export function joinServer(options: JoinServerOptions): RpcServer<JoinHello> {
     // Only a root secret admits a member. The member authenticates first, so the joiner chooses which secret to use.
     const token = authenticator.rootSecrets.at(hello.useNextSecret ? -1 : 0);
     if (token === undefined && !loopback)
-      throw refused('this member does not accept joins from other machines', noTokenHere);
+      throw refused('this member does not accept joins from other machines', NO_TOKEN_HERE);
     if (token === undefined && hello.hasToken)
-      throw refused('a token was supplied, but this cluster does not use one', noTokenHere);
+      throw refused('a token was supplied, but this cluster does not use one', NO_TOKEN_HERE);
     const tokenRequired = token !== undefined && (hello.hasToken || authenticator.anonymous(caller) === undefined);
     // Refuses at once a joiner that needs a secret and has none.
     if (!hello.hasToken) await authenticator.authenticate(caller, []);
-    const challenges = { joiner: hello.challenge, member: randomBytes(challengeBytes) };
+    const challenges = { joiner: hello.challenge, member: randomBytes(CHALLENGE_BYTES) };
     const peers = { joiner: peerId, member: host.peerId };
     const ownAuthCode = tokenRequired
       ? computeAuthCode(token, ...joinAuthParts('member', peers, clusterId, challenges))
@@ -91,7 +91,7 @@ export function joinServer(options: JoinServerOptions): RpcServer<JoinHello> {
   }
 }
 
-const noTokenHere =
+const NO_TOKEN_HERE =
   'start the members with --token-file and the same secret, or join without one from the same machine';
 
 function refused(problem: string, hint: string): RequestError {

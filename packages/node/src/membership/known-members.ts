@@ -1,7 +1,7 @@
 import type { DataDirectory, KnownMember, NodeRecord } from '@holdfast/storage';
 
 /** The limit on remembered addresses, besides the members' current ones. */
-const addressesMax = 32;
+const ADDRESSES_MAX = 32;
 
 /**
  * Saves the current members and their former addresses in `node.json` after every change. The node needs them to find
@@ -40,7 +40,7 @@ export class KnownMembers {
     const known = new Set([...addresses, ...members.map(({ address }) => address)]);
     const others = found.filter((address) => !known.has(address));
     if (others.length === 0) return false;
-    this.#record = { ...this.#record, addresses: [...addresses, ...others].slice(-addressesMax) };
+    this.#record = { ...this.#record, addresses: [...addresses, ...others].slice(-ADDRESSES_MAX) };
     return true;
   }
 

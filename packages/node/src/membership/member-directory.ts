@@ -17,8 +17,8 @@ interface Provisional {
 }
 
 /** Provisional members kept at most; a cluster has far fewer. */
-const provisionalMax = 64;
-const removedIdsMax = 100_000;
+const PROVISIONAL_MAX = 64;
+const REMOVED_IDS_MAX = 100_000;
 
 /**
  * Node ids, peer ids and addresses of the members, and the ids that were removed for good.
@@ -51,7 +51,7 @@ export class MemberDirectory {
       if (this.#replicated.get(member.nodeId)?.address !== member.address) this.#movedTo.delete(member.nodeId);
     }
     const removed = new Set(removedIds);
-    if (removed.size > removedIdsMax) throw new RangeError(`${removed.size} removed ids`);
+    if (removed.size > REMOVED_IDS_MAX) throw new RangeError(`${removed.size} removed ids`);
     this.#replicated = replicated;
     this.#removed = removed;
     this.#configurationIndex = configurationIndex;
@@ -72,7 +72,7 @@ export class MemberDirectory {
     if (known !== undefined) return known.peerId === member.peerId;
     // A join response always passes, because the local configuration is still empty then.
     if (configurationIndex < this.#configurationIndex) return false;
-    if (!this.#provisional.has(member.nodeId) && this.#provisional.size >= provisionalMax) return false;
+    if (!this.#provisional.has(member.nodeId) && this.#provisional.size >= PROVISIONAL_MAX) return false;
     this.#provisional.set(member.nodeId, { member, configurationIndex });
     this.#rebuild();
     return true;

@@ -13,10 +13,10 @@ import type { Member, MemberDirectory } from './member-directory.ts';
 
 /** Gives the Raft connections time to open, since members that have not moved need no search. */
 const FIRST_POLL_MS = 250;
-const pauseMsMax = 2_000;
+const PAUSE_MS_MAX = 2_000;
 /** The longest pause while there is a leader. A member may be gone for good, and its address reused. */
-const ledPauseMsMax = 15_000;
-const restMs = 1_000;
+const LED_PAUSE_MS_MAX = 15_000;
+const REST_MS = 1_000;
 
 export interface MemberFinderPorts {
   readonly host: Host;
@@ -78,14 +78,14 @@ export class MemberFinder {
     this.#timer = this.#ports.clock.after(delayMs, () => {
       void this.#poll().then((isComplete) => {
         this.#polls = isComplete ? 0 : this.#polls + 1;
-        this.#pollAfter(isComplete ? restMs : this.#pauseMs());
+        this.#pollAfter(isComplete ? REST_MS : this.#pauseMs());
       });
     });
   }
 
   /** Searches more often without a leader, because the missing members are then needed. */
   #pauseMs(): number {
-    const max = this.#ports.raft.lead === NONE ? pauseMsMax : ledPauseMsMax;
+    const max = this.#ports.raft.lead === NONE ? PAUSE_MS_MAX : LED_PAUSE_MS_MAX;
     return Math.min(max, FIRST_POLL_MS * 2 ** Math.min(this.#polls, 10));
   }
 

@@ -16,7 +16,7 @@ import {
 import { PeerLane, type PeerLanePorts } from './peer-lane.ts';
 
 /** An open incoming control lane silent for this long is dead: its sender sends at least once a second. */
-const silenceMsMax = 4_000;
+const SILENCE_MS_MAX = 4_000;
 
 export interface PeerConnectionPorts extends Pick<PeerLanePorts, 'host' | 'clock' | 'random' | 'log'> {
   readonly selfNodeId: NodeId;
@@ -99,8 +99,8 @@ export class PeerConnection {
 
   /** Drops the channels of a silent peer, so that it reconnects soon after the network heals. */
   checkSilence(nowMs: number): void {
-    if (!this.#incoming.has('control') || nowMs - this.#heardAtMs < silenceMsMax) return;
-    this.dropAll(new PeerError('STALLED', `no data received for ${silenceMsMax} ms`));
+    if (!this.#incoming.has('control') || nowMs - this.#heardAtMs < SILENCE_MS_MAX) return;
+    this.dropAll(new PeerError('STALLED', `no data received for ${SILENCE_MS_MAX} ms`));
   }
 
   /** Drops all channels after the underlying connection is lost. */

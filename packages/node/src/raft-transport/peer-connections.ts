@@ -7,9 +7,9 @@ import {
   type Clock,
   encodedMessageBytes,
   encodeMessages,
+  FRAME_HEADER_BYTES,
   type FrameInfo,
-  frameHeaderBytes,
-  messagesPerFrameMax,
+  MESSAGES_PER_FRAME_MAX,
   type PeerClaim,
   PeerError,
   type Timer,
@@ -29,9 +29,9 @@ import {
 } from './peer-handshake.ts';
 
 /** A control lane that is idle for this long sends an empty frame, as a keep-alive and to carry clock readings. */
-const keepAliveMs = 1_000;
+const KEEP_ALIVE_MS = 1_000;
 /** The limit on peers whose last refusal is remembered. */
-const refusedMax = 256;
+const REFUSED_MAX = 256;
 
 interface PeerIdentity extends PeerClaim {
   readonly clusterId: string;
@@ -168,23 +168,23 @@ export class PeerConnections {
   #sendLane(connection: PeerConnection | undefined, lane: LaneName, messages: readonly Message[]): boolean {
     let sent = true;
     let batch: Message[] = [];
-    let size = frameHeaderBytes;
+    let size = FRAME_HEADER_BYTES;
     for (const message of messages) {
       // Drop another node's request: the peer would reset the lane, and the origin resends it to the new leader anyway.
       const isRequest = message.type === 'MsgProp' || message.type === 'MsgReadIndex';
       if (isRequest && message.from !== this.#options.self.nodeId) continue;
       const messageSize = encodedMessageBytes(message);
-      if (frameHeaderBytes + messageSize > limits.frameBytesMax) {
+      if (FRAME_HEADER_BYTES + messageSize > limits.frameBytesMax) {
         throw new RangeError(`${message.type} of ${messageSize} bytes does not fit a frame`);
       }
       // Only a single large entry makes a frame that earlier releases refuse.
       if (
         batch.length > 0 &&
-        (size + messageSize > legacyLimits.frameBytesMax || batch.length === messagesPerFrameMax)
+        (size + messageSize > legacyLimits.frameBytesMax || batch.length === MESSAGES_PER_FRAME_MAX)
       ) {
         sent = this.#sendFrame(connection, lane, batch, size) && sent;
         batch = [];
-        size = frameHeaderBytes;
+        size = FRAME_HEADER_BYTES;
       }
       batch.push(message);
       size += messageSize;
@@ -292,7 +292,7 @@ export class PeerConnections {
 
   #noteRefusal(lane: LaneName, { peerId, address }: Remote, refusal: PeerRefusal): void {
     if (this.#refusals.get(peerId) === refusal) return;
-    if (this.#refusals.size >= refusedMax) this.#refusals.clear();
+    if (this.#refusals.size >= REFUSED_MAX) this.#refusals.clear();
     this.#refusals.set(peerId, refusal);
     this.#options.log('warn', 'refused a peer', { peerId, address, lane, refusal });
   }
@@ -306,14 +306,14 @@ export class PeerConnections {
   #keepAlive(): void {
     const nowMs = this.#options.clock.monotonicMs();
     // After a pause of this process, the peers' frames are still unread, so their silence proves nothing.
-    const wasPaused = nowMs - this.#aliveAtMs > 2 * keepAliveMs;
+    const wasPaused = nowMs - this.#aliveAtMs > 2 * KEEP_ALIVE_MS;
     this.#aliveAtMs = nowMs;
     for (const [nodeId, connection] of this.#connections) {
       if (!wasPaused && this.#options.isStalled?.(nodeId) !== true) connection.checkSilence(nowMs);
-      if (nowMs - (this.#sentAtMs.get(nodeId) ?? Number.NEGATIVE_INFINITY) < keepAliveMs) continue;
-      if (this.#sendFrame(connection, 'control', [], frameHeaderBytes)) this.#sentAtMs.set(nodeId, nowMs);
+      if (nowMs - (this.#sentAtMs.get(nodeId) ?? Number.NEGATIVE_INFINITY) < KEEP_ALIVE_MS) continue;
+      if (this.#sendFrame(connection, 'control', [], FRAME_HEADER_BYTES)) this.#sentAtMs.set(nodeId, nowMs);
     }
-    this.#timer = this.#options.clock.after(keepAliveMs, () => this.#keepAlive());
+    this.#timer = this.#options.clock.after(KEEP_ALIVE_MS, () => this.#keepAlive());
   }
 }
 

@@ -6,7 +6,7 @@ import type { PeerClaim } from '@holdfast/replica';
 import type { Method, Protocol } from '../rpc/protocol.ts';
 import { choice, integer, members, message, text, textOrNull, variants, versioned } from '../rpc/schema.ts';
 
-const frameBytesMax = 2_048;
+const FRAME_BYTES_MAX = 2_048;
 
 /**
  * `append` carries entries. `control` carries votes, heartbeats, acks and read rounds, which must not wait behind
@@ -69,8 +69,8 @@ const response = variants<PeerWelcome | PeerRefusal, string>(
 );
 
 export const peerHandshake: Method<PeerHello, PeerWelcome | PeerRefusal> = {
-  request: message('the peer handshake', frameBytesMax, versioned('hello', 2, hello)),
-  response: message('the peer handshake', frameBytesMax, response),
+  request: message('the peer handshake', FRAME_BYTES_MAX, versioned('hello', 2, hello)),
+  response: message('the peer handshake', FRAME_BYTES_MAX, response),
   timeoutMs: 3_000,
 };
 

@@ -22,10 +22,10 @@ const queuedBytesMax: Readonly<Record<LaneName, number>> = {
   control: 1_048_576,
   append: 8 * 1_048_576 + limits.entryBytesMax,
 };
-const redialMsMin = 20;
-const redialMsMax = 500;
+const REDIAL_MS_MIN = 20;
+const REDIAL_MS_MAX = 500;
 /** A channel that stayed open this long resets the backoff. */
-const settledMs = 1_000;
+const SETTLED_MS = 1_000;
 
 export interface PeerLanePorts {
   readonly host: Host;
@@ -162,7 +162,7 @@ export class PeerLane {
 
   #failed(error: unknown): void {
     const { clock, log, random } = this.#ports;
-    if (this.#openedAtMs > 0 && clock.monotonicMs() - this.#openedAtMs >= settledMs) this.#failures = 0;
+    if (this.#openedAtMs > 0 && clock.monotonicMs() - this.#openedAtMs >= SETTLED_MS) this.#failures = 0;
     this.#openedAtMs = 0;
     this.#release();
     log('debug', 'no connection to peer', {
@@ -172,7 +172,7 @@ export class PeerLane {
       problem: problemOf(error),
     });
     if (!this.#ports.mayRedial()) return;
-    const pauseMs = Math.min(redialMsMax, redialMsMin * 2 ** Math.min(this.#failures, 10)) * (0.5 + random() / 2);
+    const pauseMs = Math.min(REDIAL_MS_MAX, REDIAL_MS_MIN * 2 ** Math.min(this.#failures, 10)) * (0.5 + random() / 2);
     this.#failures += 1;
     this.#state = 'waiting';
     this.#timer = clock.after(pauseMs, () => void this.#dial());

@@ -5,8 +5,8 @@ import {
   type Failure,
   type FailureCode,
   isQuick,
+  QUICK_WRITE_BYTES_MAX,
   type Query,
-  quickWriteBytesMax,
   type ReplyTarget,
   type RequestIdentity,
   type RequestSink,
@@ -60,7 +60,7 @@ export class Failover implements FailoverSink {
   ): void {
     const remote = this.#remote();
     if (remote === undefined) {
-      const localMs = this.#localMs(timeoutMs, body.length <= quickWriteBytesMax);
+      const localMs = this.#localMs(timeoutMs, body.length <= QUICK_WRITE_BYTES_MAX);
       this.#ports.local.submitWrite(identity, operationCode, body, localMs, this.#observe(target), number);
       return;
     }

@@ -18,8 +18,8 @@ import {
   congested,
   deliverReply,
   encodeRequest,
+  FORWARDED_BYTES_MAX,
   type ForwardedRequest,
-  forwardedBytesMax,
 } from './forwarding-protocol.ts';
 
 const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
@@ -51,7 +51,7 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
     channel: Channel,
     { clock, clusterId, logTimeMs }: { clock: Clock; clusterId: string; logTimeMs: () => number },
     onClose: () => void,
-    queuedBytesMax = forwardedBytesMax,
+    queuedBytesMax = FORWARDED_BYTES_MAX,
   ) {
     this.#queuedBytesMax = queuedBytesMax;
     this.#channel = channel;

@@ -37,7 +37,7 @@ export const forwardingProtocol: Endpoint = {
   frameBytesMax: limits.frameBytesMax,
 };
 /** The queue limit in each direction. A small memory budget lowers it. */
-export const forwardedBytesMax = 64 * 1_048_576;
+export const FORWARDED_BYTES_MAX = 64 * 1_048_576;
 export const congested: Failure = { code: 'OVERLOADED', problem: 'too many requests are being forwarded to a peer' };
 
 export interface ForwardedRequest {

@@ -11,7 +11,7 @@ import {
   congested,
   encodeRefusal,
   encodeReply,
-  forwardedBytesMax,
+  FORWARDED_BYTES_MAX,
   forwardingProtocol,
   submitRequest,
 } from './forwarding-protocol.ts';
@@ -47,7 +47,7 @@ export class Forwarding {
 
   constructor(ports: ForwardingPorts) {
     this.#ports = ports;
-    this.#queuedBytesMax = (ports.queueScale ?? 1) * forwardedBytesMax;
+    this.#queuedBytesMax = (ports.queueScale ?? 1) * FORWARDED_BYTES_MAX;
   }
 
   get sink(): RequestSink | undefined {

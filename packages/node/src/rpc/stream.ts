@@ -4,7 +4,7 @@ import type { Method } from './protocol.ts';
 import type { Message } from './schema.ts';
 
 /** The channel is paused when this many received bytes are unread. */
-const receivedBytesMax = 1_048_576;
+const RECEIVED_BYTES_MAX = 1_048_576;
 
 interface Waiting {
   readonly resolve: (frame: Uint8Array) => void;
@@ -75,7 +75,7 @@ export class RpcStream {
     const frame = this.#frames.shift();
     if (frame === undefined) return undefined;
     this.#receivedBytes -= frame.length;
-    if (this.#receivedBytes < receivedBytesMax / 2) this.channel.resume();
+    if (this.#receivedBytes < RECEIVED_BYTES_MAX / 2) this.channel.resume();
     return frame;
   }
 
@@ -159,7 +159,7 @@ export class RpcStream {
     }
     this.#frames.push(frame);
     this.#receivedBytes += frame.length;
-    if (this.#receivedBytes >= receivedBytesMax) this.channel.pause();
+    if (this.#receivedBytes >= RECEIVED_BYTES_MAX) this.channel.pause();
   }
 
   #finish(error: PeerError): void {

@@ -6,7 +6,7 @@ import { RecentWaits } from './recent-waits.ts';
 import { type OwnWaits, slowWaitMs } from './slow-rule.ts';
 
 /** Pings cost CPU, so they are frequent only while some member has seen a delay. */
-const INTERVALS_MS = { idle: 1_000, serving: 250, delayed: 100 } as const;
+const intervalsMs = { idle: 1_000, serving: 250, delayed: 100 } as const;
 /** If the process used this much of a core meanwhile, a timer was late because of its own work. */
 const BUSY_SHARE = 0.25;
 const TIMER_RESOLUTION_MS = 1;
@@ -29,7 +29,7 @@ export class LatencyMonitor {
   readonly #syncs = new RecentWaits();
   readonly #lag = new RecentWaits();
   readonly #busyLag = new RecentWaits();
-  #report: PingReport = { diskMs: 0, delays: [], canLead: false, intervalMs: INTERVALS_MS.idle, handOversAtMs: [] };
+  #report: PingReport = { diskMs: 0, delays: [], canLead: false, intervalMs: intervalsMs.idle, handOversAtMs: [] };
   #requestCount = 0;
   #pingTimer: Timer | undefined;
   #secondTimer: Timer | undefined;
@@ -61,7 +61,7 @@ export class LatencyMonitor {
       intervalMs = Math.min(intervalMs, pinger.report?.intervalMs ?? intervalMs);
     }
     // Keeps a node's total ping rate from growing with the cluster, since pings add to the delays that they measure.
-    intervalMs = Math.min(INTERVALS_MS.idle, intervalMs * Math.max(1, this.pingers.size / 2));
+    intervalMs = Math.min(intervalsMs.idle, intervalMs * Math.max(1, this.pingers.size / 2));
     // A fixed interval could keep step with the period of a CPU quota.
     const waitMs = Math.round(intervalMs * (0.5 + random()));
     const [startMs, startCpuMs] = [clock.monotonicMs(), clock.cpuMs?.() ?? 0];
@@ -98,8 +98,8 @@ export class LatencyMonitor {
     const { reads, writes } = this.#ports.meters.requests;
     const before = this.#requestCount;
     this.#requestCount = reads.count + writes.count;
-    if (pingers.some(({ delays }) => slowWaitMs.isReachedBy(delays.highestMs))) return INTERVALS_MS.delayed;
-    return this.#requestCount > before ? INTERVALS_MS.serving : INTERVALS_MS.idle;
+    if (pingers.some(({ delays }) => slowWaitMs.isReachedBy(delays.highestMs))) return intervalsMs.delayed;
+    return this.#requestCount > before ? intervalsMs.serving : intervalsMs.idle;
   }
 
   #followPeers(): void {

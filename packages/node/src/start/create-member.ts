@@ -6,7 +6,7 @@ import type { Gateways } from '../gateways/gateways.ts';
 import { Member } from '../member.ts';
 import { addressesIn, type KnownMembers } from '../membership/known-members.ts';
 import { processInfo } from '../status/process-info.ts';
-import { version } from '../version.ts';
+import { VERSION } from '../version.ts';
 import type { StartContext } from './context.ts';
 
 /** With the memory backend, a deletion frees memory only after it has filled the event log and been compacted. */
@@ -27,7 +27,7 @@ export function createMember(
   const { memory } = gateways.requests.resources;
   if (record.backend === 'memory') memory.reserve(DELETION_RESERVE_BYTES);
   return new Member({
-    identity: { clusterId, epoch, nodeId, peerId: host.peerId, nonce, name, address, bootCounter, version },
+    identity: { clusterId, epoch, nodeId, peerId: host.peerId, nonce, name, address, bootCounter, version: VERSION },
     environment: { clock, random, randomBytes, soon, report: config.log, meters: gateways.meters, memory },
     stored,
     settings: {

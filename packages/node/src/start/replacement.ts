@@ -29,7 +29,7 @@ import { addressesIn } from '../membership/known-members.ts';
 /** How long to wait for a leader: others may be starting too. */
 const JOIN_TIMEOUT_MS = 30_000;
 
-const LOSSES: ReadonlySet<string> = new Set(['LOG_DAMAGED', 'LOG_MISSING', 'LOG_SHORT', 'SNAPSHOT_DAMAGED']);
+const losses: ReadonlySet<string> = new Set(['LOG_DAMAGED', 'LOG_MISSING', 'LOG_SHORT', 'SNAPSHOT_DAMAGED']);
 
 export interface SelfReplacementPorts {
   readonly disk: Disk;
@@ -50,7 +50,7 @@ export function lossShownBy(error: unknown): DataLoss | undefined {
   if (error instanceof RequestError && error.code === 'CORRUPT') return { cause: 'damaged', problem: error.message };
   if (!(error instanceof StorageError)) return undefined;
   const { code, failure } = error;
-  return LOSSES.has(code) ? { cause: 'damaged', problem: describeStorageFailure(failure) } : undefined;
+  return losses.has(code) ? { cause: 'damaged', problem: describeStorageFailure(failure) } : undefined;
 }
 
 /**

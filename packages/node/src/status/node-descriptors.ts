@@ -8,12 +8,12 @@ import type { Member, MemberDirectory } from '../membership/member-directory.ts'
 import { choice, integer, members, message, nested, orNull, shortText, versioned } from '../rpc/schema.ts';
 
 /** Longer backup problems and warnings are truncated. */
-const problemLengthMax = 500;
-const publishEveryMs = 1_000;
+const PROBLEM_LENGTH_MAX = 500;
+const PUBLISH_EVERY_MS = 1_000;
 /** The minimum interval between publications that changes trigger. */
-const publishPauseMs = 250;
+const PUBLISH_PAUSE_MS = 250;
 /** A node whose gossip is this recent counts as up, even without a Raft connection. */
-const heardMs = 3_000;
+const HEARD_MS = 3_000;
 const roles = ['leader', 'follower', 'learner'] as const;
 
 /** A node's self-reported soft state. Never used for correctness. */
@@ -102,7 +102,7 @@ export class NodeDescriptors {
   changed(): void {
     if (this.#isClosed) return;
     const { clock } = this.#options;
-    const waitMs = this.#publishedAtMs + publishPauseMs - clock.monotonicMs();
+    const waitMs = this.#publishedAtMs + PUBLISH_PAUSE_MS - clock.monotonicMs();
     this.#timer?.cancel();
     if (waitMs <= 0) this.#publish();
     else this.#timer = clock.after(waitMs, () => this.#publish());
@@ -122,7 +122,7 @@ export class NodeDescriptors {
     return directory.members().map((member) => {
       if (member.nodeId === self.nodeId) return { member, descriptor: self, isFresh: true, isUp: true };
       const report = this.#reports.get(member.nodeId);
-      const isHeard = report !== undefined && nowMs - report.atMs <= heardMs;
+      const isHeard = report !== undefined && nowMs - report.atMs <= HEARD_MS;
       return {
         member,
         descriptor: report?.descriptor,
@@ -138,7 +138,7 @@ export class NodeDescriptors {
     this.#sequence += 1;
     this.#publishedAtMs = clock.monotonicMs();
     gossip?.publish(this.#topic, encodeDescriptor(own(), this.#sequence));
-    this.#timer = clock.after(publishEveryMs, () => this.#publish());
+    this.#timer = clock.after(PUBLISH_EVERY_MS, () => this.#publish());
   }
 
   #receive(message: Uint8Array, from: string): void {
@@ -206,6 +206,6 @@ export function decodeDescriptor(bytes: Uint8Array): { descriptor: NodeDescripto
 
 function shortened(backup: BackupStatus | null): BackupStatus | null {
   if (backup === null) return null;
-  const cut = (text: string | null) => text?.slice(0, problemLengthMax) ?? null;
+  const cut = (text: string | null) => text?.slice(0, PROBLEM_LENGTH_MAX) ?? null;
   return { ...backup, problem: cut(backup.problem), warning: cut(backup.warning) };
 }

@@ -1,8 +1,8 @@
 /** The metrics that a node gossips every two seconds for the cluster overview, in addition to its descriptor. */
 import { decodeArray, encodeArray, Fields } from '@holdfast/protocol';
 
-const format = 1;
-const messageBytesMax = 4_096;
+const FORMAT = 1;
+const MESSAGE_BYTES_MAX = 4_096;
 
 /** A value is null if the node does not know it, or its release does not report it. */
 export interface NodeMetrics extends Readonly<Record<(typeof numbers)[number], number | null>> {
@@ -46,14 +46,14 @@ export interface MetricsMessage {
 }
 
 export function encodeMetrics({ bootCounter, sequence, metrics }: MetricsMessage): Uint8Array {
-  return encodeArray([format, bootCounter, sequence, metrics.http, ...numbers.map((name) => metrics[name])]);
+  return encodeArray([FORMAT, bootCounter, sequence, metrics.http, ...numbers.map((name) => metrics[name])]);
 }
 
 /** Ignores fields that later releases append. @throws {RequestError} VALIDATION for a malformed message */
 export function decodeMetrics(message: Uint8Array): MetricsMessage {
   const what = 'the node metrics';
-  const fields = new Fields(decodeArray(message.length > messageBytesMax ? new Uint8Array(0) : message, what), what);
-  if (fields.integer('format') !== format) throw fields.wrong('format', `${format}`);
+  const fields = new Fields(decodeArray(message.length > MESSAGE_BYTES_MAX ? new Uint8Array(0) : message, what), what);
+  if (fields.integer('format') !== FORMAT) throw fields.wrong('format', `${FORMAT}`);
   const [bootCounter, sequence] = [fields.integer('bootCounter'), fields.integer('sequence')];
   const http = fields.textOrNull('http');
   const metrics: Partial<Record<(typeof numbers)[number], number | null>> = {};

@@ -14,13 +14,13 @@ import type { Member, MemberDirectory } from '../membership/member-directory.ts'
 import type { PeerQueries } from '../rpc/peer-query.ts';
 
 /** Fills a packet of any common MTU, including that of jumbo frames. */
-const PADDING = new Uint8Array(16_384);
+const padding = new Uint8Array(16_384);
 const CHECK_EVERY_MS = 1_000;
 /** One failed exchange may be a pause of either process. */
 const FAILURES_MIN = 2;
 /** How long a peer's report is shown. A peer repeats its report every few seconds while the fault lasts. */
 const REPORT_LIFETIME_MS = 12_000;
-const TIMEOUTS = ['OUTCOME_UNKNOWN', 'TIMEOUT', 'NO_QUORUM'] as const;
+const timeouts = ['OUTCOME_UNKNOWN', 'TIMEOUT', 'NO_QUORUM'] as const;
 
 export interface PacketLossPorts {
   readonly clock: Clock;
@@ -107,7 +107,7 @@ export class PacketLoss {
   /** A dropped packet blocks its TCP connection for good, so each exchange has a connection of its own. */
   async #exchange(nodeId: NodeId): Promise<Outcome> {
     try {
-      await this.#ports.queries.querySeparately(nodeId, { kind: 'echo', padding: PADDING });
+      await this.#ports.queries.querySeparately(nodeId, { kind: 'echo', padding });
       return 'passed';
     } catch (error) {
       // TIMEOUT means that the handshake's small packets got through.
@@ -138,7 +138,7 @@ export class PacketLoss {
   }
 
   #countTimeouts(): number {
-    return TIMEOUTS.reduce((sum, code) => sum + this.#ports.meters.requests.failedWrites(code), 0);
+    return timeouts.reduce((sum, code) => sum + this.#ports.meters.requests.failedWrites(code), 0);
   }
 
   #lossy(): readonly Member[] {

@@ -1,16 +1,16 @@
 import { openSync, readFileSync, readSync } from 'node:fs';
 import type { ProcessGauges } from '@holdfast/monitoring';
-import { version } from '../version.ts';
+import { VERSION } from '../version.ts';
 import { machineMemoryBytes } from './memory-limits.ts';
 
-const startedAtMs = Date.now() - process.uptime() * 1_000;
+const STARTED_AT_MS = Date.now() - process.uptime() * 1_000;
 
 export function processGauges(): ProcessGauges {
   const { user, system } = process.cpuUsage();
   return {
     wallMs: Date.now(),
-    version,
-    startedAtMs,
+    version: VERSION,
+    startedAtMs: STARTED_AT_MS,
     memoryBytes: residentMemoryBytes(),
     anonymousMemoryBytes: anonymousMemoryBytes(),
     memoryBytesMax: machineMemoryBytes(),

@@ -2,12 +2,12 @@
 import { invalid } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { scan } from './pack.ts';
-import { deeperKey, ESCAPE_BYTE, originalText } from './stored-text.ts';
+import { DEEPER_KEY, ESCAPE_BYTE, originalText } from './stored-text.ts';
 import { Unpacker } from './unpack.ts';
 
 export const valueLimits = { depthMax: limits.valueDepthMax, itemsMax: limits.valueItemsMax, anyValue: true };
 /** How often `encodeValue` can pack one deep value inside another. */
-const packingsMax = Math.ceil(limits.valueLevelsMax / (limits.valueDepthMax - 2));
+const PACKINGS_MAX = Math.ceil(limits.valueLevelsMax / (limits.valueDepthMax - 2));
 /** Short ASCII keys by a hash of their bytes. V8 adds a property much faster under a string that it has seen before. */
 const recentKeys = new Array<string>(4_096).fill('');
 
@@ -39,7 +39,7 @@ export function checkEncoded(bytes: Uint8Array): void {
 }
 
 function decodePacked(bytes: Uint8Array, packings: number): unknown {
-  if (packings > packingsMax) throw notValue(`it is nested deeper than ${limits.valueLevelsMax} levels`);
+  if (packings > PACKINGS_MAX) throw notValue(`it is nested deeper than ${limits.valueLevelsMax} levels`);
   checkEncoded(bytes);
   return new ValueUnpacker(bytes, packings).value();
 }
@@ -100,13 +100,13 @@ class ValueUnpacker extends Unpacker {
     return Object.fromEntries(entries.map(([key, value]) => [String(key), value]));
   }
 
-  /** Consumes the next key and value only if they are `deeperKey` and bytes. */
+  /** Consumes the next key and value only if they are `DEEPER_KEY` and bytes. */
   #packedValue(): Uint8Array | undefined {
     const { bytes, at } = this;
     const token = bytes[at] as number;
     if (token >= 0xa0 && token <= 0xbf) {
       this.at += 1;
-      const isDeeper = super.text(token & 0x1f) === deeperKey;
+      const isDeeper = super.text(token & 0x1f) === DEEPER_KEY;
       const next = this.unsigned(1);
       if (isDeeper && next >= 0xc4 && next <= 0xc6) return super.binary(this.unsigned(1 << (next - 0xc4)));
     }

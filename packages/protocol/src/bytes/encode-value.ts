@@ -3,16 +3,16 @@ import { types } from 'node:util';
 import { invalid, problemOf } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { Packer } from './packer.ts';
-import { deeperKey, storedName, storedText } from './stored-text.ts';
+import { DEEPER_KEY, storedName, storedText } from './stored-text.ts';
 import { fieldPath } from './text.ts';
 
 /** Must be given only results of `copyOf`: msgpackr encodes other classes wrongly, or leaks unrelated memory. */
 const packer = new Packer({ useRecords: false, moreTypes: false, encodeUndefinedAsNil: true, useToJSON: false });
 
 /** msgpackr can encode more fields than this only from a Map. */
-const objectFieldsMax = 0xffff;
+const OBJECT_FIELDS_MAX = 0xffff;
 /** Levels of nesting that are encoded directly; deeper ones are packed as bytes. Nodes accept only one more in a field. */
-const levelsMax = limits.valueDepthMax - 2;
+const LEVELS_MAX = limits.valueDepthMax - 2;
 
 /**
  * Encodes a value so that it decodes to an equal one, with three exceptions. Class instances become their `toJSON`
@@ -91,7 +91,7 @@ function copyOfObject(value: object, level: number): unknown {
     );
   }
   const copy = Array.isArray(value) ? copyOfList(value, level + 1) : copyOfFields(value, level + 1);
-  return level > 1 && level % levelsMax === 1 ? { [deeperKey]: packer.encode(copy) } : copy;
+  return level > 1 && level % LEVELS_MAX === 1 ? { [DEEPER_KEY]: packer.encode(copy) } : copy;
 }
 
 function copyOfDate(date: Date): Date {
@@ -123,7 +123,7 @@ function copyOfFields(value: object, level: number): object {
   } catch (error) {
     throw within(error, name);
   }
-  return names.length > objectFieldsMax ? new Map(Object.entries(copy)) : copy;
+  return names.length > OBJECT_FIELDS_MAX ? new Map(Object.entries(copy)) : copy;
 }
 
 function within(error: unknown, segment: string | number): Unstorable {

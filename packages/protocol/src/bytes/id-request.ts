@@ -5,7 +5,7 @@ import { utf8Bytes } from './text.ts';
 
 /** MessagePack type bytes. */
 const tokens = { pair: 0x92, shortText: 0xa0, text8: 0xd9, null: 0xc0, false: 0xc2, true: 0xc3, uint32: 0xce } as const;
-const shortTextBytesMax = 31;
+const SHORT_TEXT_BYTES_MAX = 31;
 
 type Setting = boolean | number | null;
 
@@ -28,7 +28,7 @@ export function idRequest<R extends { readonly id: string }>(
 function write(id: string, setting: Setting): Uint8Array | undefined {
   const idBytes = utf8Bytes(id);
   if (idBytes > 0xff || (setting !== null && typeof setting !== 'boolean')) return undefined;
-  const from = idBytes <= shortTextBytesMax ? 2 : 3;
+  const from = idBytes <= SHORT_TEXT_BYTES_MAX ? 2 : 3;
   const bytes = pooledBytes(from + idBytes + 1);
   bytes[0] = tokens.pair;
   bytes[1] = from === 2 ? tokens.shortText + idBytes : tokens.text8;
@@ -40,7 +40,7 @@ function write(id: string, setting: Setting): Uint8Array | undefined {
 function read<R>(bytes: Uint8Array, make: (id: string, setting: Setting) => R | undefined): R | undefined {
   if (bytes.length < 3 || bytes[0] !== tokens.pair) return undefined;
   const token = bytes[1] as number;
-  const isShort = token >= tokens.shortText && token <= tokens.shortText + shortTextBytesMax;
+  const isShort = token >= tokens.shortText && token <= tokens.shortText + SHORT_TEXT_BYTES_MAX;
   if (!isShort && token !== tokens.text8) return undefined;
   const from = isShort ? 2 : 3;
   const to = from + (isShort ? token - tokens.shortText : (bytes[2] as number));

@@ -8,9 +8,9 @@ import { textOfBytes } from './text.ts';
 const float = new DataView(new ArrayBuffer(8));
 const encoder = new TextEncoder();
 /** Above this length, a native call is faster than a loop. */
-const shortMax = 96;
+const SHORT_MAX = 96;
 /** A reusable array of character codes for each string length. */
-const codeLists = Array.from({ length: shortMax + 1 }, (_, length) => Array.from({ length }, () => 0));
+const codeLists = Array.from({ length: SHORT_MAX + 1 }, (_, length) => Array.from({ length }, () => 0));
 
 export function uint16At(bytes: Uint8Array, at: number): number {
   return ((bytes[at] as number) << 8) | (bytes[at + 1] as number);
@@ -35,7 +35,7 @@ export function setFloat64(bytes: Uint8Array, at: number, value: number): void {
 
 /** Undefined when the bytes are not UTF-8. */
 export function textAt(bytes: Uint8Array, from: number, to: number): string | undefined {
-  if (to - from <= shortMax) {
+  if (to - from <= SHORT_MAX) {
     const codes = codeLists[to - from] as number[];
     let bits = 0;
     for (let i = 0; i < codes.length; i += 1) {
@@ -51,7 +51,7 @@ export function textAt(bytes: Uint8Array, from: number, to: number): string | un
 /** Writes UTF-8, and returns the end offset. The caller ensures that it fits. */
 export function setText(bytes: Uint8Array, at: number, text: string): number {
   const { length } = text;
-  if (length <= shortMax) {
+  if (length <= SHORT_MAX) {
     let bits = 0;
     for (let i = 0; i < length; i += 1) {
       const code = text.charCodeAt(i);

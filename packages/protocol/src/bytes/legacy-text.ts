@@ -5,13 +5,13 @@
 import { utf8Bytes } from './text.ts';
 import { Unpacker } from './unpack.ts';
 
-const byteOrderMark = '\uFEFF';
-const encodedMark = Buffer.from(byteOrderMark);
-const exactBytesMax = 64;
+const BYTE_ORDER_MARK = '\uFEFF';
+const encodedMark = Buffer.from(BYTE_ORDER_MARK);
+const EXACT_BYTES_MAX = 64;
 
 /** Whether versions 1 to 3 can mistake this string for the one without its first character. */
 export function isAmbiguousText(text: string): boolean {
-  return text.startsWith(byteOrderMark) && utf8Bytes(text) > exactBytesMax;
+  return text.startsWith(BYTE_ORDER_MARK) && utf8Bytes(text) > EXACT_BYTES_MAX;
 }
 
 /** A quick test that rules out ambiguous strings in most bodies. */

@@ -62,7 +62,7 @@ export function malformed(what: string, problem: string): RequestError {
   return invalid(`${what} is malformed: ${problem}`, 'use a client and nodes of the same version of Holdfast');
 }
 
-const tooShort = 'it ends too early';
+const TOO_SHORT = 'it ends too early';
 
 export function tooManyItems(itemsMax: number): string {
   return `it has more than ${itemsMax} values`;
@@ -100,7 +100,7 @@ export function scanValue(
       left = resumed;
     }
     left -= 1;
-    if (at >= end) return tooShort;
+    if (at >= end) return TOO_SHORT;
     items += 1;
     if (count !== undefined) count.values += 1;
     if (items > itemsMax) return tooManyItems(itemsMax);
@@ -131,14 +131,14 @@ export function scanValue(
       if (bytes[at] !== 0xff || ![4, 8, 12].includes(size)) return unusedKind(token);
       at += 1 + size;
     } else return unusedKind(token);
-    if (at > end) return tooShort;
+    if (at > end) return TOO_SHORT;
     if (textBytes >= 0) {
-      if (textBytes > end - at) return tooShort;
+      if (textBytes > end - at) return TOO_SHORT;
       if (!isUtf8(bytes, at, at + textBytes)) return 'it holds text that is not UTF-8';
       at += textBytes;
     } else if (arrayItems >= 0) {
       // Every item takes at least one byte, so a larger count is false and must not be allocated.
-      if (arrayItems > end - at) return tooShort;
+      if (arrayItems > end - at) return TOO_SHORT;
       outer ??= [];
       if (outer.length >= depthMax) return `its arrays are nested deeper than ${depthMax}`;
       outer.push(left);

@@ -6,10 +6,10 @@ import type { Options } from 'msgpackr';
 // The main entry also loads a native decoder, which is unused here and which bundlers cannot resolve.
 import { Packr } from 'msgpackr/pack';
 
-const sharedBytes = 8_192;
-const sharedBytesMax = 262_144;
+const SHARED_BYTES = 8_192;
+const SHARED_BYTES_MAX = 262_144;
 /** msgpackr changes buffers when fewer bytes than these are left. */
-const slackBytes = 4_096;
+const SLACK_BYTES = 4_096;
 
 export class Packer {
   readonly #packr: Packr;
@@ -20,12 +20,12 @@ export class Packer {
 
   /** @param expectedBytes an upper bound of the result's size saves a copy of a large one */
   encode(value: unknown, expectedBytes = 0): Uint8Array {
-    const hasOwnBuffer = expectedBytes > sharedBytesMax / 4;
-    if (hasOwnBuffer) this.#packr.useBuffer(Buffer.allocUnsafeSlow(expectedBytes + slackBytes));
+    const hasOwnBuffer = expectedBytes > SHARED_BYTES_MAX / 4;
+    if (hasOwnBuffer) this.#packr.useBuffer(Buffer.allocUnsafeSlow(expectedBytes + SLACK_BYTES));
     const bytes = this.#packr.encode(value);
     const bufferBytes = bytes.buffer.byteLength;
-    if (bufferBytes <= sharedBytesMax && !hasOwnBuffer) return bytes;
-    this.#packr.useBuffer(Buffer.allocUnsafeSlow(sharedBytes));
+    if (bufferBytes <= SHARED_BYTES_MAX && !hasOwnBuffer) return bytes;
+    this.#packr.useBuffer(Buffer.allocUnsafeSlow(SHARED_BYTES));
     return 4 * bufferBytes <= 5 * bytes.length ? bytes : Buffer.from(bytes);
   }
 }

@@ -5,21 +5,21 @@
  * keys.
  */
 
-const replacementCharacter = '\ufffd';
-const EMPTY_ESCAPE = `${replacementCharacter}\u{10e000}`;
+const REPLACEMENT_CHARACTER = '\ufffd';
+const EMPTY_ESCAPE = `${REPLACEMENT_CHARACTER}\u{10e000}`;
 const ESCAPE_BASE = 0x10_0000;
 /** A byte that occurs in every escape and rarely elsewhere. Data without it needs no unescaping. */
 export const ESCAPE_BYTE = 0xf4;
 
 /** The only key of a wrapper object whose value is an encoded subtree that would exceed the depth limit. */
-export const deeperKey = EMPTY_ESCAPE;
+export const DEEPER_KEY = EMPTY_ESCAPE;
 
 /** Matches lone surrogates, and characters that would be mistaken for the second half of an escape. */
 const needsEscape = /\p{Surrogate}|(?<=\ufffd)[\u{10d800}-\u{10e000}]/gu;
 const escapes = /\ufffd([\u{10d800}-\u{10e000}])/gu;
 
 export function storedText(text: string): string {
-  return text.isWellFormed() && !text.includes(replacementCharacter) ? text : text.replace(needsEscape, escapesOf);
+  return text.isWellFormed() && !text.includes(REPLACEMENT_CHARACTER) ? text : text.replace(needsEscape, escapesOf);
 }
 
 /** Escapes a field name, including `__proto__`, which nodes and msgpackr treat specially. Non-strings are refused later. */
@@ -37,7 +37,7 @@ export function originalText(stored: string): string {
 function escapesOf(character: string): string {
   let text = '';
   for (let at = 0; at < character.length; at += 1) {
-    text += replacementCharacter + String.fromCodePoint(ESCAPE_BASE + character.charCodeAt(at));
+    text += REPLACEMENT_CHARACTER + String.fromCodePoint(ESCAPE_BASE + character.charCodeAt(at));
   }
   return text;
 }

@@ -10,22 +10,22 @@
 import { plainBytes } from '../bytes/in-place.ts';
 import { corrupt, type RequestError, tooLarge, unsupportedFormat } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
-import { machineVersionMax } from '../machine-versions.ts';
+import { MACHINE_VERSION_MAX } from '../machine-versions.ts';
 import { isCount } from './frames.ts';
 import type { BatchCommand, BatchHeader, RequestIdentity } from './wire.ts';
 
-const batchFormat = 1;
+const BATCH_FORMAT = 1;
 
 /** Bytes of a batch before its first command. */
-export const batchHeadBytes = 36;
-const timeOffset = 24;
-const commandHeadBytes = 6;
-const identityBytes = 40;
-const withIdentity = 1;
+export const BATCH_HEAD_BYTES = 36;
+const TIME_OFFSET = 24;
+const COMMAND_HEAD_BYTES = 6;
+const IDENTITY_BYTES = 40;
+const WITH_IDENTITY = 1;
 
 /** The bytes that one command adds to a batch. A batch is closed when it reaches `limits.batchBytesMax`. */
 export function batchCommandBytes(command: BatchCommand): number {
-  return commandHeadBytes + (command.identity === undefined ? 0 : identityBytes) + command.body.length;
+  return COMMAND_HEAD_BYTES + (command.identity === undefined ? 0 : IDENTITY_BYTES) + command.body.length;
 }
 
 /**
@@ -34,32 +34,32 @@ export function batchCommandBytes(command: BatchCommand): number {
  * @throws {RequestError} TOO_LARGE over `limits.entryBytesMax`
  */
 export function encodeBatch(header: BatchHeader, commands: readonly BatchCommand[], version = 1): Uint8Array {
-  let total = batchHeadBytes;
+  let total = BATCH_HEAD_BYTES;
   for (const command of commands) total += batchCommandBytes(command);
   if (total > limits.entryBytesMax || commands.length > limits.itemsPerFrameMax) {
     throw tooLarge(`a batch of ${commands.length} commands`, total, limits.entryBytesMax);
   }
   const payload = new Uint8Array(total);
   const view = new DataView(payload.buffer);
-  view.setUint8(0, batchFormat);
+  view.setUint8(0, BATCH_FORMAT);
   view.setUint16(2, version);
   view.setUint32(4, header.originNode);
   view.setFloat64(8, header.originIncarnation);
   view.setFloat64(16, header.batchNumber);
-  view.setFloat64(timeOffset, header.timeMs);
+  view.setFloat64(TIME_OFFSET, header.timeMs);
   view.setUint32(32, commands.length);
-  let at = batchHeadBytes;
+  let at = BATCH_HEAD_BYTES;
   for (const { identity, operationCode, body } of commands) {
-    view.setUint8(at, identity === undefined ? 0 : withIdentity);
+    view.setUint8(at, identity === undefined ? 0 : WITH_IDENTITY);
     view.setUint8(at + 1, operationCode);
     view.setUint32(at + 2, body.length);
-    at += commandHeadBytes;
+    at += COMMAND_HEAD_BYTES;
     if (identity !== undefined) {
       payload.set(identity.clientId, at);
       view.setFloat64(at + 16, identity.createdMs);
       view.setFloat64(at + 24, identity.sequence);
       view.setFloat64(at + 32, identity.lowestUnanswered);
-      at += identityBytes;
+      at += IDENTITY_BYTES;
     }
     payload.set(body, at);
     at += body.length;
@@ -69,11 +69,11 @@ export function encodeBatch(header: BatchHeader, commands: readonly BatchCommand
 
 /** Undefined for a batch without commands. */
 export function firstOperationCode(payload: Uint8Array): number | undefined {
-  return payload[batchHeadBytes + 1];
+  return payload[BATCH_HEAD_BYTES + 1];
 }
 
 export function commandCountOf(payload: Uint8Array): number {
-  return openBatch(payload, machineVersionMax).getUint32(32);
+  return openBatch(payload, MACHINE_VERSION_MAX).getUint32(32);
 }
 
 /** The state machine version that a batch's commands need; 0 for an empty payload. */
@@ -83,12 +83,12 @@ export function versionOfBatch(payload: Uint8Array): number {
 
 /** Writes the log time into a batch in place. The leader does this just before appending it. */
 export function stampTime(payload: Uint8Array, timeMs: number): void {
-  if (payload.length < batchHeadBytes) throw damaged('it is shorter than its header');
-  new DataView(payload.buffer, payload.byteOffset, payload.byteLength).setFloat64(timeOffset, timeMs);
+  if (payload.length < BATCH_HEAD_BYTES) throw damaged('it is shorter than its header');
+  new DataView(payload.buffer, payload.byteOffset, payload.byteLength).setFloat64(TIME_OFFSET, timeMs);
 }
 
 /** @throws {RequestError} CORRUPT; UPGRADE_REQUIRED for an unknown format, or a machine version above `versionMax` */
-export function decodeBatchHeader(payload: Uint8Array, versionMax: number = machineVersionMax): BatchHeader {
+export function decodeBatchHeader(payload: Uint8Array, versionMax: number = MACHINE_VERSION_MAX): BatchHeader {
   return readHeader(openBatch(payload, versionMax));
 }
 
@@ -98,27 +98,27 @@ export function decodeBatchHeader(payload: Uint8Array, versionMax: number = mach
  */
 export function decodeBatch(
   entry: Uint8Array,
-  versionMax: number = machineVersionMax,
+  versionMax: number = MACHINE_VERSION_MAX,
 ): { readonly header: BatchHeader; readonly commands: BatchCommand[] } {
   const payload = plainBytes(entry);
   const view = openBatch(payload, versionMax);
   const header = readHeader(view);
   const commands: BatchCommand[] = [];
   let clientId: Uint8Array | undefined;
-  let at = batchHeadBytes;
+  let at = BATCH_HEAD_BYTES;
   for (let left = view.getUint32(32); left > 0; left--) {
-    if (at + commandHeadBytes > payload.length) throw damaged('it ends too early');
+    if (at + COMMAND_HEAD_BYTES > payload.length) throw damaged('it ends too early');
     const flags = view.getUint8(at);
     const operationCode = view.getUint8(at + 1);
     const bodyBytes = view.getUint32(at + 2);
-    at += commandHeadBytes;
+    at += COMMAND_HEAD_BYTES;
     let identity: RequestIdentity | undefined;
-    if (flags === withIdentity) {
-      if (at + identityBytes > payload.length) throw damaged('it ends too early');
+    if (flags === WITH_IDENTITY) {
+      if (at + IDENTITY_BYTES > payload.length) throw damaged('it ends too early');
       // Consecutive commands of one client share one view of its ID.
       if (clientId === undefined || !matchesAt(clientId, payload, at)) clientId = payload.subarray(at, at + 16);
       identity = readIdentity(clientId, view, at);
-      at += identityBytes;
+      at += IDENTITY_BYTES;
     } else if (flags !== 0) {
       throw newer(`a command with flags ${flags}`);
     }
@@ -131,9 +131,9 @@ export function decodeBatch(
 }
 
 function openBatch(payload: Uint8Array, versionMax: number): DataView {
-  if (payload.length < batchHeadBytes) throw damaged('it is shorter than its header');
+  if (payload.length < BATCH_HEAD_BYTES) throw damaged('it is shorter than its header');
   const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
-  if (view.getUint8(0) !== batchFormat || view.getUint8(1) !== 0) throw newer(`a batch of format ${view.getUint8(0)}`);
+  if (view.getUint8(0) !== BATCH_FORMAT || view.getUint8(1) !== 0) throw newer(`a batch of format ${view.getUint8(0)}`);
   if (view.getUint16(2) > versionMax) throw newer(`a batch of machine version ${view.getUint16(2)}`);
   return view;
 }
@@ -143,7 +143,7 @@ function readHeader(view: DataView): BatchHeader {
     originNode: view.getUint32(4),
     originIncarnation: view.getFloat64(8),
     batchNumber: view.getFloat64(16),
-    timeMs: view.getFloat64(timeOffset),
+    timeMs: view.getFloat64(TIME_OFFSET),
   };
   if (!isCount(header.originIncarnation) || !isCount(header.batchNumber) || !isCount(header.timeMs)) {
     throw damaged('its header contains an invalid number');

@@ -28,25 +28,27 @@ export const frameKinds = {
 } as const;
 export type FrameKind = keyof typeof frameKinds;
 const kindsByCode = new Map<number | undefined, string>(Object.entries(frameKinds).map(([name, code]) => [code, name]));
-export const frameVersion = 1;
+export const FRAME_VERSION = 1;
 
 /** Bytes of a request or reply frame before its first item. */
-export const frameHeadBytes = 4;
+export const FRAME_HEAD_BYTES = 4;
 /** Bytes of a request in a frame besides its body: number u32, code u8, timeout u32, two f64, body length u32. */
-export const requestHeadBytes = 29;
+export const REQUEST_HEAD_BYTES = 29;
 /** Bytes of a reply in a frame besides its body: number u32, status u8, body length u32. */
-export const replyHeadBytes = 9;
+export const REPLY_HEAD_BYTES = 9;
 
 /** Bodies up to this size are copied into one buffer. Larger ones are sent as separate parts, without a copy. */
-const gatherBytesMax = 16_384;
+const GATHER_BYTES_MAX = 16_384;
 
 /** @throws {RequestError} VALIDATION for an unknown kind; UPGRADE_REQUIRED for another frame version */
 export function frameKind(frame: Uint8Array): FrameKind {
   const kind = frame[0];
   const name = kindsByCode.get(kind);
   if (name !== undefined) {
-    if (frame[1] !== frameVersion) {
-      throw unsupportedFormat(`the peer sends frames of version ${frame[1]}; the supported version is ${frameVersion}`);
+    if (frame[1] !== FRAME_VERSION) {
+      throw unsupportedFormat(
+        `the peer sends frames of version ${frame[1]}; the supported version is ${FRAME_VERSION}`,
+      );
     }
     return name as FrameKind;
   }
@@ -55,10 +57,10 @@ export function frameKind(frame: Uint8Array): FrameKind {
 
 /**
  * Encodes requests as the parts of one frame.
- * @throws {RequestError} TOO_LARGE when they do not fit in one frame: the caller keeps count with `requestHeadBytes`
+ * @throws {RequestError} TOO_LARGE when they do not fit in one frame: the caller keeps count with `REQUEST_HEAD_BYTES`
  */
 export function encodeRequestFrame(requests: readonly WireRequest[]): Uint8Array[] {
-  const writer = new ItemWriter('requests', requests.length, requestHeadBytes, (i) => requests[i]?.body.length ?? 0);
+  const writer = new ItemWriter('requests', requests.length, REQUEST_HEAD_BYTES, (i) => requests[i]?.body.length ?? 0);
   for (const request of requests) {
     const { view, at } = writer.head();
     view.setUint32(at, request.number);
@@ -79,11 +81,11 @@ export function encodeRequestFrame(requests: readonly WireRequest[]): Uint8Array
 export function decodeRequestFrame(frame: Uint8Array): WireRequest[] {
   const view = openItems(frame, 'requests');
   const requests: WireRequest[] = [];
-  let at = frameHeadBytes;
+  let at = FRAME_HEAD_BYTES;
   for (let left = view.getUint16(2); left > 0; left--) {
-    if (at + requestHeadBytes > frame.length) throw malformed('the request frame', 'it ends too early');
+    if (at + REQUEST_HEAD_BYTES > frame.length) throw malformed('the request frame', 'it ends too early');
     const bodyBytes = view.getUint32(at + 25);
-    const bodyFrom = at + requestHeadBytes;
+    const bodyFrom = at + REQUEST_HEAD_BYTES;
     if (bodyBytes > frame.length - bodyFrom) throw malformed('the request frame', 'a request is longer than the frame');
     const sequence = view.getFloat64(at + 9);
     const lowestUnanswered = view.getFloat64(at + 17);
@@ -106,11 +108,11 @@ export function decodeRequestFrame(frame: Uint8Array): WireRequest[] {
 
 /**
  * Encodes replies as the parts of one frame.
- * @throws {RequestError} TOO_LARGE when they do not fit in one frame: the caller keeps count with `replyHeadBytes`
+ * @throws {RequestError} TOO_LARGE when they do not fit in one frame: the caller keeps count with `REPLY_HEAD_BYTES`
  */
 export function encodeReplyFrame(replies: readonly WireReply[]): Uint8Array[] {
   const bodies = replies.map((reply) => (reply.ok ? reply.body : encodeFailure(reply.failure)));
-  const writer = new ItemWriter('replies', replies.length, replyHeadBytes, (i) => bodies[i]?.length ?? 0);
+  const writer = new ItemWriter('replies', replies.length, REPLY_HEAD_BYTES, (i) => bodies[i]?.length ?? 0);
   for (const [i, reply] of replies.entries()) {
     const body = bodies[i] ?? new Uint8Array(0);
     const { view, at } = writer.head();
@@ -129,13 +131,13 @@ export function encodeReplyFrame(replies: readonly WireReply[]): Uint8Array[] {
 export function decodeReplyFrame(frame: Uint8Array): WireReply[] {
   const view = openItems(frame, 'replies');
   const replies: WireReply[] = [];
-  let at = frameHeadBytes;
+  let at = FRAME_HEAD_BYTES;
   for (let left = view.getUint16(2); left > 0; left--) {
-    if (at + replyHeadBytes > frame.length) throw malformed('the reply frame', 'it ends too early');
+    if (at + REPLY_HEAD_BYTES > frame.length) throw malformed('the reply frame', 'it ends too early');
     const number = view.getUint32(at);
     const status = view.getUint8(at + 4);
     const bodyBytes = view.getUint32(at + 5);
-    const bodyFrom = at + replyHeadBytes;
+    const bodyFrom = at + REPLY_HEAD_BYTES;
     if (bodyBytes > frame.length - bodyFrom) throw malformed('the reply frame', 'a reply is longer than the frame');
     const body = frame.subarray(bodyFrom, bodyFrom + bodyBytes);
     if (status === 0) replies.push({ number, ok: true, body });
@@ -149,7 +151,7 @@ export function decodeReplyFrame(frame: Uint8Array): WireReply[] {
 
 function openItems(frame: Uint8Array, kind: FrameKind): DataView {
   if (frameKind(frame) !== kind) throw malformed('the frame', `expected a ${kind} frame`);
-  if (frame.length < frameHeadBytes) throw malformed('the frame', 'it ends too early');
+  if (frame.length < FRAME_HEAD_BYTES) throw malformed('the frame', 'it ends too early');
   return new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
 }
 
@@ -163,16 +165,16 @@ class ItemWriter {
   readonly #buffer: Uint8Array;
   readonly #view: DataView;
   readonly #headBytes: number;
-  #at = frameHeadBytes;
+  #at = FRAME_HEAD_BYTES;
   #cut = 0;
 
   constructor(kind: 'requests' | 'replies', count: number, headBytes: number, bodyBytes: (i: number) => number) {
-    let gathered = frameHeadBytes + count * headBytes;
+    let gathered = FRAME_HEAD_BYTES + count * headBytes;
     let total = gathered;
     for (let i = 0; i < count; i++) {
       const size = bodyBytes(i);
       total += size;
-      if (size <= gatherBytesMax) gathered += size;
+      if (size <= GATHER_BYTES_MAX) gathered += size;
     }
     if (total > limits.frameBytesMax || count > limits.itemsPerFrameMax) {
       throw tooLarge(`a frame of ${count} ${kind}`, total, limits.frameBytesMax);
@@ -181,7 +183,7 @@ class ItemWriter {
     this.#view = new DataView(this.#buffer.buffer, this.#buffer.byteOffset, gathered);
     this.#headBytes = headBytes;
     this.#view.setUint8(0, frameKinds[kind]);
-    this.#view.setUint8(1, frameVersion);
+    this.#view.setUint8(1, FRAME_VERSION);
     this.#view.setUint16(2, count);
     if (count === 0) this.parts.push(this.#buffer);
     this.#last = count;
@@ -197,7 +199,7 @@ class ItemWriter {
   }
 
   body(body: Uint8Array): void {
-    if (body.length <= gatherBytesMax) {
+    if (body.length <= GATHER_BYTES_MAX) {
       this.#buffer.set(body, this.#at);
       this.#at += body.length;
     } else {

@@ -5,18 +5,18 @@ import { decodeArray, encodeArray, malformed } from '../bytes/pack.ts';
 import * as parts from '../bytes/parts.ts';
 import { type Failure, unsupportedFormat } from '../errors.ts';
 import { decodeFailure, encodeFailure } from './failure-codec.ts';
-import { type FrameKind, frameKind, frameKinds, frameVersion } from './frames.ts';
+import { FRAME_VERSION, type FrameKind, frameKind, frameKinds } from './frames.ts';
 import { isTokenName } from './token-format.ts';
 import type { Authenticate, Challenge, Extensions, Hello, RequestIdentity, Welcome } from './wire.ts';
 
 /** A peer with any other version is refused with UPGRADE_REQUIRED. */
-export const protocolVersion = 1;
-export const clientIdBytes = 16;
+export const PROTOCOL_VERSION = 1;
+export const CLIENT_ID_BYTES = 16;
 /** The size of nonces and auth codes. */
-export const nonceBytes = 32;
+export const NONCE_BYTES = 32;
 
 /** How many credentials a client may present at once: the current one and its replacement. */
-export const credentialsMax = 2;
+export const CREDENTIALS_MAX = 2;
 
 const extendedMarker = Buffer.from('HFAUTH/2');
 
@@ -35,8 +35,8 @@ export function offersExtended(nonce: Uint8Array): boolean {
 }
 
 const versionPart = parts.single((from, name) => checkVersion(from.integer(name)));
-const clientIdPart = exactly(clientIdBytes, 'the client id');
-const noncePart = exactly(nonceBytes, 'the nonce');
+const clientIdPart = exactly(CLIENT_ID_BYTES, 'the client id');
+const noncePart = exactly(NONCE_BYTES, 'the nonce');
 
 const helloPart = parts.members<Hello>({
   protocolVersion: versionPart,
@@ -77,12 +77,12 @@ export function encodeAuthenticate({ authCodes, extensions }: Authenticate): Uin
 export function decodeAuthenticate(bytes: Uint8Array): Authenticate {
   const fields = open(bytes, 'authenticate');
   const list = fields.list('proofs');
-  if (list.left > credentialsMax) throw fields.wrong('proofs', `a list of at most ${credentialsMax}`);
+  if (list.left > CREDENTIALS_MAX) throw fields.wrong('proofs', `a list of at most ${CREDENTIALS_MAX}`);
   const authCodes = Array.from({ length: list.left }, () => {
     const item = list.list('a proof');
     const tokenName = item.textOrNull('tokenName');
     if (tokenName !== null && !isTokenName(tokenName)) throw item.wrong('tokenName', 'a token name');
-    return { tokenName, authCode: exactly(nonceBytes, 'the proof').read(item, 'proof') };
+    return { tokenName, authCode: exactly(NONCE_BYTES, 'the proof').read(item, 'proof') };
   });
   const extensions = readExtensions(fields);
   fields.end();
@@ -224,7 +224,7 @@ export function decodeErrorFrame(bytes: Uint8Array): Failure {
 function frame(kind: FrameKind, body: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(2 + body.length);
   bytes[0] = frameKinds[kind];
-  bytes[1] = frameVersion;
+  bytes[1] = FRAME_VERSION;
   bytes.set(body, 2);
   return bytes;
 }
@@ -242,9 +242,9 @@ function decode<T>(bytes: Uint8Array, kind: FrameKind, part: parts.Part<T>): T {
   return value;
 }
 
-function checkVersion(version: number): typeof protocolVersion {
-  if (version === protocolVersion) return version;
-  throw unsupportedFormat(`the peer uses protocol version ${version}; the supported version is ${protocolVersion}`);
+function checkVersion(version: number): typeof PROTOCOL_VERSION {
+  if (version === PROTOCOL_VERSION) return version;
+  throw unsupportedFormat(`the peer uses protocol version ${version}; the supported version is ${PROTOCOL_VERSION}`);
 }
 
 function exactly(sizeBytes: number, what: string): parts.Part<Uint8Array> {

@@ -1,6 +1,6 @@
 /** A token is `hft.NAME.SECRET`: safe in URLs, headers and shells, and recognizable by secret scanners. */
 
-export const tokenSecretBytes = 32;
+export const TOKEN_SECRET_BYTES = 32;
 
 export function isTokenName(name: string): boolean {
   return /^[A-Za-z0-9][\w-]{0,47}$/.test(name);

@@ -10,8 +10,8 @@ import { checkBytes, checkHowMany, checkList, checkObject, checkTags, checkText 
 import { limits } from './limits.ts';
 
 /** The type byte of msgpack's bin 32 format. Its header is that byte and a u32 length. */
-const bytes32 = 0xc6;
-const bytes32HeaderBytes = 5;
+const BYTES32 = 0xc6;
+const BYTES32_HEADER_BYTES = 5;
 
 /** Raw bytes (`--raw`) are measured without their msgpack header; other values by their encoded size. */
 export function checkData(data: Uint8Array, bytesMax: number = limits.valueBytesMax): void {
@@ -21,8 +21,8 @@ export function checkData(data: Uint8Array, bytesMax: number = limits.valueBytes
 }
 
 function checkUserBytes(data: Uint8Array, bytesMax: number): void {
-  const userBytes = data.length - bytes32HeaderBytes;
-  const isBytes = data[0] === bytes32 && new DataView(data.buffer, data.byteOffset).getUint32(1) === userBytes;
+  const userBytes = data.length - BYTES32_HEADER_BYTES;
+  const isBytes = data[0] === BYTES32 && new DataView(data.buffer, data.byteOffset).getUint32(1) === userBytes;
   const sizeBytes = isBytes ? userBytes : data.length;
   if (sizeBytes > bytesMax) throw tooLarge('the session data', sizeBytes, bytesMax);
 }

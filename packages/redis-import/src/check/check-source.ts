@@ -1,6 +1,6 @@
 /** Tells whether Holdfast can replace a Redis, from its statistics, its settings and a sample of its keys. It only reads. */
 import { invalid, isRequestError } from '@holdfast/protocol';
-import { databasesMax } from '@holdfast/redis/values';
+import { DATABASES_MAX } from '@holdfast/redis/values';
 import type { ImportOptions } from '../options.ts';
 import { RedisConnection } from '../redis/connection.ts';
 import { callsOf, countKeys, inspectServer, readInfo } from '../redis/server.ts';
@@ -64,7 +64,7 @@ async function examine(connection: RedisConnection, scope: Scope, isEncrypted: b
   try {
     const counts = await countKeys(connection, scope.database);
     databases.push(...[...counts.keys()].filter((database) => database === (scope.database ?? database)));
-    const sampled = databases.filter((database) => database < databasesMax);
+    const sampled = databases.filter((database) => database < DATABASES_MAX);
     for (const database of sampled) {
       if (!(await connection.select(database))) throw invalid(`database ${database} is refused`, 'allow SELECT');
       await sample.add(database, counts.get(database) ?? 0, sampled.length);

@@ -1,8 +1,8 @@
 /** The rules of `import --check`. */
 import { commandOf, missingFeatureOf, missingFeatures } from '@holdfast/redis/commands';
-import { databasesMax } from '@holdfast/redis/values';
+import { DATABASES_MAX } from '@holdfast/redis/values';
 import type { NotedKeys } from '../key-notes.ts';
-import { finishedJobsMax } from './key-sample.ts';
+import { FINISHED_JOBS_MAX } from './key-sample.ts';
 
 export interface SourceFinding {
   /** `problem`: it will not work. `warning`: it works differently, or may not work. `unknown`: the server hides it. */
@@ -41,7 +41,7 @@ const harmless = new Set(
 );
 const missingSubcommands = ['client|reply', 'function|load'];
 /** Low, because a script takes many times as long in Holdfast as in Redis. */
-const slowScriptMs = 20;
+const SLOW_SCRIPT_MS = 20;
 
 export function finding(level: SourceFinding['level'], code: string, text: string, advice: string): SourceFinding {
   return { level, code, text, advice };
@@ -89,9 +89,9 @@ function* sizes({ notes, databases }: Observations): Generator<SourceFinding> {
   const [large, doubtful] = [keysWith(notes, 'too-large'), keysWith(notes, 'maybe-too-large')];
   if (large !== '') yield finding('problem', 'too-large', `Some keys exceed ${limits}.${large}`, advice);
   if (doubtful !== '') yield finding('warning', 'too-large', `Some keys may exceed ${limits}.${doubtful}`, advice);
-  const beyond = databases.filter((database) => database >= databasesMax);
+  const beyond = databases.filter((database) => database >= DATABASES_MAX);
   if (beyond.length === 0) return;
-  const text = `Holdfast has databases 0 to ${databasesMax - 1}, but there are keys in ${beyond.join(', ')}.`;
+  const text = `Holdfast has databases 0 to ${DATABASES_MAX - 1}, but there are keys in ${beyond.join(', ')}.`;
   yield finding('problem', 'databases', text, 'Move them to a lower database, or keep them in Redis.');
 }
 
@@ -132,7 +132,7 @@ function* queues({ calls, notes }: Observations): Generator<SourceFinding> {
   const backlogs = keysWith(notes, 'finished-jobs');
   if (backlogs === '') return;
   const text =
-    `A BullMQ queue keeps over ${finishedJobsMax} finished jobs. If you set or lower removeOnComplete or removeOnFail, one ` +
+    `A BullMQ queue keeps over ${FINISHED_JOBS_MAX} finished jobs. If you set or lower removeOnComplete or removeOnFail, one ` +
     `script deletes the excess. Holdfast may abort that script, and a job that succeeded then ends as failed.${backlogs}`;
   yield finding('warning', 'finished-jobs', text, 'First remove old jobs in batches, with queue.clean(0, 1000).');
 }
@@ -141,7 +141,7 @@ function* scripts({ calls, slowestScriptMs }: Observations): Generator<SourceFin
   const advice = 'Scripts are slower in Holdfast, which aborts them after 250 to 1,500 ms. Try your longest one there.';
   if (slowestScriptMs === undefined && (calls.get('eval') || calls.get('evalsha')))
     yield finding('unknown', 'scripts', 'The server denies SLOWLOG, so its Lua scripts may be slow.', advice);
-  if (slowestScriptMs !== undefined && slowestScriptMs >= slowScriptMs)
+  if (slowestScriptMs !== undefined && slowestScriptMs >= SLOW_SCRIPT_MS)
     yield finding('warning', 'scripts', `The slow log has a Lua script that took ${slowestScriptMs} ms.`, advice);
 }
 

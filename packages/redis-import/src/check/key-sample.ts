@@ -6,14 +6,14 @@ import { scanKeys } from '../redis/scan.ts';
 import { tryIdOf } from '../scope.ts';
 import { isCollection, measureKeys, type SizedKey } from '../source/key-sizes.ts';
 
-const keysMax = 20_000;
-const durationMsMax = 2_000;
+const KEYS_MAX = 20_000;
+const DURATION_MS_MAX = 2_000;
 /** Members sampled per collection. Few, because Redis runs hundreds of pipelined commands before serving another client. */
-const measuredMembers = 16;
+const MEASURED_MEMBERS = 16;
 /** Assumed if MEMORY USAGE is denied. */
-const memberBytes = 64;
+const MEMBER_BYTES = 64;
 /** A fifth of the keys that one script may write, because a BullMQ job can have several keys, and time is limited too. */
-export const finishedJobsMax = 5_000;
+export const FINISHED_JOBS_MAX = 5_000;
 
 export class KeySample {
   /** The reasons are `too-large`, `maybe-too-large` and `module`. */
@@ -35,7 +35,7 @@ export class KeySample {
 
   /** Samples the selected database. @param databases the number of databases that share the sampling limits */
   async add(database: number, totalKeys: number, databases: number): Promise<void> {
-    const deadlineMs = performance.now() + durationMsMax / databases;
+    const deadlineMs = performance.now() + DURATION_MS_MAX / databases;
     let [scanned, measured, sizeBytes, scale] = [0, 0, 0, 1];
     // With MATCH, the share of the keys that have the prefix would be unknown.
     for await (const page of scanKeys(this.#connection, Buffer.alloc(0))) {
@@ -43,7 +43,7 @@ export class KeySample {
       sizeBytes += await this.#measure(database, keys);
       scanned += page.length;
       measured += keys.length;
-      if (scanned >= totalKeys || (measured < keysMax / databases && performance.now() < deadlineMs)) continue;
+      if (scanned >= totalKeys || (measured < KEYS_MAX / databases && performance.now() < deadlineMs)) continue;
       this.isComplete = false;
       scale = totalKeys / Math.max(1, scanned);
       break;
@@ -54,12 +54,12 @@ export class KeySample {
   }
 
   async #measure(database: number, keys: readonly Buffer[]): Promise<number> {
-    const sized = await measureKeys(this.#connection, keys, measuredMembers);
+    const sized = await measureKeys(this.#connection, keys, MEASURED_MEMBERS);
     await this.#findFinishedJobs(database, sized);
     let sizeBytes = 0;
     for (const entry of sized) {
       this.hasGuessedSizes ||= !Number.isFinite(entry.bytes);
-      if (!Number.isFinite(entry.bytes)) entry.bytes = entry.elements * memberBytes;
+      if (!Number.isFinite(entry.bytes)) entry.bytes = entry.elements * MEMBER_BYTES;
       this.notes.set(database, entry.key, reasonOf(entry));
       if (!entry.isTooLarge) sizeBytes += entry.key.length + entry.bytes;
     }
@@ -72,7 +72,7 @@ export class KeySample {
     const sets = [...new Set(prefixes)].flatMap((prefix) => [`${prefix}completed`, `${prefix}failed`]);
     const counts = await this.#connection.pipeline(sets.map((key) => ['ZCARD', key]));
     for (const [i, key] of sets.entries())
-      if (Number(counts[i]) > finishedJobsMax) this.backlogs.set(database, key, 'finished-jobs');
+      if (Number(counts[i]) > FINISHED_JOBS_MAX) this.backlogs.set(database, key, 'finished-jobs');
   }
 }
 

@@ -1,14 +1,14 @@
 /** Collects the IDs of changed sessions from the cluster's event history, which is the same on every node. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type EventCursor, type EventFilter, isBefore, recoveryRevisionGap } from '@holdfast/protocol';
+import { type EventCursor, type EventFilter, isBefore, RECOVERY_REVISION_GAP } from '@holdfast/protocol';
 import { type ClusterClient, currentPosition, ignoring, requestOptions } from '../cluster-client.ts';
-import { pendingMax } from '../migration.ts';
+import { PENDING_MAX } from '../migration.ts';
 
 /** `touch`: only the expiry has moved. */
 export type Change = 'write' | 'touch';
 
 /** The history is short, so it is read in the background even while a long copy runs. */
-const pollMs = 25;
+const POLL_MS = 25;
 
 export class ChangeCollector {
   readonly #client: ClusterClient;
@@ -53,7 +53,7 @@ export class ChangeCollector {
       if (this.needsFullSync) return;
       const end = await currentPosition(this.#client);
       // A quorum recovery may have discarded writes without an event.
-      if (end.revision - this.#position.revision > recoveryRevisionGap / 2) return this.#loseTrack();
+      if (end.revision - this.#position.revision > RECOVERY_REVISION_GAP / 2) return this.#loseTrack();
       for (const filter of this.#filters) await this.#read(filter, end);
       this.#position = end;
     });
@@ -79,7 +79,7 @@ export class ChangeCollector {
       const query = { type: 'watch', from, filter, waitMs: 0 } as const;
       // A restore also empties the history.
       const page = await ignoring('COMPACTED', this.#client.execute<'watch'>(query, requestOptions));
-      if (page === undefined || this.#pending.size > pendingMax) return this.#loseTrack();
+      if (page === undefined || this.#pending.size > PENDING_MAX) return this.#loseTrack();
       for (const event of page.events) {
         // Redis expires its copy by itself.
         if (event.type === 'expire' || !isBefore(event, end) || !this.#includes(event.id)) continue;
@@ -111,7 +111,7 @@ export class ChangeCollector {
     while (!this.#isClosed) {
       // A failure keeps the position. If it lasts, the exporter's own poll reports it.
       await this.poll().catch(() => {});
-      await sleep(pollMs);
+      await sleep(POLL_MS);
     }
   }
 }

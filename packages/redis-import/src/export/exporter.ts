@@ -1,7 +1,7 @@
 /** Keeps one connected target in sync with the cluster: a full sync first, then the changes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { invalid } from '@holdfast/protocol';
-import { follow, pageSize, passesMax, startOf } from '../migration.ts';
+import { follow, PAGE_SIZE, PASSES_MAX, startOf } from '../migration.ts';
 import type { RedisConnection } from '../redis/connection.ts';
 import { scanKeys } from '../redis/scan.ts';
 import { countKeys } from '../redis/server.ts';
@@ -16,7 +16,7 @@ export interface SyncResult {
   readonly isQuiet: boolean;
 }
 
-const defaultQuietMs = 1_000;
+const DEFAULT_QUIET_MS = 1_000;
 
 export class Exporter {
   readonly #context: ExportContext;
@@ -44,7 +44,7 @@ export class Exporter {
       await this.#sync();
       await feed.poll();
       const { writes } = feed;
-      await sleep(options.quietMs ?? defaultQuietMs);
+      await sleep(options.quietMs ?? DEFAULT_QUIET_MS);
       await this.#sync();
       await feed.poll();
       return { upToDateAtMs: this.#upToDateAtMs ?? 0, isQuiet: feed.writes === writes && !feed.needsFullSync };
@@ -55,7 +55,7 @@ export class Exporter {
 
   /** Copies everything that the cluster acknowledged before this call. */
   async #sync(): Promise<void> {
-    for (let pass = 0; pass < passesMax; pass += 1) {
+    for (let pass = 0; pass < PASSES_MAX; pass += 1) {
       if (this.#feed.needsFullSync) await this.#fullSync();
       await this.#copyChanges();
       if (!this.#feed.needsFullSync) break;
@@ -105,9 +105,9 @@ export class Exporter {
     const feed = this.#feed;
     const startedMs = Date.now();
     await feed.poll();
-    for (let remaining = feed.size; remaining > 0 && !feed.needsFullSync; remaining -= pageSize) {
+    for (let remaining = feed.size; remaining > 0 && !feed.needsFullSync; remaining -= PAGE_SIZE) {
       await this.#step();
-      await this.#copier.copyChanged(feed.take(Math.min(remaining, pageSize)));
+      await this.#copier.copyChanged(feed.take(Math.min(remaining, PAGE_SIZE)));
     }
     await this.#checkTarget();
     if (!feed.needsFullSync) this.#upToDateAtMs = startedMs;

@@ -20,11 +20,11 @@ type Send = (commands: readonly RedisCommand[]) => Promise<readonly RedisReply[]
 
 const addCommands = { string: 'SET', hash: 'HSET', set: 'SADD', list: 'RPUSH', zset: 'ZADD' } as const;
 /** Even, so that pairs stay together. */
-const argumentsMax = 2_000;
+const ARGUMENTS_MAX = 2_000;
 /** Each page renews this TTL, so the staging key expires only if the export stops. */
-const stagingTtlMs = 120_000;
+const STAGING_TTL_MS = 120_000;
 /** The lowest limit on the size of a value that Redis can be configured with. */
-const bulkLimitBytesMin = 1_048_576;
+const BULK_LIMIT_BYTES_MIN = 1_048_576;
 
 export class KeyWriter {
   readonly #connection: RedisConnection;
@@ -65,13 +65,13 @@ export class KeyWriter {
     const staging = Buffer.concat([this.#prefix, Buffer.from(`holdfast-export-staging:${randomUUID()}`)]);
     let isFirst = true;
     const send: Send = async (commands) => {
-      const [isIntact, ...replies] = await this.#transaction([['PEXPIRE', staging, stagingTtlMs], ...commands], key);
+      const [isIntact, ...replies] = await this.#transaction([['PEXPIRE', staging, STAGING_TTL_MS], ...commands], key);
       if (!isFirst && isIntact !== 1) throw new RedisUnavailable(connection.address, 'it lost a partly copied key');
       isFirst = false;
       return replies;
     };
     try {
-      const result = await fill(staging, (commands) => send([...commands, ['PEXPIRE', staging, stagingTtlMs]]));
+      const result = await fill(staging, (commands) => send([...commands, ['PEXPIRE', staging, STAGING_TTL_MS]]));
       // Without this check, a lost staging key would let the next transaction delete the old copy and then fail.
       await send([]);
       const expiry = expiresAt === null ? ['PERSIST', key] : ['PEXPIREAT', key, expiresAt + (await this.#skewMs())];
@@ -109,7 +109,7 @@ export class KeyWriter {
       const sizeOf = (command: RedisCommand) =>
         command.reduce<number>((most, word) => Math.max(most, Buffer.isBuffer(word) ? word.length : 0), 0);
       const largest = commands.reduce((left, right) => (sizeOf(right) > sizeOf(left) ? right : left));
-      if (!(error instanceof RedisUnavailable) || sizeOf(largest) < bulkLimitBytesMin) throw error;
+      if (!(error instanceof RedisUnavailable) || sizeOf(largest) < BULK_LIMIT_BYTES_MIN) throw error;
       const key = String(stagedKey ?? largest[1]).slice(0, 100);
       throw new RedisUnavailable(
         this.#connection.address,
@@ -121,6 +121,6 @@ export class KeyWriter {
 }
 
 export function* commandsOf(key: Buffer, { type, args }: RedisValue): Generator<RedisCommand> {
-  for (let start = 0; start < args.length; start += argumentsMax)
-    yield [addCommands[type], key, ...args.slice(start, start + argumentsMax)];
+  for (let start = 0; start < args.length; start += ARGUMENTS_MAX)
+    yield [addCommands[type], key, ...args.slice(start, start + ARGUMENTS_MAX)];
 }

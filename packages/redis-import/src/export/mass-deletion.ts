@@ -5,9 +5,9 @@ import { databasesIn, tryIdOf } from '../scope.ts';
 import type { ExportContext } from './context.ts';
 
 /** The sample size per database. SCAN returns keys in hash order, so the first keys are a fair sample. */
-const sampledKeysMin = 1_000;
+const SAMPLED_KEYS_MIN = 1_000;
 /** Fewer deletions are suspicious only if no key stays. */
-const massDeletionMin = 10;
+const MASS_DELETION_MIN = 10;
 
 /** Describes the loss if the export would delete most selected keys of a database, as one from the wrong cluster would. */
 export async function findMassDeletion(
@@ -24,9 +24,9 @@ export async function findMassDeletion(
       const found = await Promise.all(ids.map((id) => reader.metadata(id)));
       examined += keys.length;
       missing += keys.length - found.filter((metadata) => metadata !== undefined).length;
-      if (examined >= sampledKeysMin) break;
+      if (examined >= SAMPLED_KEYS_MIN) break;
     }
-    if (2 * missing > examined && missing >= Math.min(massDeletionMin, examined))
+    if (2 * missing > examined && missing >= Math.min(MASS_DELETION_MIN, examined))
       losses.push(`${missing} of the ${examined} keys examined in database ${database}`);
   }
   if (losses.length === 0) return undefined;

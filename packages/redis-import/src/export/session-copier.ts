@@ -1,7 +1,7 @@
 /** Makes keys of the target equal to their sessions, one page at a time. */
 
 import { invalid, type ListItem, type SessionMetadata } from '@holdfast/protocol';
-import { databaseSign } from '@holdfast/redis/values';
+import { DATABASE_SIGN } from '@holdfast/redis/values';
 import { batches } from '../batches.ts';
 import type { RedisConnection } from '../redis/connection.ts';
 import { tryIdOf } from '../scope.ts';
@@ -17,12 +17,12 @@ type Located = RedisKey & { readonly id: string; readonly metadata: SessionMetad
 type Read = Located & { readonly content: Content };
 
 /** A larger session is read on its own. */
-const batchBytesMax = 1_048_576;
+const BATCH_BYTES_MAX = 1_048_576;
 const copiedTypes = new Set(['string', 'hash', 'set', 'list', 'zset', 'stream', 'none']);
 /** Checkpoints, locks and staging sessions. */
-const importRecord = new RegExp(`^${databaseSign}import(-lock|-staging)?:`);
-const conversion = 'native values converted to strings or sets';
-const sparedStreams = 'streams in Redis are left unchanged; --replace --replace-streams overwrites or deletes them';
+const importRecord = new RegExp(`^${DATABASE_SIGN}import(-lock|-staging)?:`);
+const CONVERSION = 'native values converted to strings or sets';
+const SPARED_STREAMS = 'streams in Redis are left unchanged; --replace --replace-streams overwrites or deletes them';
 const absent: Content = { kind: 'absent' };
 
 export class SessionCopier {
@@ -62,7 +62,7 @@ export class SessionCopier {
     }
     // A copy may have expired before the touch reached it.
     written.push(...(await this.#setExpiry(touched)));
-    for (const batch of batches(written, batchBytesMax, ({ metadata }) => metadata?.sizeBytes ?? 0))
+    for (const batch of batches(written, BATCH_BYTES_MAX, ({ metadata }) => metadata?.sizeBytes ?? 0))
       await this.#write(await Promise.all(batch.map((key) => this.#read(key))));
   }
 
@@ -80,7 +80,7 @@ export class SessionCopier {
     );
     const missing = found.filter(({ metadata }) => metadata === undefined);
     const spared = await streams.protectedAmong(this.#connection, missing);
-    if (spared.size > 0) warn(sparedStreams);
+    if (spared.size > 0) warn(SPARED_STREAMS);
     const stale = missing.flatMap((each) => (spared.has(each) ? [] : each.key));
     const types = await this.#connection.callAll(stale.map((key) => ['TYPE', key]));
     const isCopy = types.map((type) => copiedTypes.has(String(type)));
@@ -153,7 +153,7 @@ export class SessionCopier {
     const { streams, notes, warn } = this.#context;
     const candidates = reads.filter(({ content }) => content.kind === 'absent' || isStream(content));
     const spared = await streams.protectedAmong(this.#connection, candidates);
-    if (spared.size > 0) warn(sparedStreams);
+    if (spared.size > 0) warn(SPARED_STREAMS);
     for (const { database, key, metadata } of spared)
       notes.skipped.set(database, key, metadata && 'a stream in Redis, which only --replace-streams overwrites');
     return reads.filter((read) => !spared.has(read));
@@ -171,7 +171,7 @@ export class SessionCopier {
           return notes.converted.set(database, key, stream.lossesAfter(commands, await addPage(commands)));
         }
         const value = valueOfPage(kind, items);
-        if (value.isConverted) notes.converted.set(database, key, conversion);
+        if (value.isConverted) notes.converted.set(database, key, CONVERSION);
         await addPage([...commandsOf(staging, value)]);
       });
       if (first.kind === 'stream') await addPage([...stream.end(staging)]);
@@ -188,7 +188,7 @@ export class SessionCopier {
     const isLabeled = content.kind !== 'absent' && metadata !== undefined && hasLabels(metadata);
     skipped.set(database, key, content.kind === 'absent' ? content.skipReason : undefined);
     inexact.set(database, key, undefined);
-    converted.set(database, key, content.kind === 'value' && content.value.isConverted ? conversion : undefined);
+    converted.set(database, key, content.kind === 'value' && content.value.isConverted ? CONVERSION : undefined);
     unlabeled.set(database, key, isLabeled ? 'user, tags and lifetime dropped' : undefined);
   }
 

@@ -18,8 +18,8 @@ interface Counters {
 
 const flushCommands = new Set(['flushall', 'flushdb', 'swapdb']);
 const restarted = { writes: 0, flushes: 0, evictions: 0 };
-const unseenWrites = 'INFO commandstats of Redis does not show whether another client has written';
-const unseenEvictions = 'INFO stats of Redis does not show whether keys were evicted';
+const UNSEEN_WRITES = 'INFO commandstats of Redis does not show whether another client has written';
+const UNSEEN_EVICTIONS = 'INFO stats of Redis does not show whether keys were evicted';
 /** The fallback if COMMAND is unavailable. Any other command counts as a write, which errs toward stopping. */
 const harmlessCommands = new Set(
   `acl auth client cluster command config echo hello info latency memory module ping quit role select slowlog time
@@ -63,7 +63,7 @@ export class TargetGuard {
     this.hasForeignWrites ||= now.writes > last.writes + (last === restarted ? 0 : this.#sent);
     // The statistics were reset, or miss even the writes of the export.
     const isUncounted = now.writes < last.writes || (now.writes === 0 && this.#sent > 0);
-    if (isUncounted && last !== restarted) this.blindSpots.add(unseenWrites);
+    if (isUncounted && last !== restarted) this.blindSpots.add(UNSEEN_WRITES);
     [this.#last, this.#sent] = [now, 0];
     if (now.evictions > last.evictions)
       throw new RedisFull(`Redis at ${connection.address} is out of memory, and has evicted keys`);
@@ -100,8 +100,8 @@ export class TargetGuard {
     if (info === undefined) throw invalid(`Redis at ${connection.address} rejected INFO`, 'grant the Redis user +info');
     this.version = Number.parseFloat(info.get('redis_version') ?? '');
     const calls = callsOf(info);
-    if (calls.size === 0) this.blindSpots.add(unseenWrites);
-    if (!info.has('evicted_keys')) this.blindSpots.add(unseenEvictions);
+    if (calls.size === 0) this.blindSpots.add(UNSEEN_WRITES);
+    if (!info.has('evicted_keys')) this.blindSpots.add(UNSEEN_EVICTIONS);
     let [writes, flushes] = [0, 0];
     for (const [name, count] of calls) {
       if (flushCommands.has(name)) flushes += count;

@@ -13,8 +13,8 @@ export interface RedisAddress {
   readonly database: number | undefined;
 }
 
-const defaultPort = 6_379;
-const example =
+const DEFAULT_PORT = 6_379;
+const EXAMPLE =
   'write it as redis://HOST:PORT, redis://:PASSWORD@HOST:PORT/DATABASE, rediss://… or unix:///PATH?db=DATABASE';
 
 /** @throws {RequestError} VALIDATION; it does not repeat the URL, which may hold a password */
@@ -32,7 +32,7 @@ function parseTcpUrl(text: string): RedisAddress {
   const refusal = (problem: string): Error =>
     /^rediss?:\/\/.*[/?#].*@/i.test(text)
       ? invalid('the password in the Redis URL is not percent-encoded', 'write / as %2F, ? as %3F and # as %23')
-      : invalid(problem, example);
+      : invalid(problem, EXAMPLE);
   if (url === undefined || !/^rediss?:$/.test(url.protocol) || url.hostname === '') {
     throw refusal('invalid Redis URL');
   }
@@ -42,12 +42,12 @@ function parseTcpUrl(text: string): RedisAddress {
   for (const [name, value] of url.searchParams) {
     const wantsTls = /^(ssl|tls)$/.test(name) && !/^(false|0)$/i.test(value) && url.protocol === 'redis:';
     const selectsDatabase = /^(db|database)$/.test(name) && value !== path;
-    if (wantsTls || selectsDatabase) throw invalid(`the parameter ${name} of the Redis URL is not supported`, example);
+    if (wantsTls || selectsDatabase) throw invalid(`the parameter ${name} of the Redis URL is not supported`, EXAMPLE);
   }
   const decoded = (part: string) => (part === '' ? undefined : decode(part));
   return {
     host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
-    port: url.port === '' ? defaultPort : Number(url.port),
+    port: url.port === '' ? DEFAULT_PORT : Number(url.port),
     isEncrypted: url.protocol === 'rediss:',
     user: decoded(url.username),
     password: decoded(url.password),

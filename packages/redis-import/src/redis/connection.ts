@@ -19,13 +19,13 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
-const connectTimeoutMs = 10_000;
-const replyTimeoutMs = 60_000;
+const CONNECT_TIMEOUT_MS = 10_000;
+const REPLY_TIMEOUT_MS = 60_000;
 /** Below the shortest idle `timeout` that Redis can be configured with. */
-const keepAliveMs = 500;
-const busyRetryMs = 100;
+const KEEP_ALIVE_MS = 500;
+const BUSY_RETRY_MS = 100;
 /** Short arguments are joined as text, which is faster than three buffers for each. */
-const inlinedBytesMax = 1_024;
+const INLINED_BYTES_MAX = 1_024;
 
 interface ConnectionOptions {
   readonly tls: SecureContext | undefined;
@@ -51,12 +51,12 @@ export class RedisConnection {
     this.#keepAlive = setInterval(() => {
       // A failure surfaces with the next command. Even a denied PING resets the idle timer.
       if (this.#waiting.length === 0) this.#send([['PING']]).catch(() => {});
-    }, keepAliveMs);
+    }, KEEP_ALIVE_MS);
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     socket.on('error', (error) => this.#fail(problemOf(error)));
     socket.on('close', () => this.#fail('it closed the connection'));
     socket.on('timeout', () => {
-      if (this.#waiting.length > 0) this.#fail(`no reply for ${replyTimeoutMs / 1_000} s`);
+      if (this.#waiting.length > 0) this.#fail(`no reply for ${REPLY_TIMEOUT_MS / 1_000} s`);
     });
   }
 
@@ -82,15 +82,15 @@ export class RedisConnection {
 
   /** Sends idempotent commands, and repeats them while the server is busy. Other errors are returned as replies. */
   async pipeline(commands: readonly RedisCommand[]): Promise<RedisReply[]> {
-    for (let waitedMs = 0; ; waitedMs += busyRetryMs) {
+    for (let waitedMs = 0; ; waitedMs += BUSY_RETRY_MS) {
       const replies = await this.#send(commands);
       const busy = replies.find(
         (reply) => reply instanceof ReplyError && /^(BUSY|LOADING|MASTERDOWN) /.test(reply.message),
       );
       if (!(busy instanceof ReplyError)) return replies;
-      if (waitedMs >= replyTimeoutMs || busy.message.startsWith('MASTERDOWN'))
+      if (waitedMs >= REPLY_TIMEOUT_MS || busy.message.startsWith('MASTERDOWN'))
         throw new RedisUnavailable(this.address, busy.message);
-      await sleep(busyRetryMs);
+      await sleep(BUSY_RETRY_MS);
     }
   }
 
@@ -186,10 +186,10 @@ async function dial(
         ...(/^[\d.]+$|:/.test(host) ? {} : { servername: host }),
       })
     : connect(path === undefined ? { host, port, ...names.connectOptions, noDelay: true } : { path });
-  const signal = AbortSignal.timeout(connectTimeoutMs);
+  const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS);
   try {
     await once(socket, isEncrypted ? 'secureConnect' : 'connect', { signal });
-    return socket.setTimeout(replyTimeoutMs);
+    return socket.setTimeout(REPLY_TIMEOUT_MS);
   } catch (error) {
     socket.destroy();
     throw new RedisUnavailable(address, signal.aborted ? 'connection timed out' : problemOf(error));
@@ -204,7 +204,7 @@ function encode(commands: readonly RedisCommand[]): Buffer {
     for (const argument of command) {
       const bytes = Buffer.isBuffer(argument) ? argument : Buffer.from(String(argument));
       text += `$${bytes.length}\r\n`;
-      if (bytes.length <= inlinedBytesMax) text += `${bytes.toString('latin1')}\r\n`;
+      if (bytes.length <= INLINED_BYTES_MAX) text += `${bytes.toString('latin1')}\r\n`;
       else {
         parts.push(Buffer.from(text, 'latin1'), bytes);
         text = '\r\n';

@@ -12,7 +12,7 @@ export class Pushed {
   }
 }
 
-const lineEndBytes = 2;
+const LINE_END_BYTES = 2;
 
 /** Thrown internally when a reply extends beyond the buffered bytes. */
 const unfinished = new Error('incomplete reply');
@@ -88,20 +88,20 @@ export class ReplyReader {
     const end = this.#bytes.indexOf('\r\n', this.#at);
     if (end === -1) throw unfinished;
     const line = this.#bytes.toString('utf8', this.#at + 1, end);
-    this.#at = end + lineEndBytes;
+    this.#at = end + LINE_END_BYTES;
     return line;
   }
 
   #data(length: number): Buffer | null {
     if (length < 0) return null;
     const end = this.#at + length;
-    if (end + lineEndBytes > this.#bytes.length) {
+    if (end + LINE_END_BYTES > this.#bytes.length) {
       // Large values arrive in many chunks: wait for all of them.
-      this.#neededUpTo = end + lineEndBytes;
+      this.#neededUpTo = end + LINE_END_BYTES;
       throw unfinished;
     }
     const data = this.#bytes.subarray(this.#at, end);
-    this.#at = end + lineEndBytes;
+    this.#at = end + LINE_END_BYTES;
     return data;
   }
 

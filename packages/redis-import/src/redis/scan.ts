@@ -1,4 +1,4 @@
-import { pageSize } from '../migration.ts';
+import { PAGE_SIZE } from '../migration.ts';
 import type { RedisConnection } from './connection.ts';
 
 /** ElastiCache keeps this key for itself. */
@@ -10,7 +10,7 @@ export async function* scanKeys(connection: RedisConnection, prefix: Buffer): As
   const pattern = Buffer.from(`${escaped}*`, 'latin1');
   let cursor = '0';
   do {
-    const [next, keys] = (await connection.call(['SCAN', cursor, 'MATCH', pattern, 'COUNT', pageSize])) as [
+    const [next, keys] = (await connection.call(['SCAN', cursor, 'MATCH', pattern, 'COUNT', PAGE_SIZE])) as [
       Buffer,
       Buffer[],
     ];

@@ -17,7 +17,7 @@ export interface ServerState {
 }
 
 /** Bounds the probing of a proxy that accepts any database number. */
-const probedDatabasesMax = 1_024;
+const PROBED_DATABASES_MAX = 1_024;
 
 /** @throws {RequestError | RedisUnavailable} if the server does not hold a complete and current data set */
 export async function inspectServer(connection: RedisConnection): Promise<ServerState> {
@@ -86,7 +86,7 @@ export async function countKeys(
   }
   if (counts.size > 0) return counts;
   const probe = async () => {
-    const last = selected ?? probedDatabasesMax - 1;
+    const last = selected ?? PROBED_DATABASES_MAX - 1;
     for (let database = selected ?? 0; database <= last && (await connection.select(database)); database += 1) {
       const count = Number(await connection.call(['DBSIZE']));
       if (count > 0) counts.set(database, count);

@@ -1,6 +1,6 @@
 /** Collects changed keys through CLIENT TRACKING (Redis 6 and later). None is missed while the connection stays open. */
 import { ReplyError } from '@holdfast/redis/values';
-import { pendingMax } from '../migration.ts';
+import { PENDING_MAX } from '../migration.ts';
 import type { RedisConnection } from '../redis/connection.ts';
 import type { RedisReply } from '../redis/reply-reader.ts';
 
@@ -60,7 +60,7 @@ export class ChangeTracker {
   readonly onPush = ([kind, keys]: readonly RedisReply[]): void => {
     if (String(kind) !== 'invalidate' || this.needsFullSync) return;
     // FLUSHDB and FLUSHALL send no keys.
-    if (!Array.isArray(keys) || this.#pending.size + keys.length > pendingMax) {
+    if (!Array.isArray(keys) || this.#pending.size + keys.length > PENDING_MAX) {
       this.#pending.clear();
       this.needsFullSync = true;
       return;

@@ -4,7 +4,7 @@ import { type CollectionKind, type CollectionMember, isRequestError, legacyLimit
 import { encodeField, encodeText, encodeValue, fieldNameOf } from '@holdfast/redis/values';
 
 /** Larger collections become trees, as in the Redis port, because every lookup in an inline value decodes all members. */
-const inlineMembersMax = 128;
+const INLINE_MEMBERS_MAX = 128;
 const empty = new Uint8Array(0);
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
 
@@ -48,7 +48,7 @@ export class SourceCollection {
 
   /** One encoded value for a small hash or set, otherwise the collection itself. */
   get data(): Uint8Array | SourceCollection {
-    return (this.size <= inlineMembersMax ? this.toValue() : undefined) ?? this;
+    return (this.size <= INLINE_MEMBERS_MAX ? this.toValue() : undefined) ?? this;
   }
 
   #hash(): Uint8Array {

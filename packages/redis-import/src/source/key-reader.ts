@@ -35,13 +35,13 @@ export interface SourceClock {
 type Content = Pick<SourceKey, 'data' | 'skipReason'>;
 
 /** A larger value is a batch of its own. */
-const batchBytesMax = 256 * 1_024;
-const pageLengthMax = 5_000;
-const attemptsMax = 10;
+const BATCH_BYTES_MAX = 256 * 1_024;
+const PAGE_LENGTH_MAX = 5_000;
+const ATTEMPTS_MAX = 10;
 const tooLarge: Content = { skipReason: 'larger than 8 MiB' };
 export const collectionTooLarge: Content = { skipReason: 'over the size limit of collections' };
 const unreadableStream: Content = { skipReason: 'stream, which needs Redis 6 and +xinfo +xrange +xpending' };
-const noSuchKey = -2;
+const NO_SUCH_KEY = -2;
 
 export class KeyReader implements SourceClock {
   readonly hasExactExpiry: boolean;
@@ -76,7 +76,7 @@ export class KeyReader implements SourceClock {
     await this.#clock.synchronize();
     let remaining = keys;
     for (let attempt = 0; remaining.length > 0; attempt += 1) {
-      if (attempt === attemptsMax)
+      if (attempt === ATTEMPTS_MAX)
         throw new RedisUnavailable(this.#connection.address, `${remaining[0]} keeps changing type`);
       const sized = await measureKeys(this.#connection, remaining);
       // A string that keeps growing would always exceed its measured length.
@@ -84,7 +84,7 @@ export class KeyReader implements SourceClock {
       const unread = sized.filter((entry) => !isReadable(entry));
       if (unread.length > 0) yield unread.map(withoutValue);
       const changed: Buffer[] = [];
-      for (const batch of batches(sized.filter(isReadable), batchBytesMax, ({ bytes }) => bytes))
+      for (const batch of batches(sized.filter(isReadable), BATCH_BYTES_MAX, ({ bytes }) => bytes))
         yield await this.#readBatch(batch, changed);
       remaining = changed;
     }
@@ -99,7 +99,7 @@ export class KeyReader implements SourceClock {
     const contents = await Promise.all(batch.map((entry, i) => this.#content(entry, replies[2 * i] ?? null)));
     return batch.flatMap(({ key }, i): SourceKey[] => {
       const [content, expiry] = [contents[i], Number(replies[2 * i + 1])];
-      if (expiry === noSuchKey) return [{ key, expiresAt: null }];
+      if (expiry === NO_SUCH_KEY) return [{ key, expiresAt: null }];
       const expiresAt = expiry < 0 ? null : Math.min(baseMs + expiry, Number.MAX_SAFE_INTEGER);
       if (content !== undefined) return [{ key, expiresAt, ...content }];
       changed.push(key);
@@ -164,7 +164,7 @@ function withoutValue({ key, type, isTooLarge }: SizedKey): SourceKey {
 }
 
 function needsScan({ bytes }: SizedKey): boolean {
-  return bytes > batchBytesMax;
+  return bytes > BATCH_BYTES_MAX;
 }
 
 function readCommand(entry: SizedKey, cursor = '0'): RedisCommand {
@@ -184,7 +184,7 @@ function readCommand(entry: SizedKey, cursor = '0'): RedisCommand {
 
 function pageLength({ bytes, elements }: SizedKey): number {
   if (!Number.isFinite(bytes)) return 10;
-  return Math.min(pageLengthMax, Math.max(1, Math.floor((elements * batchBytesMax) / bytes)));
+  return Math.min(PAGE_LENGTH_MAX, Math.max(1, Math.floor((elements * BATCH_BYTES_MAX) / bytes)));
 }
 
 /** Returns the next cursor, which is an index in a list and '0' at the end, and the items. */

@@ -22,7 +22,7 @@ const countCommands: Readonly<Record<CollectionKind, string>> = {
   stream: 'XLEN',
 };
 /** Measuring every member of a large collection would block the source. */
-const samplesMax = 20_000;
+const SAMPLES_MAX = 20_000;
 
 export function isCollection(entry: SizedKey): entry is SizedKey & { readonly type: CollectionKind } {
   return Object.hasOwn(countCommands, entry.type);
@@ -31,7 +31,7 @@ export function isCollection(entry: SizedKey): entry is SizedKey & { readonly ty
 export async function measureKeys(
   connection: RedisConnection,
   keys: readonly Buffer[],
-  samples = samplesMax,
+  samples = SAMPLES_MAX,
 ): Promise<SizedKey[]> {
   const lengths = await connection.callAll(keys.map((key) => ['STRLEN', key]));
   const sized = keys.map((key, i): SizedKey => {

@@ -5,11 +5,11 @@ import {
   encodeStreamRow,
   formatStreamId,
   limits,
+  STREAM_ID_MAX,
+  STREAM_ROW_OVERHEAD_BYTES,
   type StreamId,
   type StreamRow,
-  streamIdMax,
   streamLimits,
-  streamRowOverheadBytes,
   tooLarge,
 } from '@holdfast/protocol';
 import { ReplyError } from '@holdfast/redis/values';
@@ -22,8 +22,8 @@ type Info = ReadonlyMap<string, RedisReply>;
 type Items = readonly (readonly RedisReply[])[];
 
 /** A larger stream is not kept in memory. It is read once to compare it, and again if it must be written. */
-export const keptBytesMax = 1_048_576;
-const pendingPageLength = 1_000;
+export const KEPT_BYTES_MAX = 1_048_576;
+const PENDING_PAGE_LENGTH = 1_000;
 
 /** Describes the stream and all its groups and consumers, but lists only one of their entries each. */
 export function describeStream(key: Buffer): RedisCommand {
@@ -61,8 +61,8 @@ export class SourceStream {
   /** @throws {RequestError} TOO_LARGE, or VALIDATION if the source denies a command */
   async load(): Promise<this> {
     const kept: CollectionMember[] = [];
-    for await (const member of this.#read()) if (this.sizeBytes <= keptBytesMax) kept.push(member);
-    if (this.sizeBytes <= keptBytesMax) this.#kept = kept;
+    for await (const member of this.#read()) if (this.sizeBytes <= KEPT_BYTES_MAX) kept.push(member);
+    if (this.sizeBytes <= KEPT_BYTES_MAX) this.#kept = kept;
     return this;
   }
 
@@ -77,7 +77,7 @@ export class SourceStream {
     this.sizeBytes = 0;
     for await (const row of this.#rows()) {
       const member = encodeStreamRow(row);
-      this.sizeBytes += member.name.length + member.value.length + streamRowOverheadBytes;
+      this.sizeBytes += member.name.length + member.value.length + STREAM_ROW_OVERHEAD_BYTES;
       checkLimit(this.sizeBytes, limits.collectionBytesMax);
       checkLimit(++count, limits.collectionMembersMax);
       checkLimit(member.value.length, streamLimits.entryBytesMax);
@@ -126,7 +126,7 @@ export class SourceStream {
       numbers.set(name.toString('latin1'), number);
       yield { type: 'consumer', group, name, number, seenAt, activeAt: activeAt < 0 ? null : activeAt };
     }
-    const range = (from: string) => ['XPENDING', this.#key, name, from, '+', pendingPageLength];
+    const range = (from: string) => ['XPENDING', this.#key, name, from, '+', PENDING_PAGE_LENGTH];
     for await (const page of this.#pages(Number(info.get('pel-count')), range)) {
       const nowMs = Math.round(this.#clock.nowMs);
       for (const [text, owner, idleMs, count] of page) {
@@ -147,7 +147,7 @@ export class SourceStream {
 
   /** Reads about `count` items that begin with an ID. It ends early if the key or group is gone. */
   async *#pages(count: number, commandFrom: (id: string) => RedisCommand): AsyncGenerator<Items> {
-    for (let from = 0n, left = count; left > 0 && from <= streamIdMax; ) {
+    for (let from = 0n, left = count; left > 0 && from <= STREAM_ID_MAX; ) {
       const command = commandFrom(formatStreamId(from));
       const page = await this.#connection.tryCall(command);
       if (page instanceof ReplyError && !/^(WRONGTYPE|NOGROUP) /.test(page.message))

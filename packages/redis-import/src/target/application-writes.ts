@@ -7,19 +7,19 @@ import {
   type EventCursor,
   invalid,
   isBefore,
+  RECOVERY_REVISION_GAP,
   RequestError,
-  recoveryRevisionGap,
   type SessionEvent,
 } from '@holdfast/protocol';
 import { type ClusterClient, currentPosition, ignoring, listSessions, requestOptions } from '../cluster-client.ts';
 import { covers, keyWithin, overlap, type Scope } from '../scope.ts';
 import { type Checkpoint, writeCheckpoint } from './checkpoints.ts';
-import { deletionTag, hasImportedExpiry, isUnmodified, isUnmodifiedCollection, markerOf } from './marker.ts';
+import { DELETION_TAG, hasImportedExpiry, isUnmodified, isUnmodifiedCollection, markerOf } from './marker.ts';
 
-const writtenMax = 100_000;
-const historyLost =
+const WRITTEN_MAX = 100_000;
+const HISTORY_LOST =
   "the cluster's event history is incomplete: keys that an application deleted there may be imported again";
-const usedOnBothSides =
+const USED_ON_BOTH_SIDES =
   'an application already writes these keys in Holdfast, so later changes to them in Redis, logouts included, are not ' +
   'copied: stop the instances that still use Redis';
 
@@ -56,12 +56,12 @@ export class ApplicationWrites {
   async poll(): Promise<void> {
     const { end, lost } = await this.#replay(this.position, (event) => {
       this.change ??= describe(event);
-      this.#warn(usedOnBothSides);
+      this.#warn(USED_ON_BOTH_SIDES);
       this.#written.add(event.id);
-      if (this.#written.size > writtenMax) throw alreadyInUse(this.change);
+      if (this.#written.size > WRITTEN_MAX) throw alreadyInUse(this.change);
     });
-    if (lost === 'changes') this.#warn(historyLost);
-    const isRecovered = end.revision - this.position.revision > recoveryRevisionGap / 2;
+    if (lost === 'changes') this.#warn(HISTORY_LOST);
+    const isRecovered = end.revision - this.position.revision > RECOVERY_REVISION_GAP / 2;
     this.position = end;
     if (isRecovered) {
       throw new RequestError({
@@ -97,7 +97,7 @@ export class ApplicationWrites {
       if (!isAmbiguous && keyWithin(scope, event.id) !== undefined) change ??= describe(event);
     });
     if (lost !== 'nothing') change ??= await this.#findModifiedSession(checkpoint);
-    if (lost === 'changes' && change === undefined) this.#warn(historyLost);
+    if (lost === 'changes' && change === undefined) this.#warn(HISTORY_LOST);
     return change;
   }
 
@@ -134,7 +134,7 @@ export class ApplicationWrites {
 
 function isApplicationWrite({ type, metadata }: SessionEvent): boolean {
   if ((type === 'create' || type === 'update') && isUnmodifiedCollection(metadata)) return false;
-  return type === 'create' ? !hasImportedExpiry(metadata) : type !== 'expire' && !metadata.tags.includes(deletionTag);
+  return type === 'create' ? !hasImportedExpiry(metadata) : type !== 'expire' && !metadata.tags.includes(DELETION_TAG);
 }
 
 function alreadyInUse(change: string): Error {

@@ -8,7 +8,7 @@ import {
   parseCursor,
   storeCommand,
 } from '@holdfast/protocol';
-import { databaseSign } from '@holdfast/redis/values';
+import { DATABASE_SIGN } from '@holdfast/redis/values';
 import { type ClusterClient, listSessions, requestOptions } from '../cluster-client.ts';
 import { decodeScope, encodeScope, type Scope, type StoredScope } from '../scope.ts';
 
@@ -39,15 +39,15 @@ interface Stored extends StoredScope {
   readonly change: string | null;
 }
 
-const idPrefix = `${databaseSign}import:`;
-const tag = 'redis-import-record';
+const ID_PREFIX = `${DATABASE_SIGN}import:`;
+const TAG = 'redis-import-record';
 
 /** Newest first. */
 export async function readCheckpoints(client: ClusterClient): Promise<Checkpoint[]> {
   const checkpoints: Checkpoint[] = [];
-  for await (const items of listSessions(client, { tag }, true)) {
+  for await (const items of listSessions(client, { tag: TAG }, true)) {
     for (const { id, data } of items) {
-      if (data === null || !id.startsWith(idPrefix)) continue;
+      if (data === null || !id.startsWith(ID_PREFIX)) continue;
       const { source, place, isOpen, change, ...scope } = decodeStored(data) as Stored;
       checkpoints.push({
         scope: decodeScope(scope),
@@ -63,9 +63,9 @@ export async function readCheckpoints(client: ClusterClient): Promise<Checkpoint
 
 export async function writeCheckpoint(client: ClusterClient, checkpoint: Checkpoint): Promise<void> {
   const { scope, source = null, position, isOpen, change = null } = checkpoint;
-  const id = idPrefix + hashOf(scope) + (source === null ? '' : `:${source.name}`);
+  const id = ID_PREFIX + hashOf(scope) + (source === null ? '' : `:${source.name}`);
   const stored: Stored = { ...encodeScope(scope), source, place: formatCursor(position), isOpen, change };
-  await client.execute<'store'>(storeCommand(id, encodeValue(stored), { tags: [tag] }), requestOptions);
+  await client.execute<'store'>(storeCommand(id, encodeValue(stored), { tags: [TAG] }), requestOptions);
 }
 
 /** Each legacy checkpoint counts as a source of its own. */

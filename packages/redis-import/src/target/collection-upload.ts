@@ -1,17 +1,17 @@
 /** Writes a collection in bounded steps. All but the last go to a staging session, so no reader sees a partial copy. */
 import { randomUUID } from 'node:crypto';
 import { type CollectionMember, isRequestError, RequestError, type RequestOf } from '@holdfast/protocol';
-import { databaseSign } from '@holdfast/redis/values';
+import { DATABASE_SIGN } from '@holdfast/redis/values';
 import { type ClusterClient, requestOptions } from '../cluster-client.ts';
 import type { SourceMembers } from '../source/key-reader.ts';
 
 type Load = RequestOf<'load-members'>;
 type Destination = Pick<Load, 'id' | 'ifRevision' | 'ttlMs' | 'tags'>;
 
-const stepMembersMax = 1_000;
-const stepBytesMax = 256 * 1_024;
+const STEP_MEMBERS_MAX = 1_000;
+const STEP_BYTES_MAX = 256 * 1_024;
 /** Each step renews this TTL, so the staging session expires only if the import stops. */
-const stagingTtlMs = 120_000;
+const STAGING_TTL_MS = 120_000;
 
 /**
  * @param destination called right before the last step
@@ -22,7 +22,7 @@ export async function uploadCollection(
   collection: SourceMembers,
   destination: () => Destination,
 ): Promise<boolean> {
-  const stagingId = `${databaseSign}import-staging:${randomUUID()}`;
+  const stagingId = `${DATABASE_SIGN}import-staging:${randomUUID()}`;
   let base: Load['base'] = null;
   let members: CollectionMember[] = [];
   let sizeBytes = 0;
@@ -34,11 +34,11 @@ export async function uploadCollection(
   try {
     for await (const member of collection.members()) {
       const memberBytes = member.name.length + member.value.length;
-      if (members.length === stepMembersMax || (members.length > 0 && sizeBytes + memberBytes > stepBytesMax)) {
+      if (members.length === STEP_MEMBERS_MAX || (members.length > 0 && sizeBytes + memberBytes > STEP_BYTES_MAX)) {
         const { revision } = await send({
           id: stagingId,
           ifRevision: base?.revision ?? null,
-          ttlMs: stagingTtlMs,
+          ttlMs: STAGING_TTL_MS,
           tags: [],
         });
         base = { id: stagingId, revision };

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decodeStored, encodeValue, invalid, isRequestError, storeCommand } from '@holdfast/protocol';
-import { databaseSign } from '@holdfast/redis/values';
+import { DATABASE_SIGN } from '@holdfast/redis/values';
 import { elapsed } from '../clocks.ts';
 import { type ClusterClient, listSessions, requestOptions } from '../cluster-client.ts';
 import { decodeScope, encodeScope, overlap, type Scope, type StoredScope } from '../scope.ts';
@@ -16,11 +16,11 @@ interface Stored extends StoredScope {
   readonly holder: string;
 }
 
-const idPrefix = `${databaseSign}import-lock:`;
-const tag = 'redis-import-lock';
-const ttlMs = 10_000;
-const renewalMs = 500;
-const pollMs = 100;
+const ID_PREFIX = `${DATABASE_SIGN}import-lock:`;
+const TAG = 'redis-import-lock';
+const TTL_MS = 10_000;
+const RENEWAL_MS = 500;
+const POLL_MS = 100;
 
 class LockExpired extends Error {
   override readonly name = 'LockExpired';
@@ -31,7 +31,7 @@ class LockExpired extends Error {
 
 export class ImportLock {
   readonly #client: ClusterClient;
-  readonly #id = idPrefix + randomUUID();
+  readonly #id = ID_PREFIX + randomUUID();
   #timer: NodeJS.Timeout | undefined;
   /** On the monotonic clock, counted from when the last successful renewal was sent. */
   #heldUntilMs = 0;
@@ -43,11 +43,11 @@ export class ImportLock {
   /** Waits for the lock of a killed import to expire. @throws {RequestError} VALIDATION if its holder is alive */
   async acquire(source: string, scope: Scope, onWait: (holder: string) => void): Promise<void> {
     const own: Stored = { ...encodeScope(scope), source, holder: `process ${process.pid} on ${hostname()}` };
-    const command = storeCommand(this.#id, encodeValue(own), { ttlMs, tags: [tag] });
+    const command = storeCommand(this.#id, encodeValue(own), { ttlMs: TTL_MS, tags: [TAG] });
     const sentMs = elapsed.nowMs();
     const { revision } = await this.#client.execute<'store'>(command, requestOptions);
-    this.#heldUntilMs = sentMs + ttlMs;
-    this.#timer ??= setInterval(() => this.#renew(), renewalMs);
+    this.#heldUntilMs = sentMs + TTL_MS;
+    this.#timer ??= setInterval(() => this.#renew(), RENEWAL_MS);
     const expiries = new Map<string, number | null>();
     for (;;) {
       const rival = await this.#findRival(source, scope, revision);
@@ -60,7 +60,7 @@ export class ImportLock {
         );
       }
       expiries.set(rival.id, rival.expiresAt);
-      await sleep(pollMs);
+      await sleep(POLL_MS);
     }
   }
 
@@ -73,14 +73,14 @@ export class ImportLock {
     if (this.#timer === undefined) return;
     clearInterval(this.#timer);
     this.#timer = undefined;
-    await this.#client.execute<'delete'>({ type: 'delete', ids: [this.#id] }, { timeoutMs: ttlMs }).catch(() => {});
+    await this.#client.execute<'delete'>({ type: 'delete', ids: [this.#id] }, { timeoutMs: TTL_MS }).catch(() => {});
   }
 
   async #renew(): Promise<void> {
     const sentMs = elapsed.nowMs();
     try {
-      await this.#client.execute<'touch'>({ type: 'touch', id: this.#id, ttlMs: null }, { timeoutMs: ttlMs });
-      this.#heldUntilMs = sentMs + ttlMs;
+      await this.#client.execute<'touch'>({ type: 'touch', id: this.#id, ttlMs: null }, { timeoutMs: TTL_MS });
+      this.#heldUntilMs = sentMs + TTL_MS;
     } catch (error) {
       if (isRequestError(error) && error.code === 'NOT_FOUND') this.#heldUntilMs = 0;
     }
@@ -91,9 +91,9 @@ export class ImportLock {
     scope: Scope,
     revision: number,
   ): Promise<{ id: string; holder: string; expiresAt: number | null } | undefined> {
-    for await (const items of listSessions(this.#client, { tag }, true)) {
+    for await (const items of listSessions(this.#client, { tag: TAG }, true)) {
       for (const { id, data, metadata } of items) {
-        if (data === null || !id.startsWith(idPrefix) || metadata.revision >= revision) continue;
+        if (data === null || !id.startsWith(ID_PREFIX) || metadata.revision >= revision) continue;
         const other = decodeStored(data) as Stored;
         if (other.source === source && overlap(decodeScope(other), scope))
           return { id, holder: other.holder, expiresAt: metadata.expiresAt };

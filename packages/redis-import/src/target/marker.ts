@@ -15,13 +15,13 @@ export interface Marker {
 }
 
 /** Set in the transaction that deletes a copy, so that the events show that an import deleted it. */
-export const deletionTag = 'redis-import-deletion';
+export const DELETION_TAG = 'redis-import-deletion';
 
 const format = /^redis-import:([\w-]{8}):(-|\w+):(-|\w+):([\w-]+)$/;
 const legacyFormat = /^redis-import:(-|\d+):([\w-]+)$/;
 /** Keeps the tag within 64 bytes. */
-const radix = 36;
-const legacyToleranceMs = 10_000;
+const RADIX = 36;
+const LEGACY_TOLERANCE_MS = 10_000;
 
 export function sourceIdOf(name: string): string {
   return createHash('sha1').update(name).digest('base64url').slice(0, 8);
@@ -33,14 +33,14 @@ export function digestOf(id: string, data: Uint8Array): string {
 }
 
 export function tagOf({ sourceId, expiresAt, ttlMs, digest }: Marker & { readonly sourceId: string }): string {
-  return `redis-import:${sourceId}:${expiresAt?.toString(radix) ?? '-'}:${ttlMs?.toString(radix) ?? '-'}:${digest}`;
+  return `redis-import:${sourceId}:${expiresAt?.toString(RADIX) ?? '-'}:${ttlMs?.toString(RADIX) ?? '-'}:${digest}`;
 }
 
 export function markerOf({ tags }: SessionMetadata): Marker | undefined {
   const tag = tags.find((each) => each.startsWith('redis-import:')) ?? '';
   const parse = (text: string, base: number) => (text === '-' ? null : Number.parseInt(text, base));
   const [, sourceId, expiry = '-', ttl = '-', digest] = format.exec(tag) ?? [];
-  if (digest !== undefined) return { sourceId, expiresAt: parse(expiry, radix), ttlMs: parse(ttl, radix), digest };
+  if (digest !== undefined) return { sourceId, expiresAt: parse(expiry, RADIX), ttlMs: parse(ttl, RADIX), digest };
   const [, legacyExpiry = '-', legacyDigest] = legacyFormat.exec(tag) ?? [];
   if (legacyDigest === undefined) return undefined;
   return { sourceId: undefined, expiresAt: parse(legacyExpiry, 10), ttlMs: null, digest: legacyDigest };
@@ -58,7 +58,7 @@ export function hasImportedExpiry(metadata: SessionMetadata): boolean {
   const countsFromCreation = expiresAt - createdAt === ttlMs;
   if (marker.sourceId !== undefined) return countsFromCreation && ttlMs === marker.ttlMs;
   // Legacy imports updated in place, which leaves only an approximate comparison.
-  return countsFromCreation || Math.abs(marker.expiresAt - expiresAt) <= legacyToleranceMs;
+  return countsFromCreation || Math.abs(marker.expiresAt - expiresAt) <= LEGACY_TOLERANCE_MS;
 }
 
 /** A collection can be too large to read back. The cluster tags it with the revision and expiry that it was given. */

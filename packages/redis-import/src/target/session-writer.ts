@@ -14,7 +14,7 @@ import type { Ownership } from '../ownership.ts';
 import { hasMembers, type SourceClock, type SourceKey, type SourceMembers } from '../source/key-reader.ts';
 import { uploadCollection } from './collection-upload.ts';
 import type { ImportLock } from './import-lock.ts';
-import { deletionTag, digestOf, isUnmodified, isUnmodifiedCollection, markerOf, tagOf } from './marker.ts';
+import { DELETION_TAG, digestOf, isUnmodified, isUnmodifiedCollection, markerOf, tagOf } from './marker.ts';
 
 /** `absent`: the key exists on neither side. `foreign`: the session came from another source. */
 export type WriteResult = Outcome | 'absent' | 'foreign';
@@ -22,7 +22,7 @@ export type WriteResult = Outcome | 'absent' | 'foreign';
 type CollectionKey = SourceKey & { readonly data: SourceMembers };
 
 /** A TTL starts when the write is applied. A copy that would outlive its key by more than this is rewritten. */
-const expiryLagMsMax = 3_000;
+const EXPIRY_LAG_MS_MAX = 3_000;
 
 export class SessionWriter {
   readonly #client: ClusterClient;
@@ -42,7 +42,8 @@ export class SessionWriter {
     const startedMs = this.#clock.nowMs;
     const isCreated = isProbablyNew && (await this.#create(id, key)) === 'created';
     const result = isCreated ? 'created' : await this.#reconcile(id, key, true);
-    if (key.expiresAt !== null && this.#clock.nowMs - startedMs > expiryLagMsMax) await this.#reconcile(id, key, false);
+    if (key.expiresAt !== null && this.#clock.nowMs - startedMs > EXPIRY_LAG_MS_MAX)
+      await this.#reconcile(id, key, false);
     // Read the session once: a quota may evict unread sessions with a TTL, but these belong to real users.
     if (key.expiresAt !== null && (result === 'created' || result === 'updated')) await this.#read(id);
     return result;
@@ -65,7 +66,7 @@ export class SessionWriter {
     }
     const result = await this.#replace(id, metadata, key);
     // The copy may have expired between the read and the write; otherwise an application changed it.
-    const hasExpired = metadata.expiresAt !== null && metadata.expiresAt <= this.#clusterNowMs + expiryLagMsMax;
+    const hasExpired = metadata.expiresAt !== null && metadata.expiresAt <= this.#clusterNowMs + EXPIRY_LAG_MS_MAX;
     return result ?? (hasExpired && mayCreate ? this.#create(id, key) : 'kept');
   }
 
@@ -89,7 +90,7 @@ export class SessionWriter {
     const store = this.#storeCommand(id, key);
     // The session is recreated, not updated: see `hasImportedExpiry`.
     const thenDo: TxnOperation[] = [
-      storeCommand(id, encodeValue(null), { ...(ttlMs !== null && { ttlMs }), tags: [deletionTag] }),
+      storeCommand(id, encodeValue(null), { ...(ttlMs !== null && { ttlMs }), tags: [DELETION_TAG] }),
       { type: 'delete', ids: [id] },
       ...(store === undefined ? [] : [store]),
     ];
@@ -138,7 +139,9 @@ export class SessionWriter {
     if (data === undefined || marker?.digest !== digestOf(id, contentOf(data))) return false;
     if (expiresAt === null || marker.expiresAt === null) return expiresAt === marker.expiresAt;
     const lagMs = (metadata.expiresAt ?? 0) - this.#clusterNowMs - (expiresAt - this.#clock.nowMs);
-    return lagMs <= expiryLagMsMax && Math.abs(marker.expiresAt - expiresAt) < (this.#clock.hasExactExpiry ? 1 : 1_000);
+    return (
+      lagMs <= EXPIRY_LAG_MS_MAX && Math.abs(marker.expiresAt - expiresAt) < (this.#clock.hasExactExpiry ? 1 : 1_000)
+    );
   }
 
   get #clusterNowMs(): number {

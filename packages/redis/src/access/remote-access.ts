@@ -21,7 +21,7 @@ import type { Caller, ClusterAccess, ReadPorts } from './cluster-access.ts';
 import { GetBatcher, type GetBatcherPorts } from './get-batcher.ts';
 
 /** How long a proxy waits for the sections that describe the cluster. INFO must also work during an outage. */
-const nodeWaitMs = 1_000;
+const NODE_WAIT_MS = 1_000;
 
 /** A proxy's pub/sub streams, one per token. */
 interface MessageStreams {
@@ -107,7 +107,7 @@ export class RemoteAccess implements ClusterAccess {
     const titles = ['Memory', 'Keyspace'].filter((title) => isWanted(title, args));
     const ofNode = await new Promise<string | undefined>((resolve) => {
       if (titles.length === 0) return resolve(undefined);
-      const timer = requester.service.clock.after(nodeWaitMs, () => resolve(undefined));
+      const timer = requester.service.clock.after(NODE_WAIT_MS, () => resolve(undefined));
       callOnNode({ requester, version: 2 }, ['info', ...titles])
         .then((reply) => resolve(linesOf(reply).slice(1, -1).join('\r\n')))
         .catch(() => resolve(undefined))

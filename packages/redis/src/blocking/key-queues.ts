@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { hashedLengthMax } from '@holdfast/protocol';
+import { HASHED_LENGTH_MAX } from '@holdfast/protocol';
 import type { BlockingPop } from '../commands/call.ts';
 
 /** The waiters for one key and type. */
@@ -62,5 +62,5 @@ export class KeyQueues<Waiter> {
 }
 
 function nameOf(id: string): string {
-  return id.length <= hashedLengthMax ? id : createHash('sha512').update(id).digest('base64');
+  return id.length <= HASHED_LENGTH_MAX ? id : createHash('sha512').update(id).digest('base64');
 }

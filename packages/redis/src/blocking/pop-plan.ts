@@ -1,6 +1,6 @@
 /** Chooses the waiters that attempt a pop: no more than there are elements, in the order of their arrival. */
 import { runBytes, runUnits } from '../execution/run-dispatcher.ts';
-import { otherType } from './queue-sizes.ts';
+import { OTHER_TYPE } from './queue-sizes.ts';
 import type { Waiter, WaitQueue } from './waiter.ts';
 
 export interface PopPlan {
@@ -22,7 +22,7 @@ export function planPops(sizes: ReadonlyMap<WaitQueue, number>, newcomers: reado
     const source = waiter.queues.find((queue) => {
       const size = left.get(queue) ?? 0;
       // As in Redis, a key of the wrong type fails a new command but does not wake a blocked one.
-      return size > 0 || (size === otherType && !waiter.isBlocked);
+      return size > 0 || (size === OTHER_TYPE && !waiter.isBlocked);
     });
     if (source === undefined) continue;
     const size = left.get(source) ?? 0;

@@ -9,7 +9,7 @@ import { databaseOf, keyOf } from '../values/ids.ts';
 import type { WaitQueue } from './waiter.ts';
 
 /** The size reported for a key of the wrong type. */
-export const otherType = -1;
+export const OTHER_TYPE = -1;
 
 type Execute = (requester: Requester, units: readonly Unit[]) => Promise<readonly Outcome[]>;
 
@@ -47,10 +47,10 @@ export async function countWith(
 export function sizeIn(view: StateView, { id, type }: WaitQueue): number {
   const found = view.read(id, false);
   if (found === null) return 0;
-  return found.collectionKind === type ? (view.read(id, true)?.collection?.size ?? 0) : otherType;
+  return found.collectionKind === type ? (view.read(id, true)?.collection?.size ?? 0) : OTHER_TYPE;
 }
 
 function sizeOfReply(reply: Reply): number {
-  if (!(reply instanceof EncodedReply) || isError(reply)) return otherType;
+  if (!(reply instanceof EncodedReply) || isError(reply)) return OTHER_TYPE;
   return Number(Buffer.from(reply.bytes).toString('latin1', 1));
 }

@@ -5,9 +5,9 @@ import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 import type { KeyQueue } from './key-queues.ts';
 
 /** Timers overflow after 24 days. */
-const timerMsMax = 86_400_000;
+const TIMER_MS_MAX = 86_400_000;
 /** The approximate memory of a waiter, and of each of its queue entries. */
-const overheadBytes = 512;
+const OVERHEAD_BYTES = 512;
 
 export type WaitQueue = KeyQueue<Waiter>;
 
@@ -50,7 +50,7 @@ export class Waiter {
   }
 
   get heldBytes(): number {
-    return 2 * this.request.sizeBytes + overheadBytes * (1 + this.queues.length);
+    return 2 * this.request.sizeBytes + OVERHEAD_BYTES * (1 + this.queues.length);
   }
 
   /** Ends the wait with this reply, or none, unless the waiter gets an element first. */
@@ -97,7 +97,7 @@ export class Waiter {
   }
 
   #timeOutAt(clock: Clock, untilMs: number): void {
-    this.#timer = clock.after(Math.min(untilMs - clock.monotonicMs(), timerMsMax), () => {
+    this.#timer = clock.after(Math.min(untilMs - clock.monotonicMs(), TIMER_MS_MAX), () => {
       if (clock.monotonicMs() < untilMs - 1) this.#timeOutAt(clock, untilMs);
       else this.unblock(nullList);
     });

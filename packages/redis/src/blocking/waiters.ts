@@ -8,7 +8,7 @@ import { EncodedReply, isError, nullList, type Reply } from '../protocol/reply.t
 import { KeyQueues } from './key-queues.ts';
 import { type PopRequest, Waiter, type WaitQueue } from './waiter.ts';
 
-const overloadPauseMs = 100;
+const OVERLOAD_PAUSE_MS = 100;
 
 /**
  * Blocking commands of one node. Waiting is local: the cluster sees only ordinary pops, which take effect at most once.
@@ -73,7 +73,8 @@ export abstract class Waiters implements ChangeListener {
       this.#isOverloaded = false;
       const { newcomers, queues } = this.#takeWork();
       await this.runRound(newcomers, queues);
-      if (this.#isOverloaded) await new Promise<void>((resolve) => this.#service.clock.after(overloadPauseMs, resolve));
+      if (this.#isOverloaded)
+        await new Promise<void>((resolve) => this.#service.clock.after(OVERLOAD_PAUSE_MS, resolve));
     }
     this.#isServing = false;
   }

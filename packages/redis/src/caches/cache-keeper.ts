@@ -4,7 +4,7 @@ import { problemOf } from '@holdfast/protocol';
 import type { CacheSettings } from '../settings.ts';
 import { type CacheNode, Evictor } from './evictor.ts';
 
-const intervalMs = 1_000;
+const INTERVAL_MS = 1_000;
 
 export class CacheKeeper {
   readonly #evictors: readonly Evictor[];
@@ -24,7 +24,7 @@ export class CacheKeeper {
   }
 
   #schedule(): void {
-    if (!this.#isStopped) this.#timer = this.#node.requester.service.clock.after(intervalMs, () => void this.#run());
+    if (!this.#isStopped) this.#timer = this.#node.requester.service.clock.after(INTERVAL_MS, () => void this.#run());
   }
 
   async #run(): Promise<void> {

@@ -10,12 +10,12 @@ import type { CacheSettings } from '../settings.ts';
 import { databaseOf, prefixOf } from '../values/ids.ts';
 
 /** Eviction shrinks a cache to this share of its limit. */
-const targetShare = 0.9;
+const TARGET_SHARE = 0.9;
 /** The pause between scans for idle keys is at least this share of the idle timeout, and this multiple of a scan's time. */
-const idleIntervalShare = 0.01;
-const idlePauseFactor = 20;
+const IDLE_INTERVAL_SHARE = 0.01;
+const IDLE_PAUSE_FACTOR = 20;
 /** Deletions are small, because other requests wait while one is applied. */
-const keysPerCommand = 250;
+const KEYS_PER_COMMAND = 250;
 
 export interface CacheNode {
   readonly requester: Requester;
@@ -57,7 +57,8 @@ export class Evictor {
     for await (const items of this.#unusedSince(startedMs - unusedMsMax)) {
       keys += await this.#delete(items.filter(({ metadata }) => metadata.expiresAt === null));
     }
-    this.#nextIdleScanMs = nowMs() + Math.max(idleIntervalShare * unusedMsMax, idlePauseFactor * (nowMs() - startedMs));
+    this.#nextIdleScanMs =
+      nowMs() + Math.max(IDLE_INTERVAL_SHARE * unusedMsMax, IDLE_PAUSE_FACTOR * (nowMs() - startedMs));
     this.#node.onEvicted?.(keys);
     if (keys > 0) report('debug', 'evicted idle cache keys', { database: this.#settings.database, keys });
   }
@@ -77,7 +78,7 @@ export class Evictor {
         weightOf: ({ id, metadata }) => id.length + metadata.sizeBytes,
         remove: (items) => this.#delete(items),
       },
-      (totalBytes) => (totalBytes > sizeBytesMax ? totalBytes - sizeBytesMax * targetShare : 0),
+      (totalBytes) => (totalBytes > sizeBytesMax ? totalBytes - sizeBytesMax * TARGET_SHARE : 0),
     );
     this.#node.onEvicted?.(keys);
     if (keys > 0) report('info', 'cache size limit exceeded; evicted least recently used keys', { database, keys });
@@ -104,7 +105,7 @@ export class Evictor {
     let count = 0;
     for (let at = 0; at < items.length; ) {
       const sessions = items
-        .slice(at, at + keysPerCommand)
+        .slice(at, at + KEYS_PER_COMMAND)
         .map(({ id, metadata }) => ({ id, revision: metadata.revision }));
       const { deleted, left } = await this.#node.requester.execute<'delete-unchanged'>({
         type: 'delete-unchanged',

@@ -8,16 +8,16 @@ export interface ScanPosition {
   readonly cursor: string | null;
 }
 
-const cacheBytesMax = 8 * 1_048_576;
-const overheadBytes = 256;
+const CACHE_BYTES_MAX = 8 * 1_048_576;
+const OVERHEAD_BYTES = 256;
 /** Cursors stay below 2^53, as some clients keep them in doubles. Those below 2^32 belong to scripts. */
-const cursorsPerNode = 2 ** 32;
+const CURSORS_PER_NODE = 2 ** 32;
 
 /** Maps the numbers that clients hold to positions. A node asks its peers about a number that it did not issue. */
 export class ScanCursors {
   readonly cache = new BoundedCache<number, ScanPosition>(
-    cacheBytesMax,
-    ({ cursor }) => overheadBytes + (cursor?.length ?? 0),
+    CACHE_BYTES_MAX,
+    ({ cursor }) => OVERHEAD_BYTES + (cursor?.length ?? 0),
   );
   readonly #peers: Peers;
   readonly #first: number;
@@ -26,12 +26,12 @@ export class ScanCursors {
   /** @param random in [0, 1) */
   constructor(peers: Peers, random: number) {
     this.#peers = peers;
-    this.#first = (Math.floor(random * 2 ** 20) + 1) * cursorsPerNode;
+    this.#first = (Math.floor(random * 2 ** 20) + 1) * CURSORS_PER_NODE;
   }
 
   /** Returns a new cursor, which is odd if the scan has started over. */
   issue(position: ScanPosition, hasRestarted: boolean): number {
-    const number = this.#first + ((2 * this.#issued++) % cursorsPerNode) + Number(hasRestarted);
+    const number = this.#first + ((2 * this.#issued++) % CURSORS_PER_NODE) + Number(hasRestarted);
     this.cache.set(number, position);
     return number;
   }

@@ -2,16 +2,16 @@ import { BoundedCache } from '../bounded-cache.ts';
 import { cachedText, shaOf } from '../lua/script-text.ts';
 import type { Peers } from './peers.ts';
 
-const cacheBytesMax = 16 * 1_048_576;
-const overheadBytes = 256;
-const shasPerRequest = 10_000;
+const CACHE_BYTES_MAX = 16 * 1_048_576;
+const OVERHEAD_BYTES = 256;
+const SHAS_PER_REQUEST = 10_000;
 
 function isSha(text: string): boolean {
   return /^[\da-f]{40}$/.test(text);
 }
 
 function newCache(): BoundedCache<string, Buffer> {
-  return new BoundedCache(cacheBytesMax, ({ length }) => length + overheadBytes);
+  return new BoundedCache(CACHE_BYTES_MAX, ({ length }) => length + OVERHEAD_BYTES);
 }
 
 /** Script texts by SHA-1, in memory. A node that lacks one fetches it from its peers. */
@@ -53,7 +53,7 @@ export class ScriptCache {
     const found = new Set(shas.filter((sha) => this.get(sha)));
     const missing = shas.filter((sha) => !found.has(sha) && isSha(sha));
     while (missing.length > 0) {
-      const wanted = missing.splice(-shasPerRequest);
+      const wanted = missing.splice(-SHAS_PER_REQUEST);
       await this.#peers.find(['has-scripts', wanted], (response) => {
         for (const sha of response.texts('shas')) found.add(sha);
         return wanted.every((sha) => found.has(sha));

@@ -8,7 +8,7 @@ import { ScriptCache } from './script-cache.ts';
 import { SubscriberCounts } from './subscriber-counts.ts';
 import { SubscriptionFeed } from './subscription-feed.ts';
 
-const repairIntervalMs = 1_000;
+const REPAIR_INTERVAL_MS = 1_000;
 
 /**
  * The state besides keys that makes the nodes act as one Redis server: scripts, SCAN cursors, messages and subscriber
@@ -50,7 +50,7 @@ export class SharedState {
 
   /** Periodically updates peers that have joined, restarted or failed. This also detects a silent peer's recovery. */
   start(clock: Clock): void {
-    this.#timer = clock.after(repairIntervalMs, () => this.start(clock));
+    this.#timer = clock.after(REPAIR_INTERVAL_MS, () => this.start(clock));
     this.backlog.trim(clock.monotonicMs());
     this.counts.forgetUnreachable();
     for (const [nodeId, feed] of this.#currentFeeds())

@@ -2,8 +2,8 @@ import type { Fields, Packed } from '@holdfast/protocol';
 import { type Channels, type SubscriptionKind, subscriptionKinds } from '../messages/channels.ts';
 import type { Request } from './peers.ts';
 
-const updateBytesMax = 262_144;
-const overheadBytes = 64;
+const UPDATE_BYTES_MAX = 262_144;
+const OVERHEAD_BYTES = 64;
 
 /** Sends this node's subscriber counts to one peer: first all of them, then the changes, one update at a time. */
 export class SubscriptionFeed {
@@ -74,13 +74,13 @@ export class SubscriptionFeed {
 
   #take(pending: { readonly kind: SubscriptionKind; readonly name: string }[]): Packed[] {
     const update: Packed[] = [];
-    for (let sizeBytes = 0; sizeBytes < updateBytesMax; ) {
+    for (let sizeBytes = 0; sizeBytes < UPDATE_BYTES_MAX; ) {
       const next = pending.pop();
       if (next === undefined) break;
       const groups = this.#channels[next.kind].audiences.get(next.name)?.groups ?? [];
       const packed = groups.flatMap(({ count, scope }) => [count, scope?.db ?? null, scope?.prefix ?? '']);
       update.push(next.kind, Buffer.from(next.name, 'latin1'), packed);
-      sizeBytes += next.name.length + overheadBytes * (1 + groups.length);
+      sizeBytes += next.name.length + OVERHEAD_BYTES * (1 + groups.length);
     }
     return update;
   }

@@ -1,11 +1,11 @@
 /** Commands on the bits of strings. Bit 0 is the highest of the first byte. A change stores the whole string again. */
 import { limits } from '@holdfast/protocol';
 import type { Keyspace } from '../execution/keyspace.ts';
-import { tooLong } from '../execution/problems.ts';
+import { TOO_LONG } from '../execution/problems.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, writesMembers } from './call.ts';
 import { workOf } from './collections/work-limit.ts';
-import { syntaxError } from './expiry-options.ts';
+import { SYNTAX_ERROR } from './expiry-options.ts';
 import { requireInteger } from './numbers-in-text.ts';
 
 /** One operation of BITFIELD. */
@@ -19,14 +19,14 @@ interface Field {
 }
 
 const empty = Buffer.alloc(0);
-const badOffset = 'ERR bit offset is not an integer or out of range';
-const badType = 'ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.';
+const BAD_OFFSET = 'ERR bit offset is not an integer or out of range';
+const BAD_TYPE = 'ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.';
 const fieldWords: Readonly<Record<string, number>> = { OVERFLOW: 2, GET: 3, SET: 4, INCRBY: 4 };
 const onesInByte = Uint8Array.from({ length: 256 }, (_, byte) => byte.toString(2).replaceAll('0', '').length);
 
 function offsetIn(digits: Buffer, unitBits = 1): number {
-  const offset = Number(requireInteger(digits, badOffset)) * unitBits;
-  if (offset < 0 || offset >= 2 ** 32) throw new ReplyError(badOffset);
+  const offset = Number(requireInteger(digits, BAD_OFFSET)) * unitBits;
+  if (offset < 0 || offset >= 2 ** 32) throw new ReplyError(BAD_OFFSET);
   return offset;
 }
 
@@ -42,7 +42,7 @@ function putBit(value: Buffer, offset: number, bit: number): void {
 /** Edits a copy of the value, padded to `bits` bits. An unchanged value is not written, so WATCH notices nothing. */
 function change(keyspace: Keyspace, id: string, bits: number, edit: (value: Buffer) => Reply): Reply {
   const before = keyspace.string(id) ?? empty;
-  if (bits > limits.valueBytesMax * 8) throw new ReplyError(tooLong);
+  if (bits > limits.valueBytesMax * 8) throw new ReplyError(TOO_LONG);
   const value = Buffer.concat([before], Math.max(before.length, Math.ceil(bits / 8)));
   const reply = edit(value);
   if (!value.equals(before)) keyspace.set(id, value);
@@ -68,7 +68,7 @@ function setbit(keyspace: Keyspace, call: Call): Reply {
 function rangeIn(keyspace: Keyspace, call: Call, at: number): [value: Buffer, from: number, to: number] {
   const given = call.args.length - at;
   const [start, end] = [given > 0 ? call.number(at) : 0, given > 1 ? call.number(at + 1) : -1];
-  if (given > 3 || (given === 3 && !/^(BYTE|BIT)$/.test(call.word(at + 2)))) throw new ReplyError(syntaxError);
+  if (given > 3 || (given === 3 && !/^(BYTE|BIT)$/.test(call.word(at + 2)))) throw new ReplyError(SYNTAX_ERROR);
   const value = keyspace.string(call.key) ?? empty;
   workOf(keyspace, call).step(value.length);
   const unitBits = call.word(at + 2) === 'BIT' ? 1 : 8;
@@ -111,7 +111,7 @@ function combine(words: Int32Array, operand: Int32Array, operator: string): void
 
 function bitop(keyspace: Keyspace, call: Call): Reply {
   const operator = call.word(1);
-  if (!/^(AND|OR|XOR|NOT)$/.test(operator)) throw new ReplyError(syntaxError);
+  if (!/^(AND|OR|XOR|NOT)$/.test(operator)) throw new ReplyError(SYNTAX_ERROR);
   if (operator === 'NOT' && call.keys.length > 2)
     throw new ReplyError('ERR BITOP NOT must be called with a single source key.');
   const work = workOf(keyspace, call);
@@ -137,7 +137,7 @@ function* fieldsIn(call: Call): Generator<Field> {
   for (let at = 2, words = 0; at < call.args.length; at += words) {
     const action = call.word(at);
     words = fieldWords[action] ?? Number.POSITIVE_INFINITY;
-    if (at + words > call.args.length) throw new ReplyError(syntaxError);
+    if (at + words > call.args.length) throw new ReplyError(SYNTAX_ERROR);
     if (action === 'OVERFLOW') {
       overflow = call.word(at + 1);
       if (!/^(WRAP|SAT|FAIL)$/.test(overflow)) throw new ReplyError('ERR Invalid OVERFLOW type specified');
@@ -145,7 +145,7 @@ function* fieldsIn(call: Call): Generator<Field> {
     }
     const [type, position] = [call.bytes(at + 1).toString('latin1'), call.bytes(at + 2)];
     const [isSigned, width] = [type.startsWith('i'), Number(type.slice(1))];
-    if (!/^[iu][1-9]\d?$/.test(type) || width > (isSigned ? 64 : 63)) throw new ReplyError(badType);
+    if (!/^[iu][1-9]\d?$/.test(type) || width > (isSigned ? 64 : 63)) throw new ReplyError(BAD_TYPE);
     const offset = position[0] === '#'.charCodeAt(0) ? offsetIn(position.subarray(1), width) : offsetIn(position);
     yield { action, isSigned, width, offset, overflow, operand: action === 'GET' ? 0n : call.integer(at + 3) };
   }

@@ -68,7 +68,7 @@ export const writesKey = { kind: 'keys', access: 'write', keys: firstKey } as co
 export const readsMembers = { ...readsKey, isLinear: true } as const;
 export const writesMembers = { ...writesKey, isLinear: true } as const;
 
-const quickArgumentsMax = 1_000;
+const QUICK_ARGUMENTS_MAX = 1_000;
 const nothing = Buffer.alloc(0);
 
 /** One invocation of a command, with its arguments and keys. */
@@ -108,7 +108,7 @@ export class Call {
 
   /** Potentially slow commands are followed by pauses, like scripts. See `pacing.ts`. */
   get mayBeSlow(): boolean {
-    return this.command.isLinear === true || (this.isRead && this.args.length > quickArgumentsMax);
+    return this.command.isLinear === true || (this.isRead && this.args.length > QUICK_ARGUMENTS_MAX);
   }
 
   /** Whether the keys exceed the limit of one atomic write. */

@@ -2,12 +2,12 @@
 import type { ClientSession } from '../connection/client-session.ts';
 import { MapReply, ok, type Reply, ReplyError, SetReply } from '../protocol/reply.ts';
 import { mayRedirect, type TrackingOptions } from '../tracking/client-tracker.ts';
-import { syntaxError } from './expiry-options.ts';
+import { SYNTAX_ERROR } from './expiry-options.ts';
 import { requireInteger } from './numbers-in-text.ts';
 
 /** Limits per connection. */
-const prefixesMax = 1_024;
-const prefixBytesMax = 1_024;
+const PREFIXES_MAX = 1_024;
+const PREFIX_BYTES_MAX = 1_024;
 
 interface Arguments {
   readonly flags: ReadonlySet<string>;
@@ -23,7 +23,7 @@ export function tracking(session: ClientSession, args: readonly Buffer[]): Reply
     tracking.disable(session);
     return ok;
   }
-  if (action !== 'on') throw new ReplyError(syntaxError);
+  if (action !== 'on') throw new ReplyError(SYNTAX_ERROR);
   const mode = modeOf(given, session.tracker?.options.mode);
   const own = session.tracker?.prefixes ?? [];
   checkPrefixes(given.prefixes, own);
@@ -49,8 +49,8 @@ function argumentsIn(session: ClientSession, args: readonly Buffer[]): Arguments
       continue;
     }
     const value = args[++at];
-    if (value !== undefined && option === 'prefix') prefixes.push(value.toString('latin1', 0, prefixBytesMax + 1));
-    else if (value === undefined || option !== 'redirect') throw new ReplyError(syntaxError);
+    if (value !== undefined && option === 'prefix') prefixes.push(value.toString('latin1', 0, PREFIX_BYTES_MAX + 1));
+    else if (value === undefined || option !== 'redirect') throw new ReplyError(SYNTAX_ERROR);
     else if (redirectId !== 0) throw new ReplyError('ERR A client can only redirect to a single other client');
     else redirectId = targetIn(session, value);
   }
@@ -80,9 +80,9 @@ function modeOf({ flags, prefixes }: Arguments, before: TrackingOptions['mode'] 
 }
 
 function checkPrefixes(added: readonly string[], own: readonly string[]): void {
-  if (added.length + own.length > prefixesMax || added.some(({ length }) => length > prefixBytesMax)) {
+  if (added.length + own.length > PREFIXES_MAX || added.some(({ length }) => length > PREFIX_BYTES_MAX)) {
     throw new ReplyError(
-      `ERR a connection can track ${prefixesMax} prefixes of up to ${prefixBytesMax} bytes: use fewer and shorter prefixes`,
+      `ERR a connection can track ${PREFIXES_MAX} prefixes of up to ${PREFIX_BYTES_MAX} bytes: use fewer and shorter prefixes`,
     );
   }
   for (const [at, prefix] of added.entries()) {
@@ -104,7 +104,7 @@ export function caching({ tracker }: ClientSession, args: readonly Buffer[]): Re
     );
   }
   const choice = String(args[2]).toUpperCase();
-  if (choice !== 'YES' && choice !== 'NO') throw new ReplyError(syntaxError);
+  if (choice !== 'YES' && choice !== 'NO') throw new ReplyError(SYNTAX_ERROR);
   const mode = choice === 'YES' ? 'optin' : 'optout';
   if (tracker.options.mode !== mode) {
     throw new ReplyError(

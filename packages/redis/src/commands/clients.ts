@@ -6,7 +6,7 @@ import { fitsArity, wrongArity } from './call.ts';
 import { caching, redirectIdOf, tracking, trackingFlags, trackingInfo } from './client-tracking.ts';
 import { nameIn } from './connection.ts';
 import type { ConnectionCommand } from './definition.ts';
-import { syntaxError } from './expiry-options.ts';
+import { SYNTAX_ERROR } from './expiry-options.ts';
 import { helpFor } from './help.ts';
 import { integerIn, requireInteger } from './numbers-in-text.ts';
 import { audit, maySeeClient } from './permissions.ts';
@@ -65,7 +65,7 @@ function setInfo(session: ClientSession, args: readonly Buffer[]): Reply {
 function setMaintNotifications(session: ClientSession, args: readonly Buffer[]): Reply {
   const words = args.slice(2).join(' ').toLowerCase();
   if (!/^(off|on( moving-endpoint-type (none|(in|ex)ternal-(ip|fqdn)))?)$/.test(words))
-    throw new ReplyError(syntaxError);
+    throw new ReplyError(SYNTAX_ERROR);
   session.moving = words === 'off' ? undefined : { wantsAddress: !words.endsWith('none'), database: session.database };
   return ok;
 }
@@ -89,7 +89,7 @@ function list({ port, requester }: ClientSession, args: readonly Buffer[]): Repl
   let sessions = [...port.sessions.values()].filter(({ principal }) => maySeeClient(requester.principal, principal));
   if (args.length > 2) {
     if (option === 'ID' && given.length > 0) sessions = sessions.filter(({ id }) => given.includes(String(id)));
-    else if (option !== 'TYPE' || given.length !== 1) throw new ReplyError(syntaxError);
+    else if (option !== 'TYPE' || given.length !== 1) throw new ReplyError(SYNTAX_ERROR);
     else sessions = sessions.filter((each) => typeOf(each) === given[0]?.toLowerCase());
   }
   return new VerbatimText(sessions.map((session) => `${lineOf(session)}\n`).join(''));
@@ -136,7 +136,7 @@ function kill(session: ClientSession, args: readonly Buffer[]): Reply {
     end(found, session);
     return ok;
   }
-  if (args.length % 2 === 1) throw new ReplyError(syntaxError);
+  if (args.length % 2 === 1) throw new ReplyError(SYNTAX_ERROR);
   let isSkipped = true;
   let killed = sessions;
   for (let at = 2; at < args.length; at += 2) {
@@ -149,7 +149,7 @@ function kill(session: ClientSession, args: readonly Buffer[]): Reply {
     else if (filter === 'TYPE') killed = killed.filter((each) => typeOf(each) === text);
     else if (filter === 'USER') killed = killed.filter((each) => userOf(each) === String(value));
     else if (filter === 'MAXAGE') killed = olderThan(value, killed);
-    else throw new ReplyError(syntaxError);
+    else throw new ReplyError(SYNTAX_ERROR);
   }
   const others = killed.filter((each) => !isSkipped || each !== session);
   for (const each of others) end(each, session);
@@ -171,7 +171,7 @@ function end(ended: ClientSession, session: ClientSession): void {
 }
 
 function unblock({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
-  if (args.length > 4) throw new ReplyError(syntaxError);
+  if (args.length > 4) throw new ReplyError(SYNTAX_ERROR);
   const reason = String(args[3] ?? 'timeout').toLowerCase();
   if (reason !== 'timeout' && reason !== 'error') {
     throw new ReplyError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR');

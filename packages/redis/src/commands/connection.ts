@@ -2,15 +2,15 @@
 
 import type { Requester } from '@holdfast/frontend';
 import type { ClientSession } from '../connection/client-session.ts';
-import { defaultUser } from '../connection/login.ts';
-import { isOnlyListening, noQuorum } from '../connection/refusal.ts';
+import { DEFAULT_USER } from '../connection/login.ts';
+import { isOnlyListening, NO_QUORUM } from '../connection/refusal.ts';
 import { MapReply, ok, type Reply, ReplyError, Status } from '../protocol/reply.ts';
-import { helloVersion } from '../protocol/version.ts';
+import { HELLO_VERSION } from '../protocol/version.ts';
 import { readableKeys } from '../tracking/client-tracker.ts';
-import { databasesMax } from '../values/ids.ts';
+import { DATABASES_MAX } from '../values/ids.ts';
 import { wrongArity } from './call.ts';
 import type { ConnectionCommand } from './definition.ts';
-import { syntaxError } from './expiry-options.ts';
+import { SYNTAX_ERROR } from './expiry-options.ts';
 import { requireInteger } from './numbers-in-text.ts';
 import { requireDatabase } from './permissions.ts';
 
@@ -21,7 +21,7 @@ function ping(session: ClientSession, args: readonly Buffer[]): Reply {
   if (isOnlyListening(session)) return ['pong', args[1] ?? ''];
   // Subscribers use PING as a keepalive, and messages need no quorum.
   const health = session.subscriptions > 0 ? 'ready' : session.port.backend.health();
-  if (health === 'no_quorum') throw new ReplyError(noQuorum);
+  if (health === 'no_quorum') throw new ReplyError(NO_QUORUM);
   if (health === 'not_ready') throw new ReplyError('LOADING this node is not ready');
   return args[1] ?? pong;
 }
@@ -32,7 +32,7 @@ export function databaseIn(requester: Requester, args: readonly Buffer[], at = 1
   if (BigInt.asIntN(32, database) !== database) {
     throw new ReplyError('ERR value is out of range, value must between -2147483648 and 2147483647');
   }
-  if (database < 0n || database >= BigInt(databasesMax)) throw new ReplyError('ERR DB index is out of range');
+  if (database < 0n || database >= BigInt(DATABASES_MAX)) throw new ReplyError('ERR DB index is out of range');
   requireDatabase(requester, String(args[0]).toLowerCase(), Number(database));
   return Number(database);
 }
@@ -50,8 +50,8 @@ async function auth(session: ClientSession, args: readonly Buffer[]): Promise<Re
 /** Parses AUTH's arguments. */
 export function loginIn(args: readonly Buffer[]): readonly [user: string, password: Buffer] {
   const [, first, second] = args;
-  if (first === undefined || args.length > 3) throw new ReplyError(syntaxError);
-  return second === undefined ? [defaultUser, first] : [String(first), second];
+  if (first === undefined || args.length > 3) throw new ReplyError(SYNTAX_ERROR);
+  return second === undefined ? [DEFAULT_USER, first] : [String(first), second];
 }
 
 interface Greeting {
@@ -92,7 +92,7 @@ async function hello(session: ClientSession, args: readonly Buffer[]): Promise<R
   session.version = version;
   const fields = {
     server: 'redis',
-    version: helloVersion,
+    version: HELLO_VERSION,
     proto: version,
     id: session.id,
     mode: 'standalone',

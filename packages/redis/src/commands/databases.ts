@@ -5,16 +5,16 @@ import { type FlushCommand, isRequestError, type ListItem, limits } from '@holdf
 import { isOwnFault } from '../execution/problems.ts';
 import { readView, writeEffects } from '../execution/requests.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
-import { databaseOf, databaseSign, keyOf } from '../values/ids.ts';
+import { DATABASE_SIGN, databaseOf, keyOf } from '../values/ids.ts';
 import type { Database, DatabaseCommand } from './definition.ts';
-import { syntaxError } from './expiry-options.ts';
+import { SYNTAX_ERROR } from './expiry-options.ts';
 import { allKeys, everything, keysIn, pagesOf, prefixesFor } from './key-search.ts';
 import { failAfter } from './many-keys.ts';
 import { audit, requireDatabase } from './permissions.ts';
 import { scan } from './scan.ts';
 
 /** Other requests wait while one batch of a flush is applied. */
-const flushBatchKeys = 500;
+const FLUSH_BATCH_KEYS = 500;
 
 function keys(database: Database, args: readonly Buffer[]): Promise<Reply> {
   return allKeys(database, { ...everything, ...(args[1] !== undefined && { pattern: args[1] }) });
@@ -38,7 +38,7 @@ async function dbsize(database: Database): Promise<number> {
     return (await state.totals(databaseOf, nowMs)).get(number)?.count ?? 0;
   }
   if (isUnscoped && number === 0) {
-    const [all, others] = await Promise.all([requester.count(), requester.count({ prefix: databaseSign })]);
+    const [all, others] = await Promise.all([requester.count(), requester.count({ prefix: DATABASE_SIGN })]);
     return all - others;
   }
   const counts = await Promise.all(prefixesFor(database, everything).map((prefix) => requester.count({ prefix })));
@@ -47,7 +47,7 @@ async function dbsize(database: Database): Promise<number> {
 
 /** Rejects unknown arguments: `FLUSHDB 3` must not flush the selected database. */
 export function checkFlush(args: readonly Buffer[]): void {
-  if (args.length > 1 && !/^a?sync$/i.test(args.slice(1).join(' '))) throw new ReplyError(syntaxError);
+  if (args.length > 1 && !/^a?sync$/i.test(args.slice(1).join(' '))) throw new ReplyError(SYNTAX_ERROR);
 }
 
 /** Keys that are created during the flush may survive it. */
@@ -106,7 +106,7 @@ function* batchesOf(items: readonly ListItem[]): Generator<string[]> {
   for (const item of items) {
     ids.push(item.id);
     sizeBytes += item.metadata.sizeBytes;
-    if (sizeBytes < limits.endedBytesPerCommandMax && ids.length < flushBatchKeys && item !== items.at(-1)) continue;
+    if (sizeBytes < limits.endedBytesPerCommandMax && ids.length < FLUSH_BATCH_KEYS && item !== items.at(-1)) continue;
     yield ids;
     ids = [];
     sizeBytes = 0;

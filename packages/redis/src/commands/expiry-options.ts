@@ -2,7 +2,7 @@
 import { limits, type StateView } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 import type { Call } from './call.ts';
-import { integerMax, integerMin } from './numbers-in-text.ts';
+import { INTEGER_MAX, INTEGER_MIN } from './numbers-in-text.ts';
 
 /** Seconds or milliseconds, either relative or as Unix time. */
 export interface TimeUnit {
@@ -26,7 +26,7 @@ type Now = Pick<StateView, 'nowMs' | 'wallOffsetMs'>;
 export function timeIn(call: Call, at: number, unit: TimeUnit, { nowMs, wallOffsetMs }: Now): number {
   const givenMs = call.integer(at) * BigInt(unit.ms);
   const timeMs = unit.isAbsolute ? givenMs : BigInt(Math.floor(nowMs + wallOffsetMs)) + givenMs;
-  if (givenMs < integerMin || timeMs > integerMax) throw invalidTime(call);
+  if (givenMs < INTEGER_MIN || timeMs > INTEGER_MAX) throw invalidTime(call);
   return Math.min(Number(givenMs) + (unit.isAbsolute ? -wallOffsetMs : nowMs), nowMs + limits.ttlMsMax);
 }
 
@@ -40,4 +40,4 @@ function invalidTime(call: Call): ReplyError {
   return new ReplyError(`ERR invalid expire time in '${call.command.name}' command`);
 }
 
-export const syntaxError = 'ERR syntax error';
+export const SYNTAX_ERROR = 'ERR syntax error';

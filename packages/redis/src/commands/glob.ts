@@ -3,31 +3,31 @@
 import { Abort } from '../execution/interruptions.ts';
 import { ReplyError } from '../protocol/reply.ts';
 
-const segmentBytesMax = 1_024;
+const SEGMENT_BYTES_MAX = 1_024;
 /** Matching blocks the node. This many steps take about 100 ms. */
-export const stepsMax = 20_000_000;
+export const STEPS_MAX = 20_000_000;
 /** The budget that each searched key adds. An ordinary pattern takes one or two steps per byte. */
-const stepsPerKey = 1_024;
-const stepsPerByte = 32;
-const star = 0x2a;
+const STEPS_PER_KEY = 1_024;
+const STEPS_PER_BYTE = 32;
+const STAR = 0x2a;
 const QUESTION_MARK = 0x3f;
-const open = 0x5b;
-const close = 0x5d;
-const backslash = 0x5c;
-const caret = 0x5e;
-const dash = 0x2d;
+const OPEN = 0x5b;
+const CLOSE = 0x5d;
+const BACKSLASH = 0x5c;
+const CARET = 0x5e;
+const DASH = 0x2d;
 
 /** Limits the segment after each star, because it is compared at every offset of a key. @throws {ReplyError} */
 export function checkPattern(pattern: Buffer): void {
   let starAt = Number.POSITIVE_INFINITY;
   let isInClass = false;
   for (let at = 0; at < pattern.length; at += 1) {
-    if (pattern[at] === backslash) at += 1;
-    else if (isInClass && pattern[at] !== close && pattern[at + 1] === dash) at += 2;
-    else if (pattern[at] === open || pattern[at] === close) isInClass = pattern[at] === open;
-    else if (pattern[at] === star && !isInClass) starAt = at;
-    if (at - starAt > segmentBytesMax) {
-      throw new ReplyError(`ERR pattern is too long: at most ${segmentBytesMax} bytes may follow each '*'`);
+    if (pattern[at] === BACKSLASH) at += 1;
+    else if (isInClass && pattern[at] !== CLOSE && pattern[at + 1] === DASH) at += 2;
+    else if (pattern[at] === OPEN || pattern[at] === CLOSE) isInClass = pattern[at] === OPEN;
+    else if (pattern[at] === STAR && !isInClass) starAt = at;
+    if (at - starAt > SEGMENT_BYTES_MAX) {
+      throw new ReplyError(`ERR pattern is too long: at most ${SEGMENT_BYTES_MAX} bytes may follow each '*'`);
     }
   }
 }
@@ -37,8 +37,8 @@ export function literalStart(pattern: Buffer): Buffer {
   const start: number[] = [];
   for (let at = 0; at < pattern.length; at += 1) {
     let byte = pattern[at] ?? 0;
-    if (byte === star || byte === QUESTION_MARK || byte === open) break;
-    if (byte === backslash && at + 1 < pattern.length) byte = pattern[++at] ?? 0;
+    if (byte === STAR || byte === QUESTION_MARK || byte === OPEN) break;
+    if (byte === BACKSLASH && at + 1 < pattern.length) byte = pattern[++at] ?? 0;
     start.push(byte);
   }
   return Buffer.from(start);
@@ -46,7 +46,7 @@ export function literalStart(pattern: Buffer): Buffer {
 
 /** Bounds the steps of one request. */
 export class MatchBudget {
-  #left = stepsMax;
+  #left = STEPS_MAX;
 
   /** @throws {Abort} */
   readonly spend = (steps: number): void => {
@@ -57,7 +57,7 @@ export class MatchBudget {
 
   /** Refills the budget for each key, so that a search may take time in proportion to its keys. @throws {Abort} */
   matchesKey(pattern: Buffer, key: Buffer): boolean {
-    this.#left = Math.min(stepsMax, this.#left + stepsPerKey + stepsPerByte * key.length);
+    this.#left = Math.min(STEPS_MAX, this.#left + STEPS_PER_KEY + STEPS_PER_BYTE * key.length);
     return matches(pattern, key, this.spend);
   }
 }
@@ -73,7 +73,7 @@ export function matches(pattern: Buffer, key: Buffer, spend?: (steps: number) =>
   let starAt = -1;
   let starKeyAt = 0;
   while (keyAt < key.length) {
-    if (pattern[at] === star) {
+    if (pattern[at] === STAR) {
       starAt = at++;
       starKeyAt = keyAt;
       continue;
@@ -90,7 +90,7 @@ export function matches(pattern: Buffer, key: Buffer, spend?: (steps: number) =>
     spentAt = at;
     keyAt = ++starKeyAt;
   }
-  while (pattern[at] === star) at += 1;
+  while (pattern[at] === STAR) at += 1;
   spend?.(1 + at - spentAt);
   return at >= pattern.length;
 }
@@ -99,18 +99,18 @@ export function matches(pattern: Buffer, key: Buffer, spend?: (steps: number) =>
 function endOfMatch(pattern: Buffer, at: number, byte: number): number {
   const sign = pattern[at];
   if (sign === QUESTION_MARK) return at + 1;
-  if (sign === open) return endOfClass(pattern, at + 1, byte);
-  const literal = sign === backslash && at + 1 < pattern.length ? at + 1 : at;
+  if (sign === OPEN) return endOfClass(pattern, at + 1, byte);
+  const literal = sign === BACKSLASH && at + 1 < pattern.length ? at + 1 : at;
   return pattern[literal] === byte ? literal + 1 : -(literal + 1);
 }
 
 function endOfClass(pattern: Buffer, from: number, byte: number): number {
-  const isNot = pattern[from] === caret;
+  const isNot = pattern[from] === CARET;
   let at = isNot ? from + 1 : from;
   let isIn = false;
-  while (at < pattern.length && pattern[at] !== close) {
-    if (pattern[at] === backslash && at + 1 < pattern.length) at += 1;
-    else if (pattern[at + 1] === dash && at + 2 < pattern.length) {
+  while (at < pattern.length && pattern[at] !== CLOSE) {
+    if (pattern[at] === BACKSLASH && at + 1 < pattern.length) at += 1;
+    else if (pattern[at + 1] === DASH && at + 2 < pattern.length) {
       const [left = 0, right = 0] = [pattern[at], pattern[at + 2]];
       if (byte >= Math.min(left, right) && byte <= Math.max(left, right)) isIn = true;
       at += 3;

@@ -7,7 +7,7 @@ import { keyOf, prefixesOf } from '../values/ids.ts';
 import type { Database } from './definition.ts';
 import { checkPattern, literalStart, MatchBudget } from './glob.ts';
 
-const pageSize = 1_000;
+const PAGE_SIZE = 1_000;
 
 export interface Search {
   readonly pattern: Buffer;
@@ -56,7 +56,7 @@ export async function* pagesOf(database: Database, search: Search): AsyncGenerat
   for (const prefix of prefixesFor(database, search)) {
     let cursor: string | null = null;
     do {
-      const page: Answers['list'] = await database.requester.list({ prefix }, { limit: pageSize, cursor, withData });
+      const page: Answers['list'] = await database.requester.list({ prefix }, { limit: PAGE_SIZE, cursor, withData });
       yield page.items;
       cursor = page.cursor;
     } while (cursor !== null);

@@ -7,7 +7,7 @@ import type { Call, KeyCommand } from './call.ts';
 import { readsKey, writesKey } from './call.ts';
 import { mapKeys, workOf } from './collections/work-limit.ts';
 import { databaseIn } from './connection.ts';
-import { syntaxError } from './expiry-options.ts';
+import { SYNTAX_ERROR } from './expiry-options.ts';
 import { helpFor } from './help.ts';
 import { deleteMany } from './many-keys.ts';
 import { object } from './object.ts';
@@ -56,7 +56,7 @@ function copy(keyspace: Keyspace, call: Call): Reply {
     if (call.word(at) === 'REPLACE') isReplace = true;
     else if (call.word(at) === 'DB' && at + 1 < call.args.length)
       database = databaseIn(call.requester, call.args, ++at);
-    else throw new ReplyError(syntaxError);
+    else throw new ReplyError(SYNTAX_ERROR);
   }
   const [from, to] = [call.key, destinationOf(call, database, call.bytes(2))];
   if (!keyspace.has(from) || (!isReplace && keyspace.has(to))) return 0;

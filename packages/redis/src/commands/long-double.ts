@@ -4,17 +4,17 @@ import { ReplyError } from '../protocol/reply.ts';
 /** A finite value is an exact fraction. */
 type LongDouble = { readonly numerator: bigint; readonly denominator: bigint } | 'infinite';
 
-const significandBits = 64;
-const exponentMax = 16_384;
-const exponentMin = -16_445;
-const decimals = 17;
-const textBytesMax = 5_119;
+const SIGNIFICAND_BITS = 64;
+const EXPONENT_MAX = 16_384;
+const EXPONENT_MIN = -16_445;
+const DECIMALS = 17;
+const TEXT_BYTES_MAX = 5_119;
 const decimal = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
 const hexadecimal = /^([+-]?)0x(?=\.?[\da-f])([\da-f]*)(?:\.([\da-f]*))?(?:p([+-]?\d+))?$/i;
 
 /** Undefined for text that is not a number, or is out of range. */
 export function parseLongDouble(bytes: Buffer): LongDouble | undefined {
-  if (bytes.length > textBytesMax) return undefined;
+  if (bytes.length > TEXT_BYTES_MAX) return undefined;
   const text = bytes.toString('latin1');
   if (/^[+-]?inf(?:inity)?$/i.test(text)) return 'infinite';
   const hex = hexadecimal.exec(text);
@@ -22,7 +22,7 @@ export function parseLongDouble(bytes: Buffer): LongDouble | undefined {
   if (whole === undefined) return undefined;
   const digits = BigInt(`${hex ? '0x' : ''}${whole}${fraction}`) * (sign === '-' ? -1n : 1n);
   const power = digits === 0n ? 0 : Number(exponent) - fraction.length * (hex ? 4 : 1);
-  if (Math.abs(power) > 3 * exponentMax) return undefined;
+  if (Math.abs(power) > 3 * EXPONENT_MAX) return undefined;
   const scale = (hex ? 2n : 10n) ** BigInt(Math.abs(power));
   return power < 0 ? nearest(digits, scale) : nearest(digits * scale, 1n);
 }
@@ -34,18 +34,18 @@ export function sumText(a: LongDouble, b: LongDouble): string {
       ? undefined
       : nearest(a.numerator * b.denominator + b.numerator * a.denominator, a.denominator * b.denominator);
   if (sum === undefined) throw new ReplyError('ERR increment would produce NaN or Infinity');
-  const scaled = divide(sum.numerator * 10n ** BigInt(decimals), sum.denominator);
-  const digits = String(abs(scaled)).padStart(decimals + 1, '0');
-  const fraction = `.${digits.slice(-decimals)}`.replace(/\.?0+$/, '');
-  return `${scaled < 0n ? '-' : ''}${digits.slice(0, -decimals)}${fraction}`;
+  const scaled = divide(sum.numerator * 10n ** BigInt(DECIMALS), sum.denominator);
+  const digits = String(abs(scaled)).padStart(DECIMALS + 1, '0');
+  const fraction = `.${digits.slice(-DECIMALS)}`.replace(/\.?0+$/, '');
+  return `${scaled < 0n ? '-' : ''}${digits.slice(0, -DECIMALS)}${fraction}`;
 }
 
 function nearest(numerator: bigint, denominator: bigint): Exclude<LongDouble, 'infinite'> | undefined {
   if (numerator === 0n) return { numerator, denominator: 1n };
   let exponent = abs(numerator).toString(2).length - denominator.toString(2).length;
   if (abs(numerator) >> BigInt(exponent) >= denominator) exponent += 1;
-  if (exponent > exponentMax || exponent < exponentMin) return undefined;
-  const shift = BigInt(significandBits - exponent);
+  if (exponent > EXPONENT_MAX || exponent < EXPONENT_MIN) return undefined;
+  const shift = BigInt(SIGNIFICAND_BITS - exponent);
   return shift > 0n
     ? { numerator: divide(numerator << shift, denominator), denominator: 1n << shift }
     : { numerator: divide(numerator, denominator << -shift) << -shift, denominator: 1n };

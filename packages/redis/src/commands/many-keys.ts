@@ -10,7 +10,7 @@ import { type Call, wrongArity } from './call.ts';
 type Store = ReturnType<typeof storeCommand>;
 
 /** Approximate size of the values in one step. */
-const stepBytesMax = 524_288;
+const STEP_BYTES_MAX = 524_288;
 
 export async function deleteMany({ requester, keys: ids }: Call): Promise<Reply> {
   let deleted = 0;
@@ -30,14 +30,14 @@ export async function setMany(call: Call): Promise<Reply> {
   for (const [i, id] of call.keys.entries()) values.set(id, call.bytes(2 + i * 2));
   // A value that is too long must not leave the command half done.
   for (const [id, bytes] of values)
-    if (bytes.length > stepBytesMax) checkCommand(storeCommand(id, encodeText(bytes), {}));
+    if (bytes.length > STEP_BYTES_MAX) checkCommand(storeCommand(id, encodeText(bytes), {}));
   // A node sheds a proxy's write that has queued too long, so retry it.
   const write = (): Promise<void> =>
     writeEffects(call.requester, step).catch((error) =>
       isRequestError(error) && isShed(error.failure) ? write() : failAfter(written)(error),
     );
   for (const [id, bytes] of values) {
-    if (step.length === limits.idsPerCommandMax || (step.length > 0 && stepBytes + bytes.length > stepBytesMax)) {
+    if (step.length === limits.idsPerCommandMax || (step.length > 0 && stepBytes + bytes.length > STEP_BYTES_MAX)) {
       await write();
       written += step.length;
       step = [];

@@ -5,9 +5,9 @@ import type { Caller } from '../access/cluster-access.ts';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Publication, SubscriptionKind } from '../messages/channels.ts';
 import { isAboutKeys } from '../messages/channels.ts';
-import { channelBytesMax, messageBytesMax } from '../protocol/limits.ts';
+import { CHANNEL_BYTES_MAX, MESSAGE_BYTES_MAX } from '../protocol/limits.ts';
 import { Push, type Reply, ReplyError } from '../protocol/reply.ts';
-import { invalidationChannel } from '../tracking/client-tracker.ts';
+import { INVALIDATION_CHANNEL } from '../tracking/client-tracker.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { checkPattern, MatchBudget } from './glob.ts';
 import { helpFor } from './help.ts';
@@ -17,8 +17,8 @@ const nothing = Buffer.alloc(0);
 const ofSubscribers = { kind: 'connection', isForSubscribers: true, isAlone: true } as const;
 
 function nameOf(bytes: Buffer): string {
-  if (bytes.length <= channelBytesMax) return bytes.toString('latin1');
-  throw new ReplyError(`ERR channel is too long: the limit is ${channelBytesMax} bytes`);
+  if (bytes.length <= CHANNEL_BYTES_MAX) return bytes.toString('latin1');
+  throw new ReplyError(`ERR channel is too long: the limit is ${CHANNEL_BYTES_MAX} bytes`);
 }
 
 function confirmation(session: ClientSession, verb: string, kind: SubscriptionKind, name?: string): readonly Reply[] {
@@ -35,7 +35,7 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
     const names = args.slice(1).map(nameOf);
     // Patterns, keyspace notifications and invalidations are authorized per message instead.
     for (const name of kind === 'patterns' ? [] : names) {
-      if (kind === 'shard' || (!isAboutKeys(name) && name !== invalidationChannel))
+      if (kind === 'shard' || (!isAboutKeys(name) && name !== INVALIDATION_CHANNEL))
         requireChannel(session.requester, verb, Buffer.from(name, 'latin1'));
     }
     if (kind === 'patterns') args.slice(1).forEach(checkPattern);
@@ -54,7 +54,7 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
   };
   // Keyspace subscriptions must wait for their watch to start, so they cannot overlap with other subscriptions.
   const group: ConnectionCommand['group'] = (args) =>
-    args.some((name) => isAboutKeys(name.toString('latin1', 0, channelBytesMax))) ? undefined : 'subscriptions';
+    args.some((name) => isAboutKeys(name.toString('latin1', 0, CHANNEL_BYTES_MAX))) ? undefined : 'subscriptions';
   return { ...ofSubscribers, name: verb, access: 'read', arity: -2, group, run };
 }
 
@@ -80,8 +80,8 @@ export function publicationIn(requester: Requester, database: number, args: read
   const verb = String(args[0]).toLowerCase();
   requireChannel(requester, verb, channel);
   nameOf(channel);
-  if (message.length > messageBytesMax)
-    throw new ReplyError(`ERR message is too long: the limit is ${messageBytesMax} bytes`);
+  if (message.length > MESSAGE_BYTES_MAX)
+    throw new ReplyError(`ERR message is too long: the limit is ${MESSAGE_BYTES_MAX} bytes`);
   return { channel, message, database: requester.principal.scope?.db ?? database, isSharded: verb === 'spublish' };
 }
 

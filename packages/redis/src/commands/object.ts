@@ -6,17 +6,18 @@ import { type Call, type KeyCommand, wrongArity } from './call.ts';
 import { helpFor } from './help.ts';
 import { integerIn } from './numbers-in-text.ts';
 
-const embeddedBytesMax = 44;
-const listpackBytesMax = 4_096;
+const EMBEDDED_BYTES_MAX = 44;
+const LISTPACK_BYTES_MAX = 4_096;
 const largeEncodings = { hash: 'hashtable', set: 'hashtable', list: 'quicklist', zset: 'skiplist' } as const;
 const help = ['ENCODING <key>: the closest Redis encoding.', 'REFCOUNT <key>: always 1.'];
 
 function encodingOf(keyspace: Keyspace, id: string, type: ValueType): string {
   if (type === 'stream') return type;
-  if (type !== 'string') return (keyspace.valueBytes(id) ?? 0) <= listpackBytesMax ? 'listpack' : largeEncodings[type];
+  if (type !== 'string')
+    return (keyspace.valueBytes(id) ?? 0) <= LISTPACK_BYTES_MAX ? 'listpack' : largeEncodings[type];
   const value = keyspace.string(id) ?? Buffer.alloc(0);
   if (integerIn(value) !== undefined) return 'int';
-  return value.length <= embeddedBytesMax ? 'embstr' : 'raw';
+  return value.length <= EMBEDDED_BYTES_MAX ? 'embstr' : 'raw';
 }
 
 function run(keyspace: Keyspace, call: Call): Reply {

@@ -2,7 +2,7 @@ import { isRequestError, limits } from '@holdfast/protocol';
 import type { ScanPosition } from '../cluster/scan-cursors.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Database } from './definition.ts';
-import { syntaxError } from './expiry-options.ts';
+import { SYNTAX_ERROR } from './expiry-options.ts';
 import { allKeys, everything, keysIn, ofType, prefixesFor, type Search } from './key-search.ts';
 import { requireInteger } from './numbers-in-text.ts';
 
@@ -16,12 +16,12 @@ export function optionsIn(args: readonly Buffer[], subject: 'keys' | 'members' =
   for (let at = subject === 'keys' ? 2 : 3; at < args.length; at += 2) {
     const value = args[at + 1];
     const option = String(args[at]).toUpperCase();
-    if (value === undefined) throw new ReplyError(syntaxError);
+    if (value === undefined) throw new ReplyError(SYNTAX_ERROR);
     if (option === 'MATCH') options.pattern = value;
     else if (option === 'TYPE' && subject === 'keys') options.type = String(value).toLowerCase();
     else if (option === 'COUNT') options.count = Number(requireInteger(value));
-    else throw new ReplyError(syntaxError);
-    if (options.count < 1) throw new ReplyError(syntaxError);
+    else throw new ReplyError(SYNTAX_ERROR);
+    if (options.count < 1) throw new ReplyError(SYNTAX_ERROR);
   }
   return options;
 }

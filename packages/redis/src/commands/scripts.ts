@@ -18,9 +18,9 @@ import { countedKeys, idsOfKeys } from './key-positions.ts';
 import { audit, mayUseChannel } from './permissions.ts';
 import { scriptCaller } from './script-calls.ts';
 
-export const scriptBytesMax = 262_144;
+export const SCRIPT_BYTES_MAX = 262_144;
 
-const noScript = 'NOSCRIPT No matching script. Please use EVAL.';
+const NO_SCRIPT = 'NOSCRIPT No matching script. Please use EVAL.';
 
 /** The scripts of a transaction share one time limit. */
 const timeLimits = new WeakMap<Keyspace, TimeLimit>();
@@ -38,7 +38,7 @@ function keyCountOf(call: Call): number {
 function bindText(args: readonly Buffer[], session: ClientSession): readonly Buffer[] | Promise<readonly Buffer[]> {
   const { scripts } = session.port.shared;
   const source = args[1] ?? Buffer.alloc(0);
-  if (source.length > scriptBytesMax) return args;
+  if (source.length > SCRIPT_BYTES_MAX) return args;
   const cached = scripts.get(shaOf(source));
   if (cached !== undefined) return args.with(1, cached);
   return compile(source, session)
@@ -90,7 +90,7 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
   const evaluate: KeyCommand['run'] = (keyspace, call) => run(call.bytes(1), keyspace, call, commandOf);
   const evaluateUnknown: KeyCommand['run'] = (_, call) => {
     keyCountOf(call);
-    throw new ReplyError(noScript);
+    throw new ReplyError(NO_SCRIPT);
   };
   return [
     { kind: 'keys', name: 'eval', arity: -3, ...keys, bind: bindText, access: 'write', run: evaluate },
@@ -123,8 +123,8 @@ function compile(source: Buffer, { requester }: Caller): Promise<unknown> {
 
 /** Returns the script's flags. */
 function check(source: Buffer): readonly string[] | undefined {
-  if (source.length > scriptBytesMax) {
-    throw new ReplyError(`ERR script is too long: the limit is ${scriptBytesMax} bytes; pass data as arguments`);
+  if (source.length > SCRIPT_BYTES_MAX) {
+    throw new ReplyError(`ERR script is too long: the limit is ${SCRIPT_BYTES_MAX} bytes; pass data as arguments`);
   }
   return flagsOf(source);
 }

@@ -9,20 +9,20 @@ import type { Caller } from '../access/cluster-access.ts';
 import type { ClientSession, PortContext } from '../connection/client-session.ts';
 import type { SubscriptionKind } from '../messages/channels.ts';
 import { type Reply, VerbatimText } from '../protocol/reply.ts';
-import { redisVersion } from '../protocol/version.ts';
-import { databasesMax } from '../values/ids.ts';
+import { REDIS_VERSION } from '../protocol/version.ts';
+import { DATABASES_MAX } from '../values/ids.ts';
 
 /**
  * A node counts its keys once after loading a state. Clients send a plain INFO when they connect, so that form omits
  * the keyspace section rather than wait longer than this.
  */
-const keyspaceWaitMs = 100;
+const KEYSPACE_WAIT_MS = 100;
 
 type Fields = Readonly<Record<string, string | number>>;
 
 const sections: Readonly<Record<string, (port: PortContext, gauges: Gauges) => Fields>> = {
   Server: (port) => ({
-    redis_version: redisVersion,
+    redis_version: REDIS_VERSION,
     redis_mode: 'standalone',
     server_name: 'holdfast',
     os: `${process.platform} ${release()} ${process.arch}`,
@@ -169,7 +169,7 @@ export async function infoOnNode(
 ): Promise<string> {
   const wanted = wantsKeyspace(requester, args);
   if (wanted === 'requested') await port.countKeys();
-  else if (wanted === 'default') await Promise.race([port.countKeys(), sleep(keyspaceWaitMs)]);
+  else if (wanted === 'default') await Promise.race([port.countKeys(), sleep(KEYSPACE_WAIT_MS)]);
   return ownText();
 }
 
@@ -187,7 +187,7 @@ export function infoText(port: PortContext, requester: Requester, args: readonly
 
 function keyspaceFields(databases: ReadonlyMap<number, GroupTotals>, nowMs: number): Fields {
   const fields: Record<string, string> = {};
-  for (let database = 0; database < databasesMax; database += 1) {
+  for (let database = 0; database < DATABASES_MAX; database += 1) {
     const totals = databases.get(database);
     if (totals === undefined) continue;
     const ttlMs = Math.max(0, Math.round(totals.meanExpiresAt - nowMs));

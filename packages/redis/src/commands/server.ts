@@ -1,10 +1,10 @@
 /** Commands about the node. Most Redis settings correspond to start options here. */
 
-import { slowEntriesMax } from '@holdfast/monitoring';
+import { SLOW_ENTRIES_MAX } from '@holdfast/monitoring';
 import type { ClientSession } from '../connection/client-session.ts';
 import { eventFlagsIn } from '../messages/key-events.ts';
 import { MapReply, ok, type Reply, ReplyError } from '../protocol/reply.ts';
-import { databasesMax } from '../values/ids.ts';
+import { DATABASES_MAX } from '../values/ids.ts';
 import { wrongArity } from './call.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { MatchBudget, matches } from './glob.ts';
@@ -14,15 +14,15 @@ import { info, maxMemoryBytes } from './server-info.ts';
 
 const settings: Readonly<Record<string, string>> = {
   appendonly: 'yes',
-  databases: String(databasesMax),
+  databases: String(DATABASES_MAX),
   maxmemory: '0',
   'maxmemory-policy': 'noeviction',
   'replica-read-only': 'yes',
   save: '',
 };
 
-const eventsSetting = 'notify-keyspace-events';
-const trackingSetting = 'tracking-table-max-keys';
+const EVENTS_SETTING = 'notify-keyspace-events';
+const TRACKING_SETTING = 'tracking-table-max-keys';
 
 /** Settings for Redis's internal encodings, which CONFIG SET accepts and ignores. */
 const layout = /^((hash|list|set|stream|zset)-max-[a-z-]+|list-compress-depth)$/i;
@@ -38,13 +38,13 @@ function config({ port, requester }: ClientSession, args: readonly Buffer[]): Re
     timeout: String(idleTimeout.seconds),
     maxmemory: String(maxMemoryBytes(meters)),
     'slowlog-log-slower-than': String(Math.round(meters.requests.slowLog.executionMs * 1_000)),
-    'slowlog-max-len': String(slowEntriesMax),
-    [trackingSetting]: String(tracking.table.keysMax),
+    'slowlog-max-len': String(SLOW_ENTRIES_MAX),
+    [TRACKING_SETTING]: String(tracking.table.keysMax),
   };
   if (subcommand === 'get' && args.length > 2) {
     const patterns = args.slice(2).map((pattern) => Buffer.from(String(pattern).toLowerCase()));
     const { spend } = new MatchBudget();
-    const found = Object.entries({ ...current, [eventsSetting]: keyEvents.flags }).filter(([name]) => {
+    const found = Object.entries({ ...current, [EVENTS_SETTING]: keyEvents.flags }).filter(([name]) => {
       const bytes = Buffer.from(name);
       return patterns.some((pattern) => matches(pattern, bytes, spend));
     });
@@ -57,8 +57,8 @@ function config({ port, requester }: ClientSession, args: readonly Buffer[]): Re
   let { seconds } = idleTimeout;
   for (let at = 2; at < args.length; at += 2) {
     const [name, value] = [String(args[at]).toLowerCase(), String(args[at + 1])];
-    if (name === eventsSetting) flags = eventFlagsIn(value);
-    else if (name === trackingSetting) keysMax = countIn(name, value);
+    if (name === EVENTS_SETTING) flags = eventFlagsIn(value);
+    else if (name === TRACKING_SETTING) keysMax = countIn(name, value);
     else if (name === 'timeout') seconds = countIn(name, value);
     else if (!layout.test(name) && settings[name] !== value && current[name] !== value) {
       throw new ReplyError(
@@ -66,9 +66,9 @@ function config({ port, requester }: ClientSession, args: readonly Buffer[]): Re
       );
     }
   }
-  const limit = keysMax === undefined ? '' : ` ${trackingSetting}=${keysMax}`;
+  const limit = keysMax === undefined ? '' : ` ${TRACKING_SETTING}=${keysMax}`;
   const timeout = seconds === idleTimeout.seconds ? '' : ` timeout=${seconds}`;
-  audit(requester, 'config|set', `${eventsSetting}=${flags}${limit}${timeout}`);
+  audit(requester, 'config|set', `${EVENTS_SETTING}=${flags}${limit}${timeout}`);
   idleTimeout.seconds = seconds;
   idleTimeout.schedule();
   keyEvents.flags = flags;

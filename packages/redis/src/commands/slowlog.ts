@@ -7,7 +7,7 @@ import type { ConnectionCommand } from './definition.ts';
 import { helpFor } from './help.ts';
 import { integerIn } from './numbers-in-text.ts';
 
-const defaultCount = 10;
+const DEFAULT_COUNT = 10;
 const help = [
   'GET [<count>]',
   '    Return the newest <count> entries of all nodes and protocols (default: 10, -1 means all).',
@@ -25,7 +25,7 @@ async function run({ requester, port }: ClientSession, args: readonly Buffer[]):
   if (args.length > (subcommand === 'get' ? 3 : 2)) throw wrongArity(`slowlog|${subcommand}`);
   if (subcommand === 'len') return (await read(0)).total;
   if (subcommand === 'reset') return read(0, true).then(() => ok);
-  const count = args[2] === undefined ? defaultCount : Number(integerIn(args[2]));
+  const count = args[2] === undefined ? DEFAULT_COUNT : Number(integerIn(args[2]));
   if (!(count >= -1)) throw new ReplyError('ERR count should be greater than or equal to -1');
   // Read all entries, because those beyond the count must be numbered too.
   const entries = port.slowLogNumbers.renumber((await read(Number.MAX_SAFE_INTEGER)).entries);

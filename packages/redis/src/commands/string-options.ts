@@ -2,8 +2,8 @@
 import type { Keyspace } from '../execution/keyspace.ts';
 import { ReplyError } from '../protocol/reply.ts';
 import type { Call } from './call.ts';
-import { positiveTimeIn, syntaxError, type TimeUnit, units } from './expiry-options.ts';
-import { unsupportedDigests } from './unsupported.ts';
+import { positiveTimeIn, SYNTAX_ERROR, type TimeUnit, units } from './expiry-options.ts';
+import { UNSUPPORTED_DIGESTS } from './unsupported.ts';
 
 /** The options that a command accepts. The options of one group exclude each other. */
 export type OptionGroups = readonly (readonly string[])[];
@@ -25,17 +25,17 @@ export class StringOptions {
       const word = call.word(at);
       const group = groups.find((each) => each.includes(word));
       if (group === undefined || group.some((other) => other !== word && this.has(other)))
-        throw new ReplyError(syntaxError);
+        throw new ReplyError(SYNTAX_ERROR);
       this.#words.add(word);
       const unit = (units as Readonly<Record<string, TimeUnit>>)[word];
       if (unit === undefined && !comparisonWords.includes(word)) continue;
       at += 1;
-      if (at >= call.args.length) throw new ReplyError(syntaxError);
+      if (at >= call.args.length) throw new ReplyError(SYNTAX_ERROR);
       if (unit !== undefined) expiry = { unit, at };
       else if (this.#operand === undefined) this.#operand = call.bytes(at);
-      else throw new ReplyError(syntaxError);
+      else throw new ReplyError(SYNTAX_ERROR);
     }
-    if (this.has('IFDEQ') || this.has('IFDNE')) throw new ReplyError(`${syntaxError} ${unsupportedDigests}`);
+    if (this.has('IFDEQ') || this.has('IFDNE')) throw new ReplyError(`${SYNTAX_ERROR} ${UNSUPPORTED_DIGESTS}`);
     if (expiry !== undefined) this.expiresAt = positiveTimeIn(call, expiry.at, expiry.unit, keyspace.view);
     else this.expiresAt = this.has('KEEPTTL') ? undefined : null;
   }

@@ -1,17 +1,17 @@
 import { limits, textAt } from '@holdfast/protocol';
 import type { Keyspace } from '../execution/keyspace.ts';
-import { tooLong } from '../execution/problems.ts';
+import { TOO_LONG } from '../execution/problems.ts';
 import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
 import { type Call, type KeyCommand, readsKey, writesKey, wrongArity } from './call.ts';
 import { mapKeys } from './collections/work-limit.ts';
-import { positiveTimeIn, syntaxError, type TimeUnit, units } from './expiry-options.ts';
+import { positiveTimeIn, SYNTAX_ERROR, type TimeUnit, units } from './expiry-options.ts';
 import { setMany } from './many-keys.ts';
 import { integerIn } from './numbers-in-text.ts';
 import { comparisonWords, expiryWords, type OptionGroups, StringOptions } from './string-options.ts';
 
 const empty = Buffer.alloc(0);
 /** A longer string would be refused when written, so it is never allocated. */
-const lengthMax = limits.valueBytesMax;
+const LENGTH_MAX = limits.valueBytesMax;
 
 const setWords: OptionGroups = [['NX', 'XX', ...comparisonWords], ['GET'], ['KEEPTTL', ...expiryWords]];
 const msetexWords: OptionGroups = [
@@ -125,7 +125,7 @@ function pairedKeys(args: readonly Buffer[]): readonly number[] {
 function msetex(keyspace: Keyspace, call: Call): Reply {
   const count = integerIn(call.bytes(1)) ?? 0n;
   if (count < 1n || count >= 2n ** 31n) throw new ReplyError('ERR invalid numkeys value or out of range');
-  if (call.keys.length === 0) throw new ReplyError(syntaxError);
+  if (call.keys.length === 0) throw new ReplyError(SYNTAX_ERROR);
   const options = new StringOptions(keyspace, call, 2 + call.keys.length * 2, msetexWords);
   if (!call.keys.every((key) => options.allows(keyspace, key))) return 0;
   for (const [i, key] of call.keys.entries()) keyspace.set(key, call.bytes(3 + i * 2), options.expiresAt);
@@ -153,7 +153,7 @@ function setrange(keyspace: Keyspace, call: Call): Reply {
   if (at < 0) throw new ReplyError('ERR offset is out of range');
   const value = keyspace.string(call.key) ?? empty;
   if (patch.length === 0) return value.length;
-  if (at + patch.length > lengthMax) throw new ReplyError(tooLong);
+  if (at + patch.length > LENGTH_MAX) throw new ReplyError(TOO_LONG);
   const changed = Buffer.alloc(Math.max(value.length, at + patch.length));
   changed.set(value);
   changed.set(patch, at);

@@ -8,7 +8,7 @@ import type { ConnectionCommand } from './definition.ts';
 import { requireKeys } from './permissions.ts';
 
 /** Limited because EXEC checks every watched key on the leader. */
-export const watchedKeysMax = 100_000;
+export const WATCHED_KEYS_MAX = 100_000;
 /** Stands for keys that could not be watched. No key has this expiry time, so EXEC fails. */
 const unwatchable = { revision: 0, expiresAt: 1 };
 
@@ -53,10 +53,10 @@ const watch: ConnectionCommand['run'] = async (session, args) => {
   const ids = [...new Set(args.slice(1).map((key) => idOf(session.database, key)))];
   requireKeys(session.requester, 'watch', ids);
   const { watched } = session;
-  if (watched.size + ids.filter((id) => !watched.has(id)).length > watchedKeysMax) {
+  if (watched.size + ids.filter((id) => !watched.has(id)).length > WATCHED_KEYS_MAX) {
     const [id = ''] = watched.size > 0 ? watched.keys() : ids;
     watched.set(id, { id, ...unwatchable });
-    throw new ReplyError(`ERR a connection can watch at most ${watchedKeysMax} keys: send UNWATCH, and watch fewer`);
+    throw new ReplyError(`ERR a connection can watch at most ${WATCHED_KEYS_MAX} keys: send UNWATCH, and watch fewer`);
   }
   const { revision, expiries } = await session.port.cluster.watch(session.requester, ids).catch((error) => {
     // A client that has pipelined its EXEC must not get an unconditional transaction.

@@ -39,7 +39,7 @@ export const missingFeatures = {
 
 const explained = ({ name, advice }: MissingFeature): string => `Holdfast does not support ${name}: ${advice}`;
 const nameOf = (name: Buffer | undefined): string => name?.toString('latin1', 0, 32).toLowerCase() ?? '';
-export const unsupportedDigests = `(${explained(digests)})`;
+export const UNSUPPORTED_DIGESTS = `(${explained(digests)})`;
 
 export function missingFeatureOf(command: string): MissingFeature | undefined {
   return Object.values(missingFeatures).find(({ commands }) => commands.test(command));

@@ -8,8 +8,8 @@ import { Call, type KeyCommand } from './call.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { requireInteger } from './numbers-in-text.ts';
 
-const pollMsMin = 5;
-const pollMsMax = 1_000;
+const POLL_MS_MIN = 5;
+const POLL_MS_MAX = 1_000;
 
 /** An internal command that counts the replicas whose log has reached the given index. */
 export const replicasAt: KeyCommand = {
@@ -44,9 +44,9 @@ async function run(session: ClientSession, args: readonly Buffer[]): Promise<Rep
     return countReplicas(port.cluster, requester, index);
   };
   for (
-    let pollMs = pollMsMin;
+    let pollMs = POLL_MS_MIN;
     replicas < wanted && leftMs() > 0 && !session.isEnding;
-    pollMs = Math.min(2 * pollMs, pollMsMax)
+    pollMs = Math.min(2 * pollMs, POLL_MS_MAX)
   ) {
     await new Promise<void>((resolve) => {
       clock.after(Math.min(pollMs, leftMs()), resolve);

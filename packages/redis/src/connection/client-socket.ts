@@ -1,17 +1,17 @@
 import type { Socket } from 'node:net';
 import { type Clock, joinHostPort, withoutIPv4Mapping } from '@holdfast/base';
 import type { Sender } from '@holdfast/frontend';
-import { readAheadBytes } from '../protocol/limits.ts';
+import { READ_AHEAD_BYTES } from '../protocol/limits.ts';
 import { RequestReader } from '../protocol/request-reader.ts';
 
 /** With this many bytes of unread replies, no further commands are executed. */
-export const unsentBytesMax = 1_048_576;
+export const UNSENT_BYTES_MAX = 1_048_576;
 /** The read-ahead limit while replies are unread: many clients send a whole pipeline before they read. */
-const pipelineBytesMax = 256 * 1_048_576;
+const PIPELINE_BYTES_MAX = 256 * 1_048_576;
 /** The read-ahead limit after a process pause, when a client's close may wait behind full TCP buffers at both ends. */
-const catchUpBytesMax = 16 * 1_048_576;
+const CATCH_UP_BYTES_MAX = 16 * 1_048_576;
 /** A client that fills the read-ahead buffer and reads nothing for this long is deadlocked. */
-const deadlockMs = 2_000;
+const DEADLOCK_MS = 2_000;
 
 /** Flow control of one connection. Requests that were received remain available after the client has gone. */
 export class ClientSocket {
@@ -64,7 +64,7 @@ export class ClientSocket {
 
   get isCongested(): boolean {
     // Checked several times per command. Only a write can cause congestion, so the stream is rarely consulted.
-    this.#mayBeCongested &&= this.unsentBytes > unsentBytesMax;
+    this.#mayBeCongested &&= this.unsentBytes > UNSENT_BYTES_MAX;
     return this.#mayBeCongested;
   }
 
@@ -76,7 +76,7 @@ export class ClientSocket {
   /** @param isStarved the connection waits for the rest of a request */
   regulate(isStarved: boolean, isCatchingUp: boolean): void {
     const { isCongested, reader } = this;
-    const aheadBytesMax = isCongested ? pipelineBytesMax : isCatchingUp ? catchUpBytesMax : readAheadBytes;
+    const aheadBytesMax = isCongested ? PIPELINE_BYTES_MAX : isCatchingUp ? CATCH_UP_BYTES_MAX : READ_AHEAD_BYTES;
     // After a process pause, read ahead even before AUTH is verified, to see whether the client has closed.
     const mayReadAhead = reader.isTrusted || (isCatchingUp && !isCongested);
     const hasCapacity = isStarved || (mayReadAhead && reader.waitingBytes < aheadBytesMax);
@@ -84,7 +84,7 @@ export class ClientSocket {
     else if (!hasCapacity) this.#socket.pause();
     this.#isReading = hasCapacity;
     const isStalled = isCongested && !hasCapacity;
-    if (isStalled !== this.#isStalled) this.#socket.setTimeout(isStalled ? deadlockMs : 0);
+    if (isStalled !== this.#isStalled) this.#socket.setTimeout(isStalled ? DEADLOCK_MS : 0);
     this.#isStalled = isStalled;
   }
 

@@ -7,7 +7,14 @@ import { idsOfKeys } from '../commands/key-positions.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
 import { Abort } from '../execution/interruptions.ts';
 import { Pipeline } from '../execution/pipeline.ts';
-import { LateWrite, OutcomeUnknown, pastKeyLimit, replyErrorOf, replyOrError, tooLong } from '../execution/problems.ts';
+import {
+  LateWrite,
+  OutcomeUnknown,
+  pastKeyLimit,
+  replyErrorOf,
+  replyOrError,
+  TOO_LONG,
+} from '../execution/problems.ts';
 import type { RunDispatcher } from '../execution/run-dispatcher.ts';
 import { areReads, type Outcome, type Unit } from '../execution/unit.ts';
 import { queued, type Reply, ReplyError } from '../protocol/reply.ts';
@@ -15,13 +22,13 @@ import type { RequestReader } from '../protocol/request-reader.ts';
 import { TrackedUnit } from '../tracking/tracked-unit.ts';
 import type { ClientSession } from './client-session.ts';
 import { CommandMeter, type MeteredCommand } from './command-meter.ts';
-import { authorize, bringsPassword, needsQuorum, noQuorum, refusalOf } from './refusal.ts';
+import { authorize, bringsPassword, NO_QUORUM, needsQuorum, refusalOf } from './refusal.ts';
 import { RepeatGuard } from './repeat-guard.ts';
 import type { ReplyQueue } from './reply-queue.ts';
 import { Transaction } from './transaction.ts';
 
 /** A blocked client that closes its sending half this soon after a command still expects the reply. */
-const halfCloseMs = 250;
+const HALF_CLOSE_MS = 250;
 
 export interface CommandRouterPorts {
   readonly requests: RequestService;
@@ -101,7 +108,7 @@ export class CommandRouter {
     }
     if (this.isIdle && this.#reader.waitingBytes === 0) this.#repeats.endPipeline();
     if (this.waiter === undefined || !this.#session.isEnding) return;
-    if (this.#ports.isClosing() || this.#session.idleMs > halfCloseMs) this.waiter.cancel();
+    if (this.#ports.isClosing() || this.#session.idleMs > HALF_CLOSE_MS) this.waiter.cancel();
     else this.waiter.unblock(undefined);
   }
 
@@ -141,7 +148,7 @@ export class CommandRouter {
     this.#meter.received(command?.name, this.#reader.requestBytes);
     if (this.#reader.isTruncated) {
       this.#meter.rejected();
-      this.#refuse(new Abort(tooLong), this.#session.transaction);
+      this.#refuse(new Abort(TOO_LONG), this.#session.transaction);
       return;
     }
     if (this.#session.transaction !== undefined && this.#replies.length > 0)
@@ -191,7 +198,8 @@ export class CommandRouter {
    */
   #failAtOnce(): void {
     this.#meter.rejected();
-    if (this.#knowsOutage || this.#repeats.hasWrites) this.#refuse(new ReplyError(noQuorum), this.#session.transaction);
+    if (this.#knowsOutage || this.#repeats.hasWrites)
+      this.#refuse(new ReplyError(NO_QUORUM), this.#session.transaction);
     else this.#session.close();
   }
 

@@ -10,10 +10,10 @@ import {
 import { isRequestError } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 
-export const defaultUser = 'default';
+export const DEFAULT_USER = 'default';
 /** ioredis fails all queued commands when AUTH fails, so AUTH waits for a node that is starting. */
-const startWaitMs = 8_000;
-const retryMs = 100;
+const START_WAIT_MS = 8_000;
+const RETRY_MS = 100;
 
 /** The authentication state of one connection to the Redis or Sentinel listener. */
 export class Login {
@@ -67,13 +67,13 @@ export class Login {
    * @throws {ReplyError} for a wrong password
    * @throws {RequestError} when the node cannot verify a token now
    */
-  async authenticate(user: string, password: Uint8Array, waitMs = startWaitMs): Promise<void> {
+  async authenticate(user: string, password: Uint8Array, waitMs = START_WAIT_MS): Promise<void> {
     const credential = passwordCredential(password);
     this.#hasPresentedToken ||= credential.tokenName !== null;
     if (!this.hasPassword) this.reset();
-    const isOwnName = user === defaultUser || user === (credential.tokenName ?? 'root');
+    const isOwnName = user === DEFAULT_USER || user === (credential.tokenName ?? 'root');
     const grant = await this.#verify(isOwnName ? credential : invalidCredential, waitMs);
-    if (grant.verifier === undefined) throw user === defaultUser ? noPassword() : wrongPassword();
+    if (grant.verifier === undefined) throw user === DEFAULT_USER ? noPassword() : wrongPassword();
     if (!this.#isClosed) this.#use(grant);
   }
 
@@ -87,7 +87,7 @@ export class Login {
   }
 
   async #verify(credential: Credential, waitMs: number): Promise<Grant> {
-    for (let leftMs = waitMs; ; leftMs -= retryMs) {
+    for (let leftMs = waitMs; ; leftMs -= RETRY_MS) {
       try {
         const grant = this.#authenticator.authenticate(this.#caller, [credential]);
         if (grant instanceof Promise) this.#onWait?.();
@@ -97,7 +97,7 @@ export class Login {
         if (code === 'NOT_AUTHORISED') throw wrongPassword();
         if (code !== 'NOT_READY' || leftMs <= 0 || this.#isClosed) throw error;
       }
-      await new Promise<void>((resolve) => this.#authenticator.clock.after(retryMs, resolve));
+      await new Promise<void>((resolve) => this.#authenticator.clock.after(RETRY_MS, resolve));
     }
   }
 

@@ -5,7 +5,7 @@ import { Push } from '../protocol/reply.ts';
 import type { ClientSession } from './client-session.ts';
 
 /** How long clients have to move. */
-export const movingSeconds = 2;
+export const MOVING_SECONDS = 2;
 
 /**
  * Returns undefined if the client cannot move safely. It then reconnects when its connection closes.
@@ -22,7 +22,7 @@ export function movingPush(session: ClientSession, targets: readonly string[], n
   if (session.tracker !== undefined) return undefined;
   // Send a null address only if the client requested that, because it crashes node-redis.
   const target = moving.wantsAddress ? targets.find((address) => canUse(session, address)) : null;
-  return target === undefined ? undefined : new Push([['MOVING', number, movingSeconds, target]]);
+  return target === undefined ? undefined : new Push([['MOVING', number, MOVING_SECONDS, target]]);
 }
 
 function canUse({ isNear, login }: ClientSession, address: string): boolean {

@@ -6,16 +6,16 @@
 import { type Clock, Threshold } from '@holdfast/base';
 import type { RespConnection } from './resp-connection.ts';
 
-const pollMs = 5;
+const POLL_MS = 5;
 /** How long a connection must be idle to be closed. The requirement shrinks as the stop proceeds. */
 const pauseMs = new Threshold('redis.stopPauseMs', 80, [1, 20]);
-const pauseShrinksForMs = 450;
+const PAUSE_SHRINKS_FOR_MS = 450;
 /** After this time, no connection may start another pipeline. */
 const cutOffMs = new Threshold('redis.stopCutOffMs', 600, [1, 20]);
 /** Extra time to finish a pipeline. Some libraries resend the whole of an interrupted pipeline. */
 const pipelineMs = new Threshold('redis.stopPipelineMs', 200, [0, 1]);
 /** See `ClientSocket.end`. */
-const lingerMs = 100;
+const LINGER_MS = 100;
 
 /**
  * Resolves when all connections have closed, or after `timeoutMs`.
@@ -40,7 +40,8 @@ export async function closeInPauses(
     const sinceMs = pausedSinceMs.get(connection);
     if (!isAtRest) pausedSinceMs.delete(connection);
     else if (sinceMs === undefined || sinceMs <= lastReadAtMs) pausedSinceMs.set(connection, clock.monotonicMs());
-    else return pauseMs.isReachedBy(clock.monotonicMs() - sinceMs + (pauseMs.value * elapsedMs()) / pauseShrinksForMs);
+    else
+      return pauseMs.isReachedBy(clock.monotonicMs() - sinceMs + (pauseMs.value * elapsedMs()) / PAUSE_SHRINKS_FOR_MS);
     return false;
   };
 
@@ -52,18 +53,18 @@ export async function closeInPauses(
       if ((mayPublish && connection.subscriptions > 0) || cutOffMs.isReachedBy(elapsedMs())) continue;
       // Yield before each close, so that newly arrived input is seen.
       await sleep(0);
-      if (mayClose(connection)) connection.close(lingerMs);
+      if (mayClose(connection)) connection.close(LINGER_MS);
     }
-    await sleep(pollMs);
+    await sleep(POLL_MS);
   }
   while (connections.size > 0 && elapsedMs() < cutOffMs.value + timeoutMs) {
     const isLate = pipelineMs.isReachedBy(elapsedMs() - cutOffMs.value);
     for (const connection of connections.values()) {
-      if (!isLate) connection.closeAfterInput(lingerMs);
+      if (!isLate) connection.closeAfterInput(LINGER_MS);
       // A subscriber that does not read would delay the restart for all other clients.
       else if (connection.isEnding && connection.isOnlySendingMessages) connection.destroy();
-      else connection.close(lingerMs);
+      else connection.close(LINGER_MS);
     }
-    await sleep(pollMs);
+    await sleep(POLL_MS);
   }
 }

@@ -6,8 +6,8 @@ import { requireAccess, requireDatabase } from '../commands/permissions.ts';
 import { reportUnsupported, withUnsupportedHint } from '../commands/unsupported.ts';
 import type { ClientSession } from './client-session.ts';
 
-export const noAuth = 'NOAUTH Authentication required.';
-export const noQuorum = 'LOADING this node cannot reach a quorum';
+export const NO_AUTH = 'NOAUTH Authentication required.';
+export const NO_QUORUM = 'LOADING this node cannot reach a quorum';
 
 /** Returns the error message, or undefined if the command is allowed. */
 export function refusalOf(
@@ -16,7 +16,7 @@ export function refusalOf(
   session: ClientSession,
 ): string | undefined {
   const own = command?.kind === 'connection' ? command : undefined;
-  if (session.principal === undefined && own?.allowsUnauthenticated !== true) return noAuth;
+  if (session.principal === undefined && own?.allowsUnauthenticated !== true) return NO_AUTH;
   if (command === undefined) return refuseUnknown(args, session);
   const { arity, name } = command;
   if (!fitsArity(arity, args)) return wrongArity(name).message;

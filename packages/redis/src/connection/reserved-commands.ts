@@ -1,4 +1,4 @@
-export const tooManyClients = 'ERR max number of clients reached';
+export const TOO_MANY_CLIENTS = 'ERR max number of clients reached';
 
 /** The commands that an administrator needs to find and disconnect clients at the connection limit. */
 const reservedCommands = /^(auth|hello|info|client|slowlog|config|command|quit)$/i;

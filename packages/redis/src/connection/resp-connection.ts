@@ -7,38 +7,38 @@ import { timeouts } from '@holdfast/protocol';
 import type { Waiter } from '../blocking/waiter.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
 import { subscriptionKinds } from '../messages/channels.ts';
-import { readAheadBytes, requestBytesMax } from '../protocol/limits.ts';
+import { READ_AHEAD_BYTES, REQUEST_BYTES_MAX } from '../protocol/limits.ts';
 import { isError, type Push, ReplyError } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
-import { argumentOverheadBytes, ProtocolError } from '../protocol/request-reader.ts';
+import { ARGUMENT_OVERHEAD_BYTES, ProtocolError } from '../protocol/request-reader.ts';
 import type { ClientSession, PortContext } from './client-session.ts';
-import { ClientSocket, unsentBytesMax } from './client-socket.ts';
+import { ClientSocket, UNSENT_BYTES_MAX } from './client-socket.ts';
 import { CommandRouter, type CommandRouterPorts } from './command-router.ts';
 import { Login } from './login.ts';
-import { noAuth } from './refusal.ts';
+import { NO_AUTH } from './refusal.ts';
 import { ReplyQueue } from './reply-queue.ts';
-import { isForAdministrators, tooManyClients } from './reserved-commands.ts';
+import { isForAdministrators, TOO_MANY_CLIENTS } from './reserved-commands.ts';
 import type { Transaction } from './transaction.ts';
 
 /** A connection stops reading at this many pending commands. */
 const openCommands = new Threshold('redis.openCommands', 1_024, [1, 4]);
 /** The limit on pending commands while all connections together have more than `BUSY_UNITS`. */
-const openMaxWhenBusy = 16;
-const busyUnits = 32_768;
+const OPEN_MAX_WHEN_BUSY = 16;
+const BUSY_UNITS = 32_768;
 /** A small memory budget lowers `BUSY_UNITS` to one command, of about 1 KiB, per 32 KiB. */
-const busyUnitsPerByte = 1 / 32_768;
+const BUSY_UNITS_PER_BYTE = 1 / 32_768;
 /** A connection also stops reading beyond this many bytes of pending requests and replies. */
-const openBytesMax = 8 * 1_048_576;
+const OPEN_BYTES_MAX = 8 * 1_048_576;
 /** Commands taken per turn from a disconnected client. No replies pace them, and hundreds may disconnect at once. */
-const abandonedPerTurn = 64;
+const ABANDONED_PER_TURN = 64;
 /** A read of this size shows a bulk load that is still being sent, whose client is not waiting for replies yet. */
-const bulkReadBytes = 16_384;
+const BULK_READ_BYTES = 16_384;
 /** A client that has not authenticated within this time is disconnected. */
 const AUTH_TIMEOUT_MS = 10_000;
 /** Messages have no backpressure, so a subscriber this far behind is disconnected. */
-const behindBytesMax = 32 * 1_048_576;
+const BEHIND_BYTES_MAX = 32 * 1_048_576;
 /** The approximate memory overhead of a pending command, subscription or watched key. */
-const overheadBytes = 512;
+const OVERHEAD_BYTES = 512;
 
 export interface ConnectionPorts extends Omit<CommandRouterPorts, 'wake' | 'isClosing'> {
   /** Undefined if the connection uses no file descriptor. */
@@ -99,7 +99,7 @@ export class RespConnection implements ClientSession, BufferHolder {
     this.#socket = new ClientSocket(socket, this.sender, clock, (sizeBytes) => this.#received(sizeBytes), wake);
     this.#ports = ports;
     this.#replies = new ReplyQueue(ports.requests.resources.memory, wake);
-    this.#busyUnits = ports.requests.resources.memory.share(busyUnitsPerByte, 1_024, busyUnits);
+    this.#busyUnits = ports.requests.resources.memory.share(BUSY_UNITS_PER_BYTE, 1_024, BUSY_UNITS);
     const isClosing = (): boolean => this.#isEnding || this.#isClosed;
     this.#router = new CommandRouter(this, this.#socket.reader, this.#replies, { ...ports, wake, isClosing });
     this.address = this.#socket.address;
@@ -151,7 +151,7 @@ export class RespConnection implements ClientSession, BufferHolder {
   }
 
   get inputBytes(): number {
-    const queuedBytes = this.#replies.requestBytes + Math.min(this.transaction?.sizeBytes ?? 0, requestBytesMax);
+    const queuedBytes = this.#replies.requestBytes + Math.min(this.transaction?.sizeBytes ?? 0, REQUEST_BYTES_MAX);
     const otherBytes = Math.floor(this.#commandOverheadBytes) + (this.waiter?.heldBytes ?? 0);
     return this.#socket.reader.heldBytes + queuedBytes + otherBytes;
   }
@@ -164,7 +164,7 @@ export class RespConnection implements ClientSession, BufferHolder {
     const count = this.subscriptions + this.watched.size;
     if (count !== this.#names.count) {
       const names = [this.watched.keys(), ...subscriptionKinds.map((kind) => this.port.channels[kind].of(this))];
-      this.#names = { count, sizeBytes: count * overheadBytes };
+      this.#names = { count, sizeBytes: count * OVERHEAD_BYTES };
       for (const some of names) for (const { length } of some) this.#names.sizeBytes += 2 * length;
     }
     return this.inputBytes + this.outputBytes + this.#names.sizeBytes + (this.tracker?.sizeBytes ?? 0);
@@ -172,7 +172,7 @@ export class RespConnection implements ClientSession, BufferHolder {
 
   get requester(): Requester {
     const { principal } = this;
-    if (principal === undefined) throw new ReplyError(noAuth);
+    if (principal === undefined) throw new ReplyError(NO_AUTH);
     if (this.#requester?.principal !== principal) {
       const timeoutMs = this.#ports.requests.totalWaitMs(timeouts.redisMs);
       this.#requester = new Requester(this.#ports.requests, principal, timeoutMs, this.sender);
@@ -186,13 +186,13 @@ export class RespConnection implements ClientSession, BufferHolder {
 
   push(message: Push, sizeBytes: number): void {
     if (this.#isEnding || this.#isClosed) return;
-    if (this.#replies.requestBytes + this.outputBytes + sizeBytes > behindBytesMax) this.destroy();
+    if (this.#replies.requestBytes + this.outputBytes + sizeBytes > BEHIND_BYTES_MAX) this.destroy();
     else this.#replies.add(message, this.version, sizeBytes);
   }
 
   pushAhead(message: Push, sizeBytes: number): void {
     if (this.#isClosed) return;
-    if (this.#socket.unsentBytes + sizeBytes > behindBytesMax) this.destroy();
+    if (this.#socket.unsentBytes + sizeBytes > BEHIND_BYTES_MAX) this.destroy();
     else this.#replies.addAhead(message, this.version, sizeBytes);
   }
 
@@ -203,7 +203,7 @@ export class RespConnection implements ClientSession, BufferHolder {
   /** After a process pause, reads further ahead than usual. Returns whether the backlog is still growing. */
   catchUp(): boolean {
     const { waitingBytes } = this.#socket.reader;
-    if (waitingBytes < readAheadBytes || this.#socket.hasEnded) return false;
+    if (waitingBytes < READ_AHEAD_BYTES || this.#socket.hasEnded) return false;
     const hasGrown = waitingBytes > this.#backlogBytes;
     if (hasGrown) this.#backlogBytes = waitingBytes;
     this.wake();
@@ -261,7 +261,7 @@ export class RespConnection implements ClientSession, BufferHolder {
       const hasFailed = isError(reply);
       if (hasFailed) this.port.meter.errorReplies += 1;
       writer.write(hasFailed ? this.#router.errorToSend(reply) : reply, version);
-      if (writer.length > unsentBytesMax) this.#write(writer);
+      if (writer.length > UNSENT_BYTES_MAX) this.#write(writer);
     });
   }
 
@@ -274,7 +274,7 @@ export class RespConnection implements ClientSession, BufferHolder {
     const { resources, clock } = this.#ports.requests;
     this.lastReadAtMs = clock.monotonicMs();
     if (this.#router.isIdle) this.sender.onRequest(this.lastReadAtMs);
-    else if (sizeBytes >= bulkReadBytes) this.sender.onProgress(this.lastReadAtMs);
+    else if (sizeBytes >= BULK_READ_BYTES) this.sender.onProgress(this.lastReadAtMs);
     const overheadBefore = this.#commandOverheadBytes;
     this.#router.onRead();
     this.#readOn();
@@ -290,7 +290,7 @@ export class RespConnection implements ClientSession, BufferHolder {
         isStarved = args === undefined;
         if (args === undefined) break;
         if (args.length > 0) this.#take(args);
-        if (count === abandonedPerTurn && this.#socket.isClosed) this.#yieldTurn();
+        if (count === ABANDONED_PER_TURN && this.#socket.isClosed) this.#yieldTurn();
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
@@ -316,22 +316,22 @@ export class RespConnection implements ClientSession, BufferHolder {
     const { slot } = this.#ports;
     if (slot?.isReserved === true) {
       if (!isForAdministrators(args)) {
-        this.#replies.add(new ReplyError(tooManyClients), this.version);
+        this.#replies.add(new ReplyError(TOO_MANY_CLIENTS), this.version);
         this.close();
         return;
       }
       slot.keep();
     }
-    this.#commandOverheadBytes += overheadBytes + args.length * argumentOverheadBytes;
+    this.#commandOverheadBytes += OVERHEAD_BYTES + args.length * ARGUMENT_OVERHEAD_BYTES;
     this.#router.take(args);
   }
 
   #mayRead(): boolean {
-    const isBusy = this.#ports.dispatcher.openUnits > this.#busyUnits && this.#replies.length >= openMaxWhenBusy;
+    const isBusy = this.#ports.dispatcher.openUnits > this.#busyUnits && this.#replies.length >= OPEN_MAX_WHEN_BUSY;
     const isFull =
       isBusy ||
       openCommands.isReachedBy(this.#replies.length) ||
-      this.#replies.requestBytes + this.#replies.replyBytes > openBytesMax ||
+      this.#replies.requestBytes + this.#replies.replyBytes > OPEN_BYTES_MAX ||
       this.#socket.isCongested;
     return !isFull && !this.#isYielding && !this.#router.isBlocked && !this.#isEnding && !this.#isClosed;
   }

@@ -3,15 +3,15 @@ import type { Call } from '../commands/call.ts';
 import { Abort } from '../execution/interruptions.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
 import { replyErrorOf } from '../execution/problems.ts';
-import { requestBytesMax } from '../protocol/limits.ts';
+import { REQUEST_BYTES_MAX } from '../protocol/limits.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 
-export const commandsMax = 100_000;
+export const COMMANDS_MAX = 100_000;
 /** Limits the replies to connection commands. COMMAND's reply takes many times its encoded size in memory. */
-const deferredBytesMax = 4 * 1_048_576;
+const DEFERRED_BYTES_MAX = 4 * 1_048_576;
 /** Connection commands yield to the event loop after this long. */
-const sliceMs = 20;
+const SLICE_MS = 20;
 
 type Deferred = () => Reply | Promise<Reply>;
 
@@ -56,13 +56,13 @@ export class Transaction {
   }
 
   get #isTooLarge(): boolean {
-    return this.#count > commandsMax || this.sizeBytes > requestBytesMax;
+    return this.#count > COMMANDS_MAX || this.sizeBytes > REQUEST_BYTES_MAX;
   }
 
   get refusal(): Abort | undefined {
     if (!this.#isTooLarge) return this.#abort;
     return new Abort(
-      `ERR a transaction has at most ${commandsMax} commands and ${requestBytesMax} bytes: nothing was written`,
+      `ERR a transaction has at most ${COMMANDS_MAX} commands and ${REQUEST_BYTES_MAX} bytes: nothing was written`,
     );
   }
 
@@ -75,7 +75,7 @@ export class Transaction {
    * QUEUED, hangs unless it gets an array, so such clients get the error for each command.
    */
   replyOf(result: Reply): Reply {
-    return result instanceof Abort && !this.isPipelined && this.#count <= 10 * commandsMax
+    return result instanceof Abort && !this.isPipelined && this.#count <= 10 * COMMANDS_MAX
       ? new Array<Reply>(this.#count).fill(result)
       : result;
   }
@@ -85,14 +85,14 @@ export class Transaction {
     const replies: (Reply | Promise<Reply>)[] = [];
     let publishing: Promise<Reply> | undefined;
     let sizeBytes = 0;
-    let untilMs = clock.monotonicMs() + sliceMs;
+    let untilMs = clock.monotonicMs() + SLICE_MS;
     let refusal: ReplyError | undefined;
     for (let next = 0; replies.length < this.#count; ) {
       const run = this.#deferred.get(replies.length);
       if (run === undefined) replies.push(results[next++] ?? null);
-      else if (sizeBytes > deferredBytesMax) {
+      else if (sizeBytes > DEFERRED_BYTES_MAX) {
         refusal ??= new ReplyError(
-          `ERR not executed: the replies to connection commands exceed ${deferredBytesMax} bytes: send it outside MULTI`,
+          `ERR not executed: the replies to connection commands exceed ${DEFERRED_BYTES_MAX} bytes: send it outside MULTI`,
         );
         replies.push(refusal);
       } else {
@@ -107,7 +107,7 @@ export class Transaction {
         }
         if (clock.monotonicMs() < untilMs) continue;
         await new Promise<void>((resolve) => clock.after(0, resolve));
-        untilMs = clock.monotonicMs() + sliceMs;
+        untilMs = clock.monotonicMs() + SLICE_MS;
       }
     }
     return Promise.all(replies);

@@ -4,7 +4,7 @@ import { decodeArray, encodeArray, Fields, type Packed } from '@holdfast/protoco
 import { Call, type KeyCommand } from '../commands/call.ts';
 import { idsOfKeys } from '../commands/key-positions.ts';
 import type { Publication } from '../messages/channels.ts';
-import { argumentsMax } from '../protocol/limits.ts';
+import { ARGUMENTS_MAX } from '../protocol/limits.ts';
 import { EncodedReply, nullList, type Reply } from '../protocol/reply.ts';
 import { type ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { Abort } from './interruptions.ts';
@@ -14,11 +14,11 @@ import type { Outcome, ReadSet, Unit } from './unit.ts';
 
 const packLimits = { depthMax: 5, itemsMax: Number.MAX_SAFE_INTEGER };
 /** Allows the longest command, or many watched keys. Items are limited because they take far more memory when decoded. */
-const clientPackLimits = { ...packLimits, itemsMax: 1.5 * argumentsMax };
+const clientPackLimits = { ...packLimits, itemsMax: 1.5 * ARGUMENTS_MAX };
 /** An argument of at least this size, such as a script, is sent once per request, and then referenced by number. */
-const numberedBytesMin = 256;
+const NUMBERED_BYTES_MIN = 256;
 /** The MessagePack header of an output that has nothing but outcomes. */
-const arrayOfOne = 0x91;
+const ARRAY_OF_ONE = 0x91;
 const writer = new ReplyWriter();
 
 /** Finds the command of these arguments. It is called before their keys are decoded, and may refuse them. */
@@ -39,7 +39,7 @@ export function encodeUnits(units: readonly Unit[]): Uint8Array {
 function packUnits(units: readonly Unit[]): Packed[] {
   const numbers = new Map<Buffer, number>();
   const packArgument = (arg: Buffer): Packed => {
-    if (arg.length < numberedBytesMin) return arg;
+    if (arg.length < NUMBERED_BYTES_MIN) return arg;
     const number = numbers.get(arg);
     if (number === undefined) numbers.set(arg, numbers.size);
     return number ?? arg;
@@ -72,7 +72,7 @@ function readUnits(fields: Fields, requester: Requester, commandOf: CommandOf): 
     const packed = from.any();
     const arg = packed instanceof Uint8Array ? bufferOf(packed) : numbered[Number(packed)];
     if (arg === undefined) throw from.wrong('an argument', 'bytes');
-    if (packed instanceof Uint8Array && arg.length >= numberedBytesMin) numbered.push(arg);
+    if (packed instanceof Uint8Array && arg.length >= NUMBERED_BYTES_MIN) numbered.push(arg);
     return arg;
   };
   const readCall = (from: Fields): Call => {
@@ -152,7 +152,7 @@ export function resultBytesOf(deferral: Uint8Array): number {
 
 /** Reads only the `tookMs` of an output. A fast run has none, and needs no decoding. */
 export function tookMsOf(output: Uint8Array): number {
-  if (output[0] === arrayOfOne) return 0;
+  if (output[0] === ARRAY_OF_ONE) return 0;
   const fields = open(output, 'the replies to Redis commands');
   fields.any();
   return fields.integer('tookMs');

@@ -24,13 +24,13 @@ import { type Abort, type Listing, ListingNeeded } from './interruptions.ts';
 import { copyOf, Key, sizeOf, treesOf } from './key.ts';
 import { MemoryUse, type OnGrowth, type ValueLimits } from './memory-use.ts';
 import { type Plan, planOf } from './plan.ts';
-import { pastByteLimit, pastMemberLimit, wrongType } from './problems.ts';
+import { pastByteLimit, pastMemberLimit, WRONG_TYPE } from './problems.ts';
 import { requestStall } from './stalls.ts';
 
 /** A write that changes this many members warns the followers of a stall. */
-const bulkMembers = 10_000;
+const BULK_MEMBERS = 10_000;
 /** Decoding a hash or set of this size may take as long as a bulk write. */
-const bulkBytes = 262_144;
+const BULK_BYTES = 262_144;
 
 /** The services that commands may use besides keys, on whichever node executes them. */
 export interface ExecutionEnvironment {
@@ -290,7 +290,7 @@ export class Keyspace {
     if (changedMembers.isExceededBy(size * treesOf(value))) throw pastMemberLimit();
     if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
     // Sorting the members into insertion order cannot be interrupted, so warn the followers first.
-    if (size >= bulkMembers) requestStall(this.view);
+    if (size >= BULK_MEMBERS) requestStall(this.view);
     const copy = new PagedValue(this.view.newCollection(kind), null);
     this.set(to, copy, expiresAt);
     for (const member of value.members(size)) {
@@ -315,10 +315,10 @@ export class Keyspace {
   }
 
   #typed(id: string, type: ValueType): Key['value'] {
-    if ((this.typeOf(id) ?? type) !== type) throw new ReplyError(wrongType);
+    if ((this.typeOf(id) ?? type) !== type) throw new ReplyError(WRONG_TYPE);
     const value = this.#get(id);
     if (!(value instanceof EncodedValue)) return value;
-    if (value.decoded === undefined && type !== 'string' && value.data.length >= bulkBytes) requestStall(this.view);
+    if (value.decoded === undefined && type !== 'string' && value.data.length >= BULK_BYTES) requestStall(this.view);
     value.decoded ??= decodeValue(value.data);
     return value.decoded;
   }
@@ -355,9 +355,9 @@ export class Keyspace {
   }
 
   #countMembers(members: number): void {
-    const wasBulk = this.#changedMembers >= bulkMembers;
+    const wasBulk = this.#changedMembers >= BULK_MEMBERS;
     this.#changedMembers += members;
-    if (!wasBulk && this.#changedMembers >= bulkMembers) requestStall(this.view);
+    if (!wasBulk && this.#changedMembers >= BULK_MEMBERS) requestStall(this.view);
   }
 
   #key(id: string): Key {

@@ -13,7 +13,7 @@ import {
   isStreamDelivery,
   type LeaderView,
   limits,
-  machineVersionMax,
+  MACHINE_VERSION_MAX,
   RequestError,
   refuseStreams,
   utf8Bytes,
@@ -34,12 +34,12 @@ import { afterNotice, isSlowToDecode, requestStall, StallNoticePending } from '.
 import type { Outcome, Unit } from './unit.ts';
 
 /** All writes of the cluster wait while a unit lists keys. */
-const listingMsMax = 1_500;
-const listedKeysMax = 100_000;
+const LISTING_MS_MAX = 1_500;
+const LISTED_KEYS_MAX = 100_000;
 /** The maximum encoded size of an operation, cause or command, excluding IDs, data and labels. */
-const overheadBytes = 48;
+const OVERHEAD_BYTES = 48;
 /** Executing and applying a write to values of this size can outlast the election timeout on a busy host. */
-const stallBytes = 4 * 1_048_576;
+const STALL_BYTES = 4 * 1_048_576;
 /** Replaces a collection's member changes during validation, because the limits of one value do not apply to them. */
 const nil = Uint8Array.of(0xc0);
 const lacksScript: Effects = { operations: [], causes: [], output: new Uint8Array(0), isDeferred: true };
@@ -124,7 +124,7 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
     const isUnsized = isLargeValue(sizeBytes) && units[0]?.resultBytes === 0;
     if (isUnsized && mustDefer(units, sizeBytes, view.leader?.backlogBytes?.() ?? 0))
       throw new AdmissionNeeded(sizeBytes);
-    if (sizeBytes >= stallBytes) requestStall(view);
+    if (sizeBytes >= STALL_BYTES) requestStall(view);
   };
   const finish = (outcomes: readonly Outcome[], keyspace: Keyspace): Effects => {
     const plan = keyspace.plan();
@@ -134,8 +134,8 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
     const isWritten = units.some(({ tracking }) => tracking === 'exclusive') && changesState(operations, context);
     const tookMs = Math.floor(context.clock.monotonicMs() - startMs);
     const output = encodeOutput(outcomes, units, slowRunMs.isReachedBy(tookMs) ? tookMs : 0, isWritten);
-    let sizeBytes = overheadBytes + output.length;
-    for (const { id } of causes) sizeBytes += overheadBytes + utf8Bytes(id);
+    let sizeBytes = OVERHEAD_BYTES + output.length;
+    for (const { id } of causes) sizeBytes += OVERHEAD_BYTES + utf8Bytes(id);
     for (const operation of operations) {
       checkCommand(operation.type === 'collection' ? { ...operation.store, data: nil } : operation);
       checkKind(operation, context);
@@ -146,7 +146,7 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
       if (context.view.leader?.isFull === true && grows(operation, keyspace)) {
         throw new Abort('OOM the cluster is out of disk space or memory: only reads and deletions are served');
       }
-      sizeBytes += overheadBytes + bytesOf(operation);
+      sizeBytes += OVERHEAD_BYTES + bytesOf(operation);
     }
     if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
     const overQuota = context.view.leader?.refuseQuota?.(operations);
@@ -167,7 +167,7 @@ function changesState(operations: readonly Effect[], { view }: RunContext): bool
 
 function checkKind(operation: Effect, { view }: RunContext): void {
   if (operation.type !== 'collection' || operation.kind !== 'stream') return;
-  const refusal = refuseStreams(view.leader?.version ?? machineVersionMax);
+  const refusal = refuseStreams(view.leader?.version ?? MACHINE_VERSION_MAX);
   if (refusal !== undefined) throw new Abort(`ERR ${refusal.problem}; nothing was written`);
 }
 
@@ -195,7 +195,7 @@ function grows(operation: Effect, keyspace: Keyspace): boolean {
 
 function bytesOf(operation: Effect): number {
   if (operation.type === 'collection')
-    return overheadBytes + utf8Bytes(operation.source ?? '') + bytesOf(operation.store);
+    return OVERHEAD_BYTES + utf8Bytes(operation.source ?? '') + bytesOf(operation.store);
   if (operation.type === 'delete') return utf8Bytes(operation.ids.join(''));
   if (operation.type !== 'store') return utf8Bytes(operation.id);
   const { id, data, user, tags } = operation;
@@ -206,7 +206,7 @@ async function withListings(units: readonly Unit[], context: RunContext, first: 
   const { view, clock } = context;
   const listed = new Map<string, readonly string[] | Abort>();
   const deadline = new AbortController();
-  const timer = clock.after(listingMsMax, () => deadline.abort());
+  const timer = clock.after(LISTING_MS_MAX, () => deadline.abort());
   const late = new Promise<Abort>((resolve) => deadline.signal.addEventListener('abort', () => resolve(tooWide())));
   // A script may ask for a different pattern in each execution.
   const listings = (name: string) => listed.get(name) ?? (deadline.signal.aborted ? tooWide() : undefined);
@@ -250,7 +250,7 @@ async function list(
         found.push(id);
         sizeBytes += id.length;
       }
-      if (deadline.aborted || found.length > listedKeysMax || sizeBytes > limits.commandBytesMax) return tooWide();
+      if (deadline.aborted || found.length > LISTED_KEYS_MAX || sizeBytes > limits.commandBytesMax) return tooWide();
     }
   }
   return found;
@@ -258,6 +258,6 @@ async function list(
 
 function tooWide(): Abort {
   return new Abort(
-    `ERR a script or transaction may list ${listedKeysMax} keys within ${listingMsMax} ms, and nothing was written: use a longer prefix, or SCAN outside it`,
+    `ERR a script or transaction may list ${LISTED_KEYS_MAX} keys within ${LISTING_MS_MAX} ms, and nothing was written: use a longer prefix, or SCAN outside it`,
   );
 }

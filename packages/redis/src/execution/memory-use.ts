@@ -3,9 +3,9 @@ import { Abort } from './interruptions.ts';
 import { pastByteLimit } from './problems.ts';
 
 /** Limits the values that one command or transaction reads, writes and deletes, which are all in memory at once. */
-export const valueBytesMax = 512 * 1_048_576;
+export const VALUE_BYTES_MAX = 512 * 1_048_576;
 /** Limits the new data held at once. It exceeds the log's limit, because a script may delete its temporary keys. */
-const newBytesMax = 64 * 1_048_576;
+const NEW_BYTES_MAX = 64 * 1_048_576;
 
 /** The limits that a node's memory budget puts on the values of one unit. */
 export interface ValueLimits {
@@ -18,7 +18,7 @@ export interface ValueLimits {
 export type OnGrowth = (sizeBytes: number) => void;
 
 /** Any command on one value works, however little memory is free. */
-const alwaysAllowedBytes = limits.valueBytesMax + 1_048_576;
+const ALWAYS_ALLOWED_BYTES = limits.valueBytesMax + 1_048_576;
 
 /** Bounds the memory of a keyspace. Sizes are approximate. */
 export class MemoryUse {
@@ -45,13 +45,13 @@ export class MemoryUse {
   /** @throws {Abort} */
   count(sizeBytes: number): void {
     this.sizeBytes += sizeBytes;
-    if (this.sizeBytes > valueBytesMax) throw tooMuch(valueBytesMax);
+    if (this.sizeBytes > VALUE_BYTES_MAX) throw tooMuch(VALUE_BYTES_MAX);
     const heldBytes = this.sizeBytes - this.#deletedBytes;
     if (heldBytes > 2 * this.#reportedBytes) {
       this.#reportedBytes = heldBytes;
       this.#onGrowth?.(heldBytes);
     }
-    if (heldBytes <= alwaysAllowedBytes || this.#limits === undefined) return;
+    if (heldBytes <= ALWAYS_ALLOWED_BYTES || this.#limits === undefined) return;
     if (heldBytes > this.#limits.sizeBytesMax) throw tooMuch(this.#limits.sizeBytesMax);
     this.#affordableBytes ??= heldBytes + this.#limits.affordableBytes();
     if (heldBytes <= this.#affordableBytes) return;
@@ -64,7 +64,7 @@ export class MemoryUse {
   hold(holder: { newBytes: number }, newBytes: number): void {
     this.#newBytes += newBytes - holder.newBytes;
     holder.newBytes = newBytes;
-    if (this.#newBytes > newBytesMax) throw pastByteLimit();
+    if (this.#newBytes > NEW_BYTES_MAX) throw pastByteLimit();
   }
 }
 

@@ -7,11 +7,11 @@ import { lua } from '../lua/engine.ts';
 import type { Unit } from './unit.ts';
 
 /** Milliseconds of pause per millisecond of work. */
-const pausePerMs = 0.4;
+const PAUSE_PER_MS = 0.4;
 /** Shorter pauses are postponed until they add up to this. */
-const pauseMsMin = 15;
+const PAUSE_MS_MIN = 15;
 /** The default Raft tick. Work that lasts a tick is followed by a pause of at least one heartbeat interval. */
-const tickMs = 50;
+const TICK_MS = 50;
 
 /** Keyed by clock, because nodes that share a clock share an event loop. */
 const resumeAtMs = new WeakMap<Clock, number>();
@@ -28,7 +28,7 @@ export function paced<T>(clock: Clock, run: () => T, earnsPause = (): boolean =>
   } finally {
     const endMs = clock.monotonicMs();
     const tookMs = endMs - startMs;
-    const earnedMs = Math.max(tookMs * pausePerMs, tookMs >= tickMs ? 2 * tickMs : 0);
+    const earnedMs = Math.max(tookMs * PAUSE_PER_MS, tookMs >= TICK_MS ? 2 * TICK_MS : 0);
     if (earnsPause()) resumeAtMs.set(clock, endMs + owedMs + earnedMs);
   }
 }
@@ -43,10 +43,10 @@ export function mustPause(clock: Clock, units: readonly Unit[]): boolean {
     // Loading the VM is paced separately, so that it does not lengthen the first script's turn.
     paced(clock, () => lua.load());
   } else if (!units.some(({ calls }) => calls.some((call) => call.mayBeSlow))) return false;
-  return pauseMs(clock) >= pauseMsMin;
+  return pauseMs(clock) >= PAUSE_MS_MIN;
 }
 
 export async function afterPause<T>(clock: Clock, run: () => T | Promise<T>): Promise<T> {
-  while (pauseMs(clock) >= pauseMsMin) await new Promise<void>((resolve) => clock.after(pauseMs(clock), resolve));
+  while (pauseMs(clock) >= PAUSE_MS_MIN) await new Promise<void>((resolve) => clock.after(pauseMs(clock), resolve));
   return run();
 }

@@ -11,10 +11,10 @@ const discarded: Outcome = {
   ),
 };
 
-const retryAfterMs = 50;
+const RETRY_AFTER_MS = 50;
 /** A shed run backs off in proportion to its size, or the node would spend its time receiving the same values again. */
-const resentBytesPerMs = 128;
-const resendAfterMsMax = 4_000;
+const RESENT_BYTES_PER_MS = 128;
+const RESEND_AFTER_MS_MAX = 4_000;
 
 const skipped: Outcome = { reply: null };
 
@@ -116,8 +116,8 @@ export class Pipeline implements Share, RunHistory {
   };
 
   #backoffMs([first]: readonly Outcome[]): number {
-    if (!(first?.reply instanceof HandedBack) || this.#isAbandoned) return retryAfterMs;
-    return Math.min(retryAfterMs + (this.#run as Run).sizeBytes / resentBytesPerMs, resendAfterMsMax);
+    if (!(first?.reply instanceof HandedBack) || this.#isAbandoned) return RETRY_AFTER_MS;
+    return Math.min(RETRY_AFTER_MS + (this.#run as Run).sizeBytes / RESENT_BYTES_PER_MS, RESEND_AFTER_MS_MAX);
   }
 
   /** A disconnected client's writes are still retried, unless they have waited too long. */

@@ -15,7 +15,7 @@ import { encodeBulk } from '../protocol/encoded-bulk.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { decodeText, headBytesOf } from '../values/text-value.ts';
 import { typeOf } from '../values/value.ts';
-import { replyErrorOf, wrongType } from './problems.ts';
+import { replyErrorOf, WRONG_TYPE } from './problems.ts';
 import { sliceBytes } from './run.ts';
 import { type OnOutcomes, type Outcome, plainCall, type Unit } from './unit.ts';
 
@@ -57,7 +57,7 @@ export class LocalGets implements ViewQuery, ReplyTarget {
     let sizeBytes = 0;
     for (const id of this.ids) {
       const data = view.readValue(id);
-      outcomes.push(data === undefined ? { reply: new ReplyError(wrongType) } : outcomeOf(data));
+      outcomes.push(data === undefined ? { reply: new ReplyError(WRONG_TYPE) } : outcomeOf(data));
       sizeBytes += data?.length ?? 0;
       if (sliceBytes.isExceededBy(sizeBytes)) break;
     }
@@ -123,7 +123,7 @@ function replyToFailedGet(failure: Failure): Reply {
   if (failure.code === 'NOT_FOUND') return null;
   // Only a collection can be too large to read.
   const isCollection = failure.code === 'TOO_LARGE' && failure.sizeBytes > legacyLimits.valueBytesMax;
-  return isCollection ? new ReplyError(wrongType) : replyErrorOf(new RequestError(failure), true);
+  return isCollection ? new ReplyError(WRONG_TYPE) : replyErrorOf(new RequestError(failure), true);
 }
 
 export function outcomeOf(data: Uint8Array | null): Outcome {
@@ -136,7 +136,7 @@ function replyOf(data: Uint8Array): Reply {
   if (headBytes !== undefined) return encodeBulk(data, headBytes) ?? pooledCopy(data.subarray(headBytes));
   // The value is a hash, a set, or a native client's value.
   try {
-    return typeOf(data) === 'string' ? decodeText(data) : new ReplyError(wrongType);
+    return typeOf(data) === 'string' ? decodeText(data) : new ReplyError(WRONG_TYPE);
   } catch (error) {
     return replyErrorOf(error, true);
   }

@@ -56,8 +56,8 @@ export function pastByteLimit(): Abort {
 }
 
 /** Redis's exact messages, which programs match. */
-export const wrongType = 'WRONGTYPE Operation against a key holding the wrong kind of value';
-export const tooLong = 'ERR string exceeds maximum allowed size (proto-max-bulk-len)';
+export const WRONG_TYPE = 'WRONGTYPE Operation against a key holding the wrong kind of value';
+export const TOO_LONG = 'ERR string exceeds maximum allowed size (proto-max-bulk-len)';
 
 /** @param isRead the request wrote nothing, so its outcome cannot be unknown */
 export function replyErrorOf(error: unknown, isRead: boolean): ReplyError {
@@ -99,7 +99,7 @@ function messageOf(failure: Failure): string {
     case 'QUOTA_EXCEEDED':
       return `OOM ${problem}`;
     case 'TOO_LARGE':
-      return isValueTooLarge(failure) ? tooLong : `ERR ${problem}, and nothing was written`;
+      return isValueTooLarge(failure) ? TOO_LONG : `ERR ${problem}, and nothing was written`;
     case 'OUTCOME_UNKNOWN':
       return 'LOADING no answer in time';
     default:

@@ -3,7 +3,7 @@ import { type Clock, Threshold } from '@holdfast/base';
 import { IdMap, limits, StallNoticeNeeded, type StateView } from '@holdfast/protocol';
 import type { Call } from '../commands/call.ts';
 import { workOf } from '../commands/collections/work-limit.ts';
-import { replyBytesMax } from '../protocol/limits.ts';
+import { REPLY_BYTES_MAX } from '../protocol/limits.ts';
 import { nullList, type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 import { Abort, AdmissionNeeded, ListingNeeded } from './interruptions.ts';
@@ -13,16 +13,16 @@ import type { OnGrowth } from './memory-use.ts';
 import { paced, waivePause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { recordExecution } from './slow-units.ts';
-import { bulkArguments, localStallMs, requestStall, StallNoticePending, stallTicksMax } from './stalls.ts';
+import { bulkArguments, LOCAL_STALL_MS, requestStall, STALL_TICKS_MAX, StallNoticePending } from './stalls.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
 /** A run starts no further unit after this long, or after using this many bytes since its first unit. */
-const sliceMs = 20;
+const SLICE_MS = 20;
 export const sliceBytes = new Threshold('redis.sliceBytes', 524_288, [1, 128]);
 /** A transaction that outlasted the election timeout of 10 ticks would be resent, and depose the next leader too. */
-const leaderTicksMax = 8;
-const tickMsMin = 50;
-const localMsMax = 2_000;
+const LEADER_TICKS_MAX = 8;
+const TICK_MS_MIN = 50;
+const LOCAL_MS_MAX = 2_000;
 /** A local transaction that has run for this long starts again after a stall notice, so that nobody takes the node for frozen. */
 const localNoticeMs = new Threshold('redis.localNoticeMs', 100, [0, 5]);
 
@@ -47,7 +47,7 @@ export function executeRun<Result>(
   onGrowth?: OnGrowth,
 ): Result | ListingNeeded {
   const { view, clock, environment, listings } = context;
-  const untilMs = clock.monotonicMs() + sliceMs;
+  const untilMs = clock.monotonicMs() + SLICE_MS;
   const aborted: Outcome[] = [];
   for (let count = units.length; ; ) {
     const keyspace = new Keyspace(view, environment, listings, onGrowth);
@@ -77,7 +77,7 @@ export function executeRun<Result>(
 
 function executeSlice(units: readonly Unit[], keyspace: Keyspace, clock: Clock, outcomes: Outcome[]): void {
   let startMs = clock.monotonicMs();
-  const untilMs = startMs + sliceMs;
+  const untilMs = startMs + SLICE_MS;
   let firstBytes: number | undefined;
   let repliesBytes = 0;
   for (const unit of units) {
@@ -110,8 +110,8 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
   const isBulk = bulkArguments.isReachedBy(count) && requestStall(view);
   if (watched === undefined) return calls[0] === undefined ? null : executeCall(calls[0], keyspace, clock);
   if (watched.some((key) => keyspace.hasChanged(key))) return nullList;
-  const tickMs = Math.max(environment.tickMs ?? 0, tickMsMin);
-  const limitMs = view.leader === undefined ? localMsMax : tickMs * (isBulk ? stallTicksMax : leaderTicksMax);
+  const tickMs = Math.max(environment.tickMs ?? 0, TICK_MS_MIN);
+  const limitMs = view.leader === undefined ? LOCAL_MS_MAX : tickMs * (isBulk ? STALL_TICKS_MAX : LEADER_TICKS_MAX);
   const watch = new LapTimer(clock);
   let sizeBytes = 0;
   return calls.map((call) => {
@@ -120,11 +120,11 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
     const elapsedMs = totalMs - watch.longestLapMs;
     if (view.isStallAnnounced === false && localNoticeMs.isExceededBy(totalMs)) {
       waivePause(clock);
-      throw new StallNoticeNeeded(localStallMs);
+      throw new StallNoticeNeeded(LOCAL_STALL_MS);
     }
     if (elapsedMs > limitMs) {
       // On a busy host only CPU time counts, up to the time that followers wait after a stall notice.
-      const capMs = watch.cpuMs() <= limitMs && requestStall(view) ? tickMs * stallTicksMax : limitMs;
+      const capMs = watch.cpuMs() <= limitMs && requestStall(view) ? tickMs * STALL_TICKS_MAX : limitMs;
       if (elapsedMs > capMs) {
         throw new Abort(`ERR the transaction ran longer than ${capMs} ms, and nothing was written: split it`);
       }
@@ -139,7 +139,7 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
 /** Refuses replies before they are copied. The leader logs them, so its limit is lower. */
 function checkReplyBytes(sizeBytes: number, { view, environment }: Keyspace): void {
   if (view.leader !== undefined && sizeBytes > limits.commandBytesMax) throw pastByteLimit();
-  const sizeBytesMax = Math.min(replyBytesMax, environment.valueBytesMax?.sizeBytesMax ?? replyBytesMax);
+  const sizeBytesMax = Math.min(REPLY_BYTES_MAX, environment.valueBytesMax?.sizeBytesMax ?? REPLY_BYTES_MAX);
   if (sizeBytes > sizeBytesMax) {
     throw new Abort(`ERR the reply exceeds the limit of ${sizeBytesMax} bytes: request less data at once`);
   }

@@ -12,7 +12,7 @@ import type { RunHistory, Unit } from './unit.ts';
 export const slowRunMs = new Threshold('redis.slowRunMs', 5, [1, 2]);
 /** Limits the total expected time of a node's slow runs in flight. A single run may exceed it. */
 const budgetMs = new Threshold('redis.slowRunBudgetMs', 50, [1, 5]);
-const scriptsMax = 4_096;
+const SCRIPTS_MAX = 4_096;
 /**
  * Once a node or proxy has this many bytes in flight, only runs within their fair share start. Even with the largest
  * value on top, small writes still fit into the replica, and into the 12 MiB of a proxy's native connection.
@@ -63,7 +63,7 @@ export function mustDefer(units: readonly Unit[], resultBytes: number, backlogBy
  * A node has one such queue, for its own connections and for all proxies.
  */
 export class SlowRuns {
-  readonly #scriptsMs = new BoundedCache<string, number>(scriptsMax, () => 1);
+  readonly #scriptsMs = new BoundedCache<string, number>(SCRIPTS_MAX, () => 1);
   /** Sorted by `position`. */
   #waiting: LeaderRun[] = [];
   #virtualTime = 0;

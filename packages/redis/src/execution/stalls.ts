@@ -10,10 +10,10 @@ const BULK_VALUES_FACTOR = 8;
 /** A conservative decoding speed, even for a busy node. */
 const DECODED_BYTES_PER_MS = 1_024;
 /** Covers the time limit of a local read, the command that exceeds it, and the reply. */
-export const localStallMs = 3_000;
+export const LOCAL_STALL_MS = 3_000;
 
 /** The time limit of a bulk write, in Raft ticks. Warned followers wait for at least 50. */
-export const stallTicksMax = 30;
+export const STALL_TICKS_MAX = 30;
 
 /** The leader waits until its warning has been sent, and then executes the unit again. */
 export class StallNoticePending extends Error {
@@ -26,7 +26,7 @@ export class StallNoticePending extends Error {
 }
 
 /**
- * Returns whether the unit may run for `stallTicksMax`.
+ * Returns whether the unit may run for `STALL_TICKS_MAX`.
  * @throws {StallNoticePending}
  */
 export function requestStall({ leader }: StateView): boolean {
@@ -43,5 +43,5 @@ export function isSlowToDecode(encoded: Uint8Array): boolean {
 
 /** Runs `step` after announcing a stall. Clients detect no failure meanwhile, so its length depends on the input size. */
 export function afterNotice<T>({ state }: RequestService, encoded: Uint8Array, step: () => T | Promise<T>): Promise<T> {
-  return state.announceStall(Math.min(localStallMs, Math.ceil(encoded.length / DECODED_BYTES_PER_MS))).then(step);
+  return state.announceStall(Math.min(LOCAL_STALL_MS, Math.ceil(encoded.length / DECODED_BYTES_PER_MS))).then(step);
 }

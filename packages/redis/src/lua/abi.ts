@@ -23,8 +23,8 @@ const tag = {
   set: 10,
   verbatim: 12,
 } as const;
-const headerBytes = 5;
-const sharedBytesMax = 1_024;
+const HEADER_BYTES = 5;
+const SHARED_BYTES_MAX = 1_024;
 const smallIntegers = [0, 1].map(int64);
 
 export function encodeArguments(args: readonly Buffer[]): Buffer {
@@ -43,7 +43,7 @@ export function decodeArguments(bytes: Buffer): Buffer[] {
     const end = at + 4 + bytes.readUInt32LE(at);
     const arg = bytes.subarray(at + 4, end);
     // A short argument that is stored must not keep a long one in memory.
-    args.push(bytes.length > sharedBytesMax && 2 * arg.length < bytes.length ? Buffer.from(arg) : arg);
+    args.push(bytes.length > SHARED_BYTES_MAX && 2 * arg.length < bytes.length ? Buffer.from(arg) : arg);
     at = end;
   }
   return args;
@@ -51,11 +51,11 @@ export function decodeArguments(bytes: Buffer): Buffer[] {
 
 /** Decodes the flat list of strings and integers that the functions of `prelude.ts` return. */
 export function decodeList(bytes: Buffer): (Buffer | bigint)[] {
-  if (bytes[0] !== tag.array) throw new Error(`the Lua prelude failed: ${bytes.subarray(headerBytes)}`);
+  if (bytes[0] !== tag.array) throw new Error(`the Lua prelude failed: ${bytes.subarray(HEADER_BYTES)}`);
   const items: (Buffer | bigint)[] = [];
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  for (let at = headerBytes; at < bytes.length; ) {
-    const start = at + headerBytes;
+  for (let at = HEADER_BYTES; at < bytes.length; ) {
+    const start = at + HEADER_BYTES;
     const end = start + bytes.readUInt32LE(at + 1);
     items.push(bytes[at] === tag.integer ? view.getBigInt64(start, true) : bytes.subarray(start, end));
     at = end;
@@ -67,7 +67,7 @@ export function decodeList(bytes: Buffer): (Buffer | bigint)[] {
 export type Chunk = Uint8Array | number;
 
 export function sizeOfChunks(chunks: readonly Chunk[]): number {
-  return chunks.reduce<number>((sum, chunk) => sum + (typeof chunk === 'number' ? headerBytes : chunk.length), 0);
+  return chunks.reduce<number>((sum, chunk) => sum + (typeof chunk === 'number' ? HEADER_BYTES : chunk.length), 0);
 }
 
 export function writeChunks(chunks: readonly Chunk[], memory: Buffer, start: number): void {

@@ -2,7 +2,7 @@
  * Part of the prelude. Some library functions that are C in Redis are Lua here. Their errors must still name the function
  * and the script's line, and not a line of the prelude.
  */
-export const builtinErrors = `
+export const BUILTIN_ERRORS = `
 local function where(level) return (select(2, native_pcall(error, '', level + 2))) end
 
 -- Its callers are the wrapper below, as a tail call, and then the script.

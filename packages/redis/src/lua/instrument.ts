@@ -18,9 +18,9 @@ const op = {
   shr: 118,
   bulk: 252,
 } as const;
-const i32 = 0x7f;
-const noResult = 0x40;
-const pageBytes = 65_536;
+const I32 = 0x7f;
+const NO_RESULT = 0x40;
+const PAGE_BYTES = 65_536;
 
 class Reader {
   readonly bytes: Buffer;
@@ -79,11 +79,11 @@ export function instrument(wasm: Buffer, interrupt: number, memoryBytes: number)
     const content = sections.sized();
     let parts = [content.bytes];
     if (id === section.memory) {
-      const pages = integer(memoryBytes / pageBytes);
+      const pages = integer(memoryBytes / PAGE_BYTES);
       parts = [Buffer.of(1, 1, ...pages, ...pages)];
     } else if (id === section.global) {
       counter = content.integer();
-      parts = [Buffer.of(counter + 1), content.bytes.subarray(content.at), Buffer.of(i32, 1, op.const, 0, op.end)];
+      parts = [Buffer.of(counter + 1), content.bytes.subarray(content.at), Buffer.of(I32, 1, op.const, 0, op.end)];
     } else if (id === section.code) {
       parts = [Buffer.from(integer(content.integer()))];
       while (!content.isDone) parts.push(...sized(instrumentFunction(content.sized(), counter, interrupt)));
@@ -95,7 +95,7 @@ export function instrument(wasm: Buffer, interrupt: number, memoryBytes: number)
 
 function instrumentFunction(body: Reader, counter: number, interrupt: number): Buffer[] {
   const countDown = Buffer.of(
-    ...[op.get, counter, op.eqz, op.if, noResult, op.const, 0, op.call, interrupt, op.set, counter, op.end],
+    ...[op.get, counter, op.eqz, op.if, NO_RESULT, op.const, 0, op.call, interrupt, op.set, counter, op.end],
     ...[op.get, counter, op.const, 1, op.sub, op.set, counter],
   );
   const parts: Buffer[] = [];

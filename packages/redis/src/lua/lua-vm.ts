@@ -22,15 +22,15 @@ import {
 import { instrument } from './instrument.ts';
 import { readWasmFile } from './wasm-file.ts';
 
-const memoryMiB = 128;
+const MEMORY_MIB = 128;
 /** The stack that the module was built with is too small for the nesting that Lua and cjson allow. */
-const builtInStackBytes = 65_536;
-const stackBytes = 4 * 1_048_576;
-const iterationsPerInterrupt = 20_000;
+const BUILT_IN_STACK_BYTES = 65_536;
+const STACK_BYTES = 4 * 1_048_576;
+const ITERATIONS_PER_INTERRUPT = 20_000;
 /** The import `fd_close`, which no script can reach, serves as the interrupt. */
-const interruptImport = 16;
+const INTERRUPT_IMPORT = 16;
 /** The offset of the `readonly` field in a Lua table. */
-const readonlyOffset = 8;
+const READONLY_OFFSET = 8;
 
 /** Whatever these functions throw ends the evaluation. */
 export interface Host {
@@ -69,7 +69,7 @@ declare const WebAssembly: {
 
 const longjmp = Symbol('longjmp');
 let compiled: object | undefined;
-let limitMiB = memoryMiB;
+let limitMiB = MEMORY_MIB;
 
 /** Lowers the memory limit of scripts in this process. It has no effect once a script has run. */
 export function limitLuaMemory(sizeBytes: number): void {
@@ -88,9 +88,9 @@ export class LuaVm {
   #isResp3 = false;
 
   constructor() {
-    compiled ??= new WebAssembly.Module(instrument(readWasmFile(), interruptImport, limitMiB * 1_048_576));
+    compiled ??= new WebAssembly.Module(instrument(readWasmFile(), INTERRUPT_IMPORT, limitMiB * 1_048_576));
     const names = WebAssembly.Module.imports(compiled).map(({ name }) => name);
-    assert.equal(names[interruptImport], 'fd_close');
+    assert.equal(names[INTERRUPT_IMPORT], 'fd_close');
     const denied = names.map((name) => [name, () => exceed(`stopped the Lua VM (${name})`)]);
     const env = { ...Object.fromEntries(denied), ...this.#imports() };
     this.#vm = new WebAssembly.Instance(compiled, { env, wasi_snapshot_preview1: env }).exports;
@@ -98,11 +98,11 @@ export class LuaVm {
 
     // The break starts at the top of the stack. Moving both makes the stack larger.
     const stackTop = this.#vm.emscripten_stack_get_current();
-    this.#dataEnd = stackTop - builtInStackBytes;
+    this.#dataEnd = stackTop - BUILT_IN_STACK_BYTES;
     const words = new Uint32Array(this.#vm.memory.buffer, 0, this.#dataEnd / 4);
     this.#breakAddress = 4 * words.indexOf(stackTop);
     assert(this.#breakAddress > 0 && this.#breakAddress === 4 * words.lastIndexOf(stackTop));
-    this.#heapStart = this.#dataEnd + stackBytes;
+    this.#heapStart = this.#dataEnd + STACK_BYTES;
     this.#memory.writeUInt32LE(this.#heapStart, this.#breakAddress);
     this.#vm.__wasm_call_ctors();
     this.#vm.set_limits(2 ** 32 - 1, 0, 0);
@@ -126,8 +126,8 @@ export class LuaVm {
 
   /** Writes the flag directly, because the module does not export `lua_enablereadonlytable`. */
   setReadonly(table: number, isReadonly: boolean): void {
-    assert(this.#memory.readUInt32LE(table + readonlyOffset) <= 1);
-    this.#memory.writeUInt32LE(Number(isReadonly), table + readonlyOffset);
+    assert(this.#memory.readUInt32LE(table + READONLY_OFFSET) <= 1);
+    this.#memory.writeUInt32LE(Number(isReadonly), table + READONLY_OFFSET);
   }
 
   /** Frees nothing, and may stop anywhere: restore an image before the next evaluation. */
@@ -172,7 +172,7 @@ export class LuaVm {
       },
       fd_close: () => {
         this.#host?.interrupt();
-        return iterationsPerInterrupt;
+        return ITERATIONS_PER_INTERRUPT;
       },
       clock_time_get: (_clock, _precision, result) => {
         this.#memory.writeBigInt64LE(BigInt(Math.round((this.#host?.elapsedMs() ?? 0) * 1e6)), result);

@@ -1,8 +1,8 @@
 /** Lua code that runs once per process. It completes the scripting API of Redis 7, then locks the globals again. */
-import { builtinErrors } from './builtin-errors.ts';
-import { wideIntegers } from './wide-integers.ts';
+import { BUILTIN_ERRORS } from './builtin-errors.ts';
+import { WIDE_INTEGERS } from './wide-integers.ts';
 
-const unlock = `
+const UNLOCK = `
 local helper, command, native_pcall, native_setresp, native_sha1hex, native_tonumber =
   redis.call, redis.pcall, pcall, redis.setresp, redis.sha1hex, tonumber
 local type, select, unpack, rawget, error, format, floor = type, select, unpack, rawget, error, string.format, math.floor
@@ -13,7 +13,7 @@ end
 set_readonly(0)
 `;
 
-const redisApi = String.raw`
+const REDIS_API = String.raw`
 local resp = 2
 local function raise(message) error({err = 'ERR ' .. message}) end
 
@@ -115,7 +115,7 @@ for part in ARGV[1]:gmatch('%d+') do redis.REDIS_VERSION_NUM = redis.REDIS_VERSI
 `;
 
 /** POSIX `lrand48` in two halves of 24 bits, so that a seed gives the same numbers as in Redis. */
-const random = `
+const RANDOM = `
 local high, low
 function math.randomseed(seed)
   seed = math.modf(seed) % 2^32
@@ -134,7 +134,7 @@ end
 `;
 
 /** A result leaves the VM as a flat list: a RESP type character, then a value or a count. `results.ts` reads it. */
-const results = `
+const RESULTS = `
 local out, length = {}, 0
 local function emit(kind, value)
   out[length + 1], out[length + 2], length = kind:byte(), value, length + 2
@@ -183,7 +183,7 @@ end
 `;
 
 /** The host calls `_G` twice: to compile a script, and to run it. After that a call fails. */
-const entry = `
+const ENTRY = `
 local script, started
 function globals.__call()
   if started then error('attempt to call a table value', 2) end
@@ -203,6 +203,6 @@ set_readonly(1)
 return {}
 `;
 
-const libraries = [wideIntegers, random, builtinErrors].map((code) => `do ${code} end `);
+const libraries = [WIDE_INTEGERS, RANDOM, BUILTIN_ERRORS].map((code) => `do ${code} end `);
 
-export const prelude = [unlock, ...libraries, redisApi, results, entry].join('');
+export const PRELUDE = [UNLOCK, ...libraries, REDIS_API, RESULTS, ENTRY].join('');

@@ -1,23 +1,23 @@
 import { Threshold } from '@holdfast/base';
 import { WorkTimeExceeded } from '../execution/interruptions.ts';
 import { LapTimer, type TimeSource } from '../execution/lap-timer.ts';
-import { stallTicksMax } from '../execution/stalls.ts';
+import { STALL_TICKS_MAX } from '../execution/stalls.ts';
 import { exceed } from './lua-vm.ts';
 
 /** The CPU time that every script gets, in Raft ticks. */
-const baseTicks = 5;
+const BASE_TICKS = 5;
 /**
  * Each command that a script calls extends its limit, up to this many ticks. This also caps the elapsed time, unless
  * followers have been warned: an election starts after 10 ticks at the earliest, and heartbeats are 2 ticks apart.
  */
-const ticksMax = 7;
-const commandsPerTick = 200;
+const TICKS_MAX = 7;
+const COMMANDS_PER_TICK = 200;
 /** A script between these command counts is a bulk write. Beyond them it is probably an endless loop. */
-const bulkCommandsMin = 500;
-const bulkCommandsMax = 50_000;
-const defaultTickMs = 50;
+const BULK_COMMANDS_MIN = 500;
+const BULK_COMMANDS_MAX = 50_000;
+const DEFAULT_TICK_MS = 50;
 /** `BASE_TICKS` at the default tick. Lowering it scales down all time limits of scripts. */
-const scriptMs = new Threshold('redis.scriptMs', baseTicks * defaultTickMs, [1, 10]);
+const scriptMs = new Threshold('redis.scriptMs', BASE_TICKS * DEFAULT_TICK_MS, [1, 10]);
 
 /** Limits the CPU time of a script, and on a busy host also the time for which it blocks the node. */
 export class TimeLimit {
@@ -28,9 +28,9 @@ export class TimeLimit {
   #mayStall: boolean | undefined;
   #stopwatch: LapTimer | undefined;
 
-  constructor(clock: TimeSource, tickMs = defaultTickMs, requestStall = (): boolean => false) {
+  constructor(clock: TimeSource, tickMs = DEFAULT_TICK_MS, requestStall = (): boolean => false) {
     this.#requestStall = requestStall;
-    this.#tickMs = (Math.max(tickMs, defaultTickMs) * scriptMs.value) / scriptMs.defaultValue;
+    this.#tickMs = (Math.max(tickMs, DEFAULT_TICK_MS) * scriptMs.value) / scriptMs.defaultValue;
     this.#clock = clock;
   }
 
@@ -46,18 +46,18 @@ export class TimeLimit {
     const [watch, tickMs] = [this.#watch, this.#tickMs];
     const elapsedMs = watch.lap();
     if (elapsedMs < tickMs) return;
-    const isBulk = this.commands >= bulkCommandsMin && this.commands <= bulkCommandsMax;
+    const isBulk = this.commands >= BULK_COMMANDS_MIN && this.commands <= BULK_COMMANDS_MAX;
     if (isBulk) this.#mayStall ??= this.#requestStall();
     // One pause of the process does not fail a script that is otherwise short.
     if (elapsedMs - watch.longestLapMs < 2 * tickMs || !scriptMs.isExceededBy(elapsedMs)) return;
-    const earnedTicks = baseTicks + Math.floor(this.commands / commandsPerTick);
-    const cpuLimitMs = tickMs * Math.min(isBulk && this.#mayStall ? stallTicksMax : ticksMax, earnedTicks);
+    const earnedTicks = BASE_TICKS + Math.floor(this.commands / COMMANDS_PER_TICK);
+    const cpuLimitMs = tickMs * Math.min(isBulk && this.#mayStall ? STALL_TICKS_MAX : TICKS_MAX, earnedTicks);
     if (elapsedMs <= cpuLimitMs) return;
     const cpuMs = watch.cpuMs();
     if (cpuMs > cpuLimitMs) exceed(`exceeded the time limit of ${cpuLimitMs} ms`);
     const isStarved = elapsedMs - cpuMs > tickMs;
     if (isStarved) this.#mayStall ??= this.#requestStall();
-    const capMs = tickMs * (this.#mayStall ? stallTicksMax : ticksMax);
+    const capMs = tickMs * (this.#mayStall ? STALL_TICKS_MAX : TICKS_MAX);
     if (elapsedMs <= capMs) return;
     if (!isStarved) exceed(`exceeded the time limit of ${Math.min(cpuLimitMs, capMs)} ms`);
     throw new WorkTimeExceeded(

@@ -4,7 +4,7 @@
  */
 
 /** Part of the prelude. */
-export const wideIntegers = String.raw`
+export const WIDE_INTEGERS = String.raw`
 function string.format(...)
   local args, count, is_wide = {...}, select('#', ...), false
   for i = 2, count do

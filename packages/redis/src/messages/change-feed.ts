@@ -4,7 +4,7 @@ import { localPrincipal, Requester, type RequestService } from '@holdfast/fronte
 import type { ChangeObserver, SessionChange } from '@holdfast/protocol';
 import { readView } from '../execution/requests.ts';
 
-const checkIntervalMs = 250;
+const CHECK_INTERVAL_MS = 250;
 /** The replica counts as current for this long after a successful check began. That outlasts an election. */
 export const changeLagMs = new Threshold('redis.changeLagMs', 2_750, [400, 1_500]);
 
@@ -58,7 +58,7 @@ export class ChangeFeed {
     this.#observe();
     this.#listeners.add(listener);
     if (this.#interval !== undefined) return;
-    this.#interval = this.#requests.clock.after(checkIntervalMs, this.#tick);
+    this.#interval = this.#requests.clock.after(CHECK_INTERVAL_MS, this.#tick);
     this.#setDeadline(changeLagMs.value);
     if (this.isBehind) void this.#check();
   }
@@ -96,7 +96,7 @@ export class ChangeFeed {
   }
 
   readonly #tick = (): void => {
-    this.#interval = this.#requests.clock.after(checkIntervalMs, this.#tick);
+    this.#interval = this.#requests.clock.after(CHECK_INTERVAL_MS, this.#tick);
     this.#observe();
     if (this.isBehind) this.#report('missed');
     void this.#check();

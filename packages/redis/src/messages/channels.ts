@@ -1,14 +1,14 @@
 /** This node's pub/sub subscriptions. Names are Latin-1 strings, one character per byte. */
 import { hasAccess, mayUseKey, type Principal } from '@holdfast/frontend';
-import { matches, stepsMax } from '../commands/glob.ts';
+import { matches, STEPS_MAX } from '../commands/glob.ts';
 import { mayUseChannel } from '../commands/permissions.ts';
 import { Push, ReplyError } from '../protocol/reply.ts';
 
 /** Limits per connection and subscription kind. */
-const subscriptionsMax = 10_000;
-const subscriptionBytesMax = 16 * 1_048_576;
+const SUBSCRIPTIONS_MAX = 10_000;
+const SUBSCRIPTION_BYTES_MAX = 16 * 1_048_576;
 /** The approximate memory overhead of a message. */
-const overheadBytes = 64;
+const OVERHEAD_BYTES = 64;
 
 export interface Publication {
   readonly channel: Buffer;
@@ -87,10 +87,10 @@ class Subscriptions {
   checkCapacity(subscriber: Subscriber, names: readonly string[]): void {
     const own = this.of(subscriber);
     const all = [...own, ...names.filter((name) => !own.has(name))];
-    if (all.length <= subscriptionsMax && all.reduce((sum, { length }) => sum + length, 0) <= subscriptionBytesMax)
+    if (all.length <= SUBSCRIPTIONS_MAX && all.reduce((sum, { length }) => sum + length, 0) <= SUBSCRIPTION_BYTES_MAX)
       return;
     throw new ReplyError(
-      `ERR a connection is limited to ${subscriptionsMax} subscriptions and ${subscriptionBytesMax} bytes of channel names: open another connection`,
+      `ERR a connection is limited to ${SUBSCRIPTIONS_MAX} subscriptions and ${SUBSCRIPTION_BYTES_MAX} bytes of channel names: open another connection`,
     );
   }
 
@@ -166,7 +166,7 @@ export class Channels {
     type: 'plain' | 'shard' | 'key-event',
     isFor: (principal: Principal) => boolean,
   ): void {
-    const sizeBytes = overheadBytes + channel.length + message.length;
+    const sizeBytes = OVERHEAD_BYTES + channel.length + message.length;
     const pushTo = ({ subscribers }: Audience, push: Push): void => {
       for (const subscriber of subscribers) {
         const { principal } = subscriber;
@@ -190,7 +190,7 @@ export class Channels {
       if (steps > costliestSteps) [costliest, costliestSteps] = [audience, steps];
       totalSteps += steps;
       this.matchSteps += steps;
-      if (totalSteps <= stepsMax) continue;
+      if (totalSteps <= STEPS_MAX) continue;
       // Disconnect the costliest pattern's subscribers, or every such message would block the node.
       for (const subscriber of [...(costliest?.subscribers ?? [])]) {
         this.leave(subscriber);

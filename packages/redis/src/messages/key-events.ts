@@ -10,8 +10,8 @@ import type { Channels, PrincipalFilter } from './channels.ts';
 type Watch = ReturnType<ClientApi['watch']>;
 
 /** The flags of `notify-keyspace-events` that `A` stands for, and the other flags, in Redis's output order. */
-const classesOfAll = 'g$lshzxetd';
-const otherFlags = 'nKEm';
+const CLASSES_OF_ALL = 'g$lshzxetd';
+const OTHER_FLAGS = 'nKEm';
 
 /** Redis event names, with the flags that enable them. Every write is `set`, because the log lacks the command. */
 const created = { name: 'new', flags: /n/ };
@@ -33,14 +33,14 @@ function noticesOf(type: WatchEvent<unknown>['type'], cause: ChangeCause | undef
 /** Normalizes `notify-keyspace-events` as CONFIG GET reports it. @throws {ReplyError} */
 export function eventFlagsIn(text: string): string {
   const given = new Set(text);
-  if ([...given].some((flag) => !`A${classesOfAll}${otherFlags}`.includes(flag))) {
+  if ([...given].some((flag) => !`A${CLASSES_OF_ALL}${OTHER_FLAGS}`.includes(flag))) {
     throw new ReplyError(
       "ERR CONFIG SET failed (possibly related to argument 'notify-keyspace-events') - Invalid event class character. Use 'Ag$lshzxeKEtmdn'.",
     );
   }
   const among = (flags: string): string => [...flags].filter((flag) => given.has(flag)).join('');
-  const classes = among(classesOfAll);
-  return (given.has('A') || classes === classesOfAll ? 'A' : classes) + among(otherFlags);
+  const classes = among(CLASSES_OF_ALL);
+  return (given.has('A') || classes === CLASSES_OF_ALL ? 'A' : classes) + among(OTHER_FLAGS);
 }
 
 export class KeyEvents {

@@ -1,19 +1,19 @@
 /** Doubles as Redis 7.2 parses and prints them. */
 
-const textBytesMax = 5_119;
+const TEXT_BYTES_MAX = 5_119;
 const decimal = /^[+-]?(\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 const hexadecimal = /^[+-]?0x(?=\.?[\da-f])([\da-f]*)(?:\.([\da-f]*))?(?:p([+-]?\d+))?$/i;
 const infinite = /^[+-]?inf(?:inity)?$/i;
 
 /** A score, increment or weight. Undefined for NaN, overflow, underflow and anything that is not a number. */
 export function parseDouble(bytes: Buffer): number | undefined {
-  return bytes.length > textBytesMax ? undefined : parse(bytes.toString('latin1'), true);
+  return bytes.length > TEXT_BYTES_MAX ? undefined : parse(bytes.toString('latin1'), true);
 }
 
 /** Like C's `strtod`: it skips leading white space, stops at a NUL byte, and reads empty text as 0. */
 export function parseDoubleLeniently(bytes: Buffer, checksRange: boolean): number | undefined {
-  const [text = ''] = bytes.toString('latin1', 0, textBytesMax + 1).split('\0', 1);
-  if (text.length > textBytesMax) return undefined;
+  const [text = ''] = bytes.toString('latin1', 0, TEXT_BYTES_MAX + 1).split('\0', 1);
+  if (text.length > TEXT_BYTES_MAX) return undefined;
   return text === '' ? 0 : parse(text.replace(/^[ \t-\r]+/, ''), checksRange);
 }
 

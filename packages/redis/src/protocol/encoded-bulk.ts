@@ -1,9 +1,9 @@
 /** Replies to GET. They are encoded back to back as they are read, so that those of a pipeline are sent without a copy. */
 import { setText } from '@holdfast/protocol';
 
-export const bulkChunkBytes = 32_768;
-const valueBytesMax = bulkChunkBytes / 4;
-const headBytesMin = '$0\r\n'.length;
+export const BULK_CHUNK_BYTES = 32_768;
+const VALUE_BYTES_MAX = BULK_CHUNK_BYTES / 4;
+const HEAD_BYTES_MIN = '$0\r\n'.length;
 
 let chunk = Buffer.alloc(0);
 let usedBytes = 0;
@@ -26,11 +26,11 @@ export class EncodedBulk {
 /** Encodes all but the first `skippedBytes`. Undefined for a large value. */
 export function encodeBulk(data: Uint8Array, skippedBytes: number): EncodedBulk | undefined {
   const valueBytes = data.length - skippedBytes;
-  if (valueBytes < 0 || valueBytes > valueBytesMax || skippedBytes > headBytesMin) return undefined;
+  if (valueBytes < 0 || valueBytes > VALUE_BYTES_MAX || skippedBytes > HEAD_BYTES_MIN) return undefined;
   const digits = String(valueBytes);
   const headBytes = digits.length + 3;
   if (usedBytes + headBytes + valueBytes + 2 > chunk.length) {
-    chunk = Buffer.allocUnsafeSlow(bulkChunkBytes);
+    chunk = Buffer.allocUnsafeSlow(BULK_CHUNK_BYTES);
     usedBytes = 0;
   }
   const from = usedBytes;

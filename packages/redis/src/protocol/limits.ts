@@ -2,28 +2,28 @@
 import { Threshold } from '@holdfast/base';
 import { limits } from '@holdfast/protocol';
 
-export const keyBytesMax = 32_768;
+export const KEY_BYTES_MAX = 32_768;
 /** Keys in one atomic write. Executing and applying it block the event loop, which must not cause an election. */
-export const writtenKeysMax = 25_000;
-export const writtenKeys = new Threshold('redis.writtenKeys', writtenKeysMax, [2, 6]);
+export const WRITTEN_KEYS_MAX = 25_000;
+export const writtenKeys = new Threshold('redis.writtenKeys', WRITTEN_KEYS_MAX, [2, 6]);
 /** The collection members that one atomic write may change, to bound its blocking time. Removing a range counts as one. */
-export const changedMembersMax = 300_000;
-export const changedMembers = new Threshold('redis.changedMembers', changedMembersMax, [2, 32]);
-export const argumentsMax = 1_048_576;
+export const CHANGED_MEMBERS_MAX = 300_000;
+export const changedMembers = new Threshold('redis.changedMembers', CHANGED_MEMBERS_MAX, [2, 32]);
+export const ARGUMENTS_MAX = 1_048_576;
 /** A longer argument closes the connection. */
-export const argumentBytesMax = 512 * 1_048_576;
+export const ARGUMENT_BYTES_MAX = 512 * 1_048_576;
 /** Limits an inline command, and the header of an array or argument. */
-export const lineBytesMax = 65_536;
+export const LINE_BYTES_MAX = 65_536;
 /** A larger request is read to its end, discarded and refused. */
-export const requestBytesMax = limits.transactionBytesMax;
+export const REQUEST_BYTES_MAX = limits.transactionBytesMax;
 /** Replies need their own limit: a short request can name a large value a million times. */
-export const replyBytesMax = 256 * 1_048_576;
+export const REPLY_BYTES_MAX = 256 * 1_048_576;
 /** Unauthenticated clients get little memory. */
 export const UNAUTHENTICATED_ARGUMENTS_MAX = 10;
 export const UNAUTHENTICATED_ARGUMENT_BYTES_MAX = 16_384;
 /** Limits a channel or pattern. It fits `__keyspace@15__:` plus the longest key. */
-export const channelBytesMax = keyBytesMax + 1_024;
-export const messageBytesMax = 8 * 1_048_576;
+export const CHANNEL_BYTES_MAX = KEY_BYTES_MAX + 1_024;
+export const MESSAGE_BYTES_MAX = 8 * 1_048_576;
 
 /** How much input a connection buffers ahead of execution. */
-export const readAheadBytes = 1_048_576;
+export const READ_AHEAD_BYTES = 1_048_576;

@@ -1,7 +1,7 @@
 import { setText } from '@holdfast/protocol';
 import { formatDouble } from './doubles.ts';
-import { bulkChunkBytes, EncodedBulk } from './encoded-bulk.ts';
-import { replyBytesMax } from './limits.ts';
+import { BULK_CHUNK_BYTES, EncodedBulk } from './encoded-bulk.ts';
+import { REPLY_BYTES_MAX } from './limits.ts';
 import {
   DoubleReply,
   EncodedReply,
@@ -19,19 +19,19 @@ import { replyBytes } from './reply-size.ts';
 
 export type ProtocolVersion = 2 | 3;
 
-const startBytes = 65_536;
+const START_BYTES = 65_536;
 /** `take` returns a larger buffer itself instead of a copy. */
-const keptBytesMax = 1_048_576;
+const KEPT_BYTES_MAX = 1_048_576;
 /** A shorter range is copied: while it waits in a socket, it would hold its whole chunk. */
-const sharedBytesMin = bulkChunkBytes / 8;
+const SHARED_BYTES_MIN = BULK_CHUNK_BYTES / 8;
 /** Fits the longest header: a type byte, twenty digits and CRLF. */
-const headBytesMax = 32;
+const HEAD_BYTES_MAX = 32;
 /** The most framing per string that `replyBytes` does not count. */
-const itemFramingBytes = 12;
+const ITEM_FRAMING_BYTES = 12;
 
 /** Encodes replies consecutively into one buffer, which all connections share. */
 export class ReplyWriter {
-  #buffer = Buffer.allocUnsafe(startBytes);
+  #buffer = Buffer.allocUnsafe(START_BYTES);
   #length = 0;
   /** The last replies, if they are adjacent in a chunk. They are not in the buffer yet. */
   #chunk: Buffer | undefined;
@@ -46,13 +46,13 @@ export class ReplyWriter {
   take(): Buffer {
     if (this.#length === 0 && this.#chunk !== undefined) {
       const range = this.#takeRange(this.#chunk);
-      return range.length >= sharedBytesMin ? range : Buffer.from(range);
+      return range.length >= SHARED_BYTES_MIN ? range : Buffer.from(range);
     }
     this.#copyRange();
     const bytes = this.#buffer.subarray(0, this.#length);
     this.#length = 0;
-    if (this.#buffer.length <= keptBytesMax) return Buffer.from(bytes);
-    this.#buffer = Buffer.allocUnsafe(startBytes);
+    if (this.#buffer.length <= KEPT_BYTES_MAX) return Buffer.from(bytes);
+    this.#buffer = Buffer.allocUnsafe(START_BYTES);
     return bytes;
   }
 
@@ -123,12 +123,12 @@ export class ReplyWriter {
     let isReserved = false;
     for (const item of items) {
       this.write(item, version);
-      if (isReserved || this.#length - start <= keptBytesMax) continue;
+      if (isReserved || this.#length - start <= KEPT_BYTES_MAX) continue;
       // Reserve the full size now: doubling would allocate up to four times a large reply's size.
       isReserved = true;
       const endBytes = Math.min(
-        replyBytesMax,
-        start + replyBytes(items) + itemFramingBytes * items.length + headBytesMax,
+        REPLY_BYTES_MAX,
+        start + replyBytes(items) + ITEM_FRAMING_BYTES * items.length + HEAD_BYTES_MAX,
       );
       this.#reserve(endBytes - this.#length);
     }
@@ -155,7 +155,7 @@ export class ReplyWriter {
   }
 
   #head(sign: string, value: number | bigint): void {
-    this.#reserve(headBytesMax);
+    this.#reserve(HEAD_BYTES_MAX);
     this.#buffer[this.#length] = sign.charCodeAt(0);
     this.#length = setText(this.#buffer, this.#length + 1, String(value));
     this.#lineEnd();
@@ -175,8 +175,8 @@ export class ReplyWriter {
   #reserve(sizeBytes: number): void {
     const wanted = this.#length + sizeBytes;
     if (wanted <= this.#buffer.length) return;
-    if (wanted > replyBytesMax)
-      throw new RangeError(`the reply exceeds the limit of ${replyBytesMax} bytes; request less data per command`);
+    if (wanted > REPLY_BYTES_MAX)
+      throw new RangeError(`the reply exceeds the limit of ${REPLY_BYTES_MAX} bytes; request less data per command`);
     const larger = Buffer.allocUnsafeSlow(Math.max(wanted, this.#buffer.length * 2));
     this.#buffer.copy(larger, 0, 0, this.#length);
     this.#buffer = larger;

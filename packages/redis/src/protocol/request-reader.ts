@@ -1,9 +1,9 @@
 import { inlineWords } from './inline-words.ts';
 import {
-  argumentBytesMax,
-  argumentsMax,
-  lineBytesMax,
-  requestBytesMax,
+  ARGUMENT_BYTES_MAX,
+  ARGUMENTS_MAX,
+  LINE_BYTES_MAX,
+  REQUEST_BYTES_MAX,
   UNAUTHENTICATED_ARGUMENT_BYTES_MAX,
   UNAUTHENTICATED_ARGUMENTS_MAX,
 } from './limits.ts';
@@ -14,13 +14,13 @@ export class ProtocolError extends Error {
 }
 
 /** The approximate memory of an argument's Buffer object. */
-export const argumentOverheadBytes = 112;
+export const ARGUMENT_OVERHEAD_BYTES = 112;
 
 const nothing: Buffer = Buffer.alloc(0);
-const newline = 0x0a;
-const carriageReturn = 0x0d;
-const asterisk = 0x2a;
-const dollar = 0x24;
+const NEWLINE = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
+const ASTERISK = 0x2a;
+const DOLLAR = 0x24;
 
 /**
  * Parses one connection's input into requests: RESP arrays or inline commands. Arguments are views of the socket's
@@ -60,7 +60,7 @@ export class RequestReader {
     this.#later.push(bytes);
     this.#laterBytes += bytes.length;
     // Search each chunk only once, because a line may arrive byte by byte.
-    this.#hasLaterLine ||= bytes.includes(newline);
+    this.#hasLaterLine ||= bytes.includes(NEWLINE);
   }
 
   /** Bytes received but not parsed. */
@@ -71,9 +71,10 @@ export class RequestReader {
   /** The reader's memory, including an incomplete request's arguments and the announced rest of the current argument. */
   get heldBytes(): number {
     const count = this.#arguments.length;
-    const keptBytes = count === 0 ? 0 : Math.min(this.requestBytes - Math.max(0, this.#argumentBytes), requestBytesMax);
+    const keptBytes =
+      count === 0 ? 0 : Math.min(this.requestBytes - Math.max(0, this.#argumentBytes), REQUEST_BYTES_MAX);
     const comingBytes = this.isTruncated ? 0 : Math.max(0, this.#argumentBytes - this.waitingBytes);
-    return this.#bytes.length + this.#laterBytes + comingBytes + keptBytes + count * argumentOverheadBytes;
+    return this.#bytes.length + this.#laterBytes + comingBytes + keptBytes + count * ARGUMENT_OVERHEAD_BYTES;
   }
 
   /** Drops all input, when the connection has closed. */
@@ -89,8 +90,8 @@ export class RequestReader {
   next(): Buffer[] | undefined {
     if (this.#argumentsLeft === 0) {
       if (!this.#has(1)) return undefined;
-      if (this.#bytes[this.#at] !== asterisk) return this.#nextLine();
-      const count = this.#head('mbulk count string', 'invalid multibulk length', argumentsMax);
+      if (this.#bytes[this.#at] !== ASTERISK) return this.#nextLine();
+      const count = this.#head('mbulk count string', 'invalid multibulk length', ARGUMENTS_MAX);
       if (count === undefined) return undefined;
       if (count <= 0) return [];
       if (!this.isTrusted && count > this.#untrustedArgumentsMax) {
@@ -112,15 +113,15 @@ export class RequestReader {
     if (this.#argumentBytes < 0) {
       if (!this.#has(1)) return false;
       const sign = this.#bytes[this.#at] ?? 0;
-      if (sign !== dollar) throw new ProtocolError(`expected '$', got '${printable(sign)}'`);
-      const size = this.#head('bulk count string', 'invalid bulk length', argumentBytesMax);
+      if (sign !== DOLLAR) throw new ProtocolError(`expected '$', got '${printable(sign)}'`);
+      const size = this.#head('bulk count string', 'invalid bulk length', ARGUMENT_BYTES_MAX);
       if (size === undefined) return false;
       if (size < 0) throw new ProtocolError('invalid bulk length');
       if (!this.isTrusted && size > UNAUTHENTICATED_ARGUMENT_BYTES_MAX)
         throw new ProtocolError('unauthenticated bulk length');
       this.#argumentBytes = size;
       this.requestBytes += size;
-      if (this.requestBytes > requestBytesMax) {
+      if (this.requestBytes > REQUEST_BYTES_MAX) {
         this.isTruncated = true;
         this.#skipBytes = size + 2;
       }
@@ -160,7 +161,7 @@ export class RequestReader {
     let at = this.#at + 1;
     const isNegative = this.#bytes[at] === 0x2d;
     if (isNegative) at += 1;
-    const last = this.#bytes[end - 1] === carriageReturn ? end - 1 : end;
+    const last = this.#bytes[end - 1] === CARRIAGE_RETURN ? end - 1 : end;
     if (at >= last) throw new ProtocolError(refusal);
     let value = 0;
     for (; at < last; at += 1) {
@@ -189,14 +190,14 @@ export class RequestReader {
   #lineEnd(refusal: string): number | undefined {
     // Headers are short, so a loop costs less than a native call.
     for (let at = this.#at, near = Math.min(at + 8, this.#bytes.length); at < near; at += 1) {
-      if (this.#bytes[at] === newline) return at;
+      if (this.#bytes[at] === NEWLINE) return at;
     }
-    let end = this.#bytes.indexOf(newline, this.#at);
+    let end = this.#bytes.indexOf(NEWLINE, this.#at);
     if (end < 0 && this.#hasLaterLine) {
       this.#join();
-      end = this.#bytes.indexOf(newline, this.#at);
+      end = this.#bytes.indexOf(NEWLINE, this.#at);
     }
-    if ((end < 0 ? this.waitingBytes : end - this.#at) > lineBytesMax) throw new ProtocolError(refusal);
+    if ((end < 0 ? this.waitingBytes : end - this.#at) > LINE_BYTES_MAX) throw new ProtocolError(refusal);
     return end < 0 ? undefined : end;
   }
 

@@ -3,17 +3,17 @@ import type { Requester } from '@holdfast/frontend';
 import { checkQuery, invalid } from '@holdfast/protocol';
 import { fitsArity, type KeyCommand, wrongArity } from '../commands/call.ts';
 import { requireAccess, requireKeys } from '../commands/permissions.ts';
-import { scriptBytesMax } from '../commands/scripts.ts';
+import { SCRIPT_BYTES_MAX } from '../commands/scripts.ts';
 import { executableOf } from '../commands/table.ts';
-import { watchedKeysMax } from '../commands/transactions.ts';
-import { commandsMax } from '../connection/transaction.ts';
+import { WATCHED_KEYS_MAX } from '../commands/transactions.ts';
+import { COMMANDS_MAX } from '../connection/transaction.ts';
 import { decodeUnits } from '../execution/codec.ts';
 import { runUnits } from '../execution/run-dispatcher.ts';
 import type { Unit } from '../execution/unit.ts';
-import { argumentsMax, requestBytesMax } from '../protocol/limits.ts';
-import { databasesMax } from '../values/ids.ts';
+import { ARGUMENTS_MAX, REQUEST_BYTES_MAX } from '../protocol/limits.ts';
+import { DATABASES_MAX } from '../values/ids.ts';
 
-const hint = 'send only what a Redis connection would accept';
+const HINT = 'send only what a Redis connection would accept';
 
 /**
  * @param requester has the principal of the native connection
@@ -26,14 +26,14 @@ export function checkedUnits(encoded: Uint8Array, requester: Requester): Unit[] 
     const command = executableOf(name);
     sizeBytes += checkedBytesOf(command, args);
     // An argument that recurs is sent only once, so a short request could cause any amount of work.
-    if (sizeBytes > 2 * requestBytesMax) throw invalid(`the arguments exceed ${2 * requestBytesMax} bytes`, hint);
+    if (sizeBytes > 2 * REQUEST_BYTES_MAX) throw invalid(`the arguments exceed ${2 * REQUEST_BYTES_MAX} bytes`, HINT);
     return command;
   });
   if (units.length === 0 || units.length > runUnits.defaultValue)
     throw invalid(`the request has ${units.length} units`, `send 1 to ${runUnits.defaultValue}`);
   for (const { calls, watched } of units) {
-    if (watched === undefined ? calls.length !== 1 : calls.length > commandsMax || watched.length > watchedKeysMax)
-      throw invalid(`a unit has ${calls.length} commands and ${watched?.length ?? 0} watched keys`, hint);
+    if (watched === undefined ? calls.length !== 1 : calls.length > COMMANDS_MAX || watched.length > WATCHED_KEYS_MAX)
+      throw invalid(`a unit has ${calls.length} commands and ${watched?.length ?? 0} watched keys`, HINT);
     if (watched !== undefined && watched.length > 0) {
       const ids = watched.map(({ id }) => id);
       checkQuery({ type: 'redis-watch', ids });
@@ -47,13 +47,13 @@ export function checkedUnits(encoded: Uint8Array, requester: Requester): Unit[] 
 
 /** @throws {RequestError} VALIDATION */
 export function checkDatabase(database: number): void {
-  if (database < 0 || database >= databasesMax)
-    throw invalid(`there is no database ${database}`, `use 0 to ${databasesMax - 1}`);
+  if (database < 0 || database >= DATABASES_MAX)
+    throw invalid(`there is no database ${database}`, `use 0 to ${DATABASES_MAX - 1}`);
 }
 
 /** The size of the arguments, without the text of a script that the client may have named by its SHA-1. */
 function checkedBytesOf(command: KeyCommand, args: readonly Buffer[]): number {
-  if (!fitsArity(command.arity, args) || args.length > argumentsMax) throw wrongArity(command.name);
-  const scriptBytes = command.name.startsWith('eval') ? Math.min(args[1]?.length ?? 0, scriptBytesMax) : 0;
+  if (!fitsArity(command.arity, args) || args.length > ARGUMENTS_MAX) throw wrongArity(command.name);
+  const scriptBytes = command.name.startsWith('eval') ? Math.min(args[1]?.length ?? 0, SCRIPT_BYTES_MAX) : 0;
   return args.reduce((sum, { length }) => sum + length, -scriptBytes);
 }

@@ -9,25 +9,25 @@ import {
   type StreamPosition,
 } from '@holdfast/protocol';
 import type { SharedState } from '../cluster/shared-state.ts';
-import { checkPattern, stepsMax } from '../commands/glob.ts';
+import { checkPattern, STEPS_MAX } from '../commands/glob.ts';
 import { Channels, type Subscriber, type SubscriptionKind } from '../messages/channels.ts';
 import type { BacklogReader, MessageBacklog } from '../messages/message-backlog.ts';
 import { Offsets, SUBSCRIBED_MS } from '../messages/offsets.ts';
-import { channelBytesMax } from '../protocol/limits.ts';
+import { CHANNEL_BYTES_MAX } from '../protocol/limits.ts';
 import type { Push } from '../protocol/reply.ts';
 
 /** Beyond this, the oldest messages are dropped. A Redis subscriber that is so far behind loses its connection. */
-const waitingBytesMax = 32 * 1_048_576;
-const subscriptionBytesMax = 64 * 1_048_576;
+const WAITING_BYTES_MAX = 32 * 1_048_576;
+const SUBSCRIPTION_BYTES_MAX = 64 * 1_048_576;
 /** A page ends after this many bytes. */
-const pageBytes = 1_048_576;
+const PAGE_BYTES = 1_048_576;
 /** The approximate memory overhead of a message or subscription. */
-const overheadBytes = 512;
-const offsetBytes = 128;
+const OVERHEAD_BYTES = 512;
+const OFFSET_BYTES = 128;
 /** Limits pattern matching during a backlog replay, which blocks the node. */
-const replayStepsMax = 2 * stepsMax;
+const REPLAY_STEPS_MAX = 2 * STEPS_MAX;
 /** A proxy has no more connections than this. */
-const countMax = 10_000;
+const COUNT_MAX = 10_000;
 
 export const noPage: StreamPage = { number: null, hasGap: false, offsets: [], messages: [], incomplete: 0 };
 
@@ -85,7 +85,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
   }
 
   get bufferBytes(): number {
-    return this.#subscriptionBytes + this.#waitingBytes + offsetBytes * this.#offsets.size;
+    return this.#subscriptionBytes + this.#waitingBytes + OFFSET_BYTES * this.#offsets.size;
   }
 
   /** @throws {RequestError} VALIDATION @throws {ReplyError} for a pattern that is too costly */
@@ -94,7 +94,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
     const name = bytes.toString('latin1');
     const key = `${kind} ${name}`;
     let subscriber = this.#subscribers.get(key);
-    const sizeBytes = overheadBytes + 3 * bytes.length;
+    const sizeBytes = OVERHEAD_BYTES + 3 * bytes.length;
     if (count <= 0) {
       if (subscriber === undefined) return;
       this.#channels[kind].remove(subscriber, name);
@@ -103,14 +103,14 @@ export class MessageStream implements BufferHolder, BacklogReader {
       return;
     }
     if (subscriber === undefined) {
-      if (bytes.length > channelBytesMax || this.#subscriptionBytes + sizeBytes > subscriptionBytesMax)
+      if (bytes.length > CHANNEL_BYTES_MAX || this.#subscriptionBytes + sizeBytes > SUBSCRIPTION_BYTES_MAX)
         throw invalid('the subscriptions of this connection exceed their limits', 'use fewer or shorter channels');
       if (kind === 'patterns') checkPattern(bytes);
       subscriber = this.#newSubscriber(kind, bytes);
       this.#subscribers.set(key, subscriber);
       this.#subscriptionBytes += sizeBytes;
     }
-    subscriber.proxied = Math.min(count, countMax);
+    subscriber.proxied = Math.min(count, COUNT_MAX);
     this.#channels[kind].add(subscriber, name);
   }
 
@@ -128,7 +128,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
     if (from !== null) this.#resume(from);
     await this.#wait(waitMs);
     if (this.isClosed) return noPage;
-    const messages = this.#take(pageBytes);
+    const messages = this.#take(PAGE_BYTES);
     const next = this.#waiting[0];
     const complete = next?.id === undefined ? messages : messages.filter(({ id }) => id !== next.id);
     const passed = next === undefined ? this.#unreported : new Offsets(complete.flatMap(({ id }) => id ?? []));
@@ -147,7 +147,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
   /** The form of `read` that 0.5.0 proxies use. */
   async receive(waitMs: number): Promise<MessagePage> {
     await this.#wait(waitMs);
-    return { first: this.isClosed ? null : this.#first, messages: this.#take(pageBytes) };
+    return { first: this.isClosed ? null : this.#first, messages: this.#take(PAGE_BYTES) };
   }
 
   destroy(): void {
@@ -176,7 +176,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
     for (const { publication, atMs } of backlog) {
       this.onMessage(publication);
       if (this.#isDuplicate || atMs < subscribedAtMs) continue;
-      if (own.matchSteps > replayStepsMax) this.#hasGap = true;
+      if (own.matchSteps > REPLAY_STEPS_MAX) this.#hasGap = true;
       else own.deliver(publication);
     }
     for (const id of backlog.offsets.ids) this.#advance(id, 0);
@@ -220,8 +220,8 @@ export class MessageStream implements BufferHolder, BacklogReader {
   }
 
   #add(message: WaitingMessage): void {
-    if (this.#waitingBytes > waitingBytesMax) {
-      this.#take(pageBytes);
+    if (this.#waitingBytes > WAITING_BYTES_MAX) {
+      this.#take(PAGE_BYTES);
       this.#hasGap = true;
     }
     this.#waiting.push(message);
@@ -245,5 +245,5 @@ export class MessageStream implements BufferHolder, BacklogReader {
 }
 
 function bytesOf({ name, channel, message }: ProxyMessage): number {
-  return overheadBytes + name.length + channel.length + (message?.length ?? 0);
+  return OVERHEAD_BYTES + name.length + channel.length + (message?.length ?? 0);
 }

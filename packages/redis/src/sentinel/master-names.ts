@@ -1,5 +1,5 @@
 /** Unauthenticated clients may choose names, and each name is one more event for every subscriber. */
-const namesMax = 32;
+const NAMES_MAX = 32;
 
 /** Whether events and INFO can carry the name: they separate their fields with spaces, commas and `=`. */
 export function isMasterName(name: string): boolean {
@@ -22,12 +22,12 @@ export class MasterNames {
 
   add(name: string): void {
     if (!isMasterName(name) || this.own.includes(name)) return;
-    if (this.own.push(name) > 2 * namesMax) this.own.splice(namesMax, 1);
+    if (this.own.push(name) > 2 * NAMES_MAX) this.own.splice(NAMES_MAX, 1);
   }
 
   /** A peer's names never displace this node's, so that gossip converges. */
   learn(nodeId: number, names: readonly string[]): void {
     this.#ofPeers.set(nodeId, names);
-    for (const name of names) if (this.own.length < namesMax) this.add(name);
+    for (const name of names) if (this.own.length < NAMES_MAX) this.add(name);
   }
 }

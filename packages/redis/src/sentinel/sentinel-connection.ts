@@ -4,20 +4,20 @@ import type { Authenticator, BufferHolder } from '@holdfast/frontend';
 import { greetingIn, loginIn } from '../commands/connection.ts';
 import { matches } from '../commands/glob.ts';
 import { Login } from '../connection/login.ts';
-import { noAuth } from '../connection/refusal.ts';
+import { NO_AUTH } from '../connection/refusal.ts';
 import { replyErrorOf } from '../execution/problems.ts';
-import { channelBytesMax } from '../protocol/limits.ts';
+import { CHANNEL_BYTES_MAX } from '../protocol/limits.ts';
 import { MapReply, ok, Push, type Reply, ReplyError, Status, VerbatimText } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { ProtocolError, RequestReader } from '../protocol/request-reader.ts';
-import { redisVersion } from '../protocol/version.ts';
+import { REDIS_VERSION } from '../protocol/version.ts';
 import { hostAndPort, type SentinelView, sentinelInfo, sentinelReply } from './topology.ts';
 
 /** How long a closing connection may take to read its last messages. */
-const closeWithinMs = 1_000;
+const CLOSE_WITHIN_MS = 1_000;
 /** Clients may be unauthenticated, so their memory is tightly limited. */
-const unsentBytesMax = 65_536;
-const subscriptionsMax = 32;
+const UNSENT_BYTES_MAX = 65_536;
+const SUBSCRIPTIONS_MAX = 32;
 
 export interface SentinelContext {
   readonly authenticator: Authenticator;
@@ -34,7 +34,7 @@ export class SentinelConnection implements BufferHolder {
   readonly #context: SentinelContext;
   readonly #writer: ReplyWriter;
   /** Lettuce subscribes to all its channels in one command. */
-  readonly #reader = new RequestReader(1 + subscriptionsMax);
+  readonly #reader = new RequestReader(1 + SUBSCRIPTIONS_MAX);
   readonly #channels = new Set<string>();
   readonly #patterns = new Set<string>();
   readonly #login: Login | undefined;
@@ -93,7 +93,7 @@ export class SentinelConnection implements BufferHolder {
 
   end(): void {
     this.#socket.end();
-    setTimeout(() => this.#socket.destroy(), closeWithinMs).unref();
+    setTimeout(() => this.#socket.destroy(), CLOSE_WITHIN_MS).unref();
   }
 
   #publish(channel: string, text: string): void {
@@ -140,7 +140,7 @@ export class SentinelConnection implements BufferHolder {
     if (name === 'quit') {
       this.#write(ok);
       this.end();
-    } else if (this.#login !== undefined && this.#login.principal === undefined) this.#write(new ReplyError(noAuth));
+    } else if (this.#login !== undefined && this.#login.principal === undefined) this.#write(new ReplyError(NO_AUTH));
     else if (name === 'sentinel') this.#sentinel(args);
     else if (/^p?(un)?subscribe$/.test(name)) this.#subscribe(name, args);
     else this.#write(this.#replyTo(name, args));
@@ -165,7 +165,7 @@ export class SentinelConnection implements BufferHolder {
       return new ReplyError('NOPROTO unsupported protocol version');
     }
     if (version !== undefined) this.#version = version === '3' ? 3 : 2;
-    const fields = { server: 'redis', version: redisVersion, proto: this.#version, id: 1, mode: 'sentinel' };
+    const fields = { server: 'redis', version: REDIS_VERSION, proto: this.#version, id: 1, mode: 'sentinel' };
     return new MapReply([...Object.entries(fields).flat(), 'modules', []]);
   }
 
@@ -196,10 +196,12 @@ export class SentinelConnection implements BufferHolder {
       this.#write(new ReplyError(`ERR wrong number of arguments for '${verb}' command`));
       return;
     }
-    const isTooMany = this.#subscriptions + given.length > subscriptionsMax;
-    if (isOn && (isTooMany || given.some(({ length }) => length > channelBytesMax))) {
+    const isTooMany = this.#subscriptions + given.length > SUBSCRIPTIONS_MAX;
+    if (isOn && (isTooMany || given.some(({ length }) => length > CHANNEL_BYTES_MAX))) {
       this.#write(
-        new ReplyError(`ERR the limit is ${subscriptionsMax} channels, with names of up to ${channelBytesMax} bytes`),
+        new ReplyError(
+          `ERR the limit is ${SUBSCRIPTIONS_MAX} channels, with names of up to ${CHANNEL_BYTES_MAX} bytes`,
+        ),
       );
       return;
     }
@@ -220,6 +222,6 @@ export class SentinelConnection implements BufferHolder {
     if (!this.#socket.writable) return;
     this.#writer.write(reply, this.#version);
     this.#socket.write(this.#writer.take());
-    if (this.#socket.writableLength > unsentBytesMax) this.#socket.destroy();
+    if (this.#socket.writableLength > UNSENT_BYTES_MAX) this.#socket.destroy();
   }
 }

@@ -11,10 +11,10 @@ import { withOptionalTls } from './optional-tls.ts';
 import { SentinelConnection, type SentinelContext } from './sentinel-connection.ts';
 import { runIdOf, type Topology } from './topology.ts';
 
-const connectionsMax = 10_000;
-const connectionBytes = 8_192;
-const closeWithinMs = 1_000;
-const defaultName = 'mymaster';
+const CONNECTIONS_MAX = 10_000;
+const CONNECTION_BYTES = 8_192;
+const CLOSE_WITHIN_MS = 1_000;
+const DEFAULT_NAME = 'mymaster';
 
 export interface SentinelBackend {
   readonly authenticator: Authenticator;
@@ -46,10 +46,10 @@ export class SentinelPort {
 
   private constructor(server: Server, backend: SentinelBackend) {
     this.#server = server;
-    const slots = backend.resources.connections.listener('sentinel', connectionsMax, connectionBytes);
+    const slots = backend.resources.connections.listener('sentinel', CONNECTIONS_MAX, CONNECTION_BYTES);
     this.#sockets = new OpenSockets(server, slots);
     this.#backend = backend;
-    const { listedName = defaultName, names = new MasterNames() } = backend;
+    const { listedName = DEFAULT_NAME, names = new MasterNames() } = backend;
     this.#names = names;
     names.add(listedName);
     this.#context = {
@@ -88,7 +88,7 @@ export class SentinelPort {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.refresh();
     for (const connection of this.#connections) connection.end();
-    const timer = setTimeout(() => this.#sockets.destroy(), closeWithinMs);
+    const timer = setTimeout(() => this.#sockets.destroy(), CLOSE_WITHIN_MS);
     await closed;
     clearTimeout(timer);
   }

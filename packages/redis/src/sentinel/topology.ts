@@ -4,7 +4,7 @@ import { joinHostPort, splitHostPort } from '@holdfast/base';
 import { helpFor } from '../commands/help.ts';
 import { infoSection } from '../commands/server-info.ts';
 import { MapReply, type Reply, ReplyError, Status } from '../protocol/reply.ts';
-import { redisVersion } from '../protocol/version.ts';
+import { REDIS_VERSION } from '../protocol/version.ts';
 
 const usage = [
   ...['GET-MASTER-ADDR-BY-NAME', 'MASTER', 'SENTINELS', 'REPLICAS', 'CKQUORUM'].map((word) => `${word} <master-name>`),
@@ -71,7 +71,7 @@ export function sentinelInfo({ master, sentinels, listedName, lastMaster, runId,
   const address = hostAndPort(lastMaster, localHost).join(':');
   const status = master !== undefined ? 'ok' : 'odown';
   return [
-    infoSection('Server', { redis_version: redisVersion, redis_mode: 'sentinel', run_id: runId, loading: 0 }),
+    infoSection('Server', { redis_version: REDIS_VERSION, redis_mode: 'sentinel', run_id: runId, loading: 0 }),
     infoSection('Sentinel', {
       sentinel_masters: 1,
       sentinel_tilt: 0,

@@ -7,7 +7,7 @@
  */
 import type { Clock, Timer } from '@holdfast/base';
 import { hasAccess, mayUseKey, type Principal } from '@holdfast/frontend';
-import { hashedLengthMax } from '@holdfast/protocol';
+import { HASHED_LENGTH_MAX } from '@holdfast/protocol';
 import type { ReadSet } from '../execution/unit.ts';
 import type { Subscriber } from '../messages/channels.ts';
 import { Push, type Reply } from '../protocol/reply.ts';
@@ -18,12 +18,12 @@ import type { TrackingTable } from './tracking-table.ts';
 /** NOLOOP suppresses this many of the connection's latest writes. Older writes are reported, which is safe. */
 const OWN_REVISIONS_MAX = 32;
 
-export const invalidationChannel = '__redis__:invalidate';
+export const INVALIDATION_CHANNEL = '__redis__:invalidate';
 /**
  * Invalidations wait this long for the reply to the connection's own write. Clients expect that reply first, and only it
  * reveals which change NOLOOP must omit.
  */
-const invalidationHoldMs = 250;
+const INVALIDATION_HOLD_MS = 250;
 
 export interface TrackingOptions {
   readonly mode: 'default' | 'bcast' | 'optin' | 'optout';
@@ -134,7 +134,7 @@ export class ClientTracker {
       if (this.isLost || isStale(id, revision)) this.invalidate(id, {});
       else if (this.options.mode === 'bcast') continue;
       // V8 hashes such a long ID by its length alone, which would make the table slow.
-      else if (id.length > hashedLengthMax) this.invalidate(id, {});
+      else if (id.length > HASHED_LENGTH_MAX) this.invalidate(id, {});
       else table.add(id, this);
     }
   }
@@ -165,7 +165,7 @@ export class ClientTracker {
     this.#isDue = false;
     if (this.#pending.isEmpty) return;
     if (!isDue) {
-      this.#hold ??= this.#ports.clock.after(invalidationHoldMs, () => {
+      this.#hold ??= this.#ports.clock.after(INVALIDATION_HOLD_MS, () => {
         this.#isDue = true;
         this.session.wake();
       });
@@ -202,7 +202,7 @@ export class ClientTracker {
     } else if (target.version === 3) {
       target.pushAhead(new Push(messages.map((keys) => ['invalidate', keys])), sizeBytes);
     } else if (options.redirectId !== 0 && target.subscriptions > 0) {
-      target.push(new Push(messages.map((keys) => ['message', invalidationChannel, keys])), sizeBytes);
+      target.push(new Push(messages.map((keys) => ['message', INVALIDATION_CHANNEL, keys])), sizeBytes);
     }
   }
 }

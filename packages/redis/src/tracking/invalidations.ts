@@ -1,6 +1,6 @@
 import { databaseOf, keyOf } from '../values/ids.ts';
 
-const overheadBytes = 64;
+const OVERHEAD_BYTES = 64;
 
 export interface Invalidation {
   /** The change's revision. Undefined unless exactly one write caused the invalidation. */
@@ -22,7 +22,7 @@ export class Invalidations {
   add(id: string, invalidation: Invalidation): void {
     if (this.isEverything) return;
     const earlier = this.#byId.get(id);
-    if (earlier === undefined) this.sizeBytes += overheadBytes + 2 * id.length;
+    if (earlier === undefined) this.sizeBytes += OVERHEAD_BYTES + 2 * id.length;
     const isSameWrite = earlier === undefined || earlier.revision === invalidation.revision;
     this.#byId.set(id, isSameWrite ? invalidation : { prefix: invalidation.prefix ?? earlier.prefix });
   }

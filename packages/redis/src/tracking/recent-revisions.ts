@@ -1,13 +1,13 @@
 import { crc32 } from 'node:zlib';
 
-const slots = 65_536;
+const SLOTS = 65_536;
 
 /**
  * An upper bound for the revision at which each key last changed, in constant memory. Keys share slots by their hashes,
  * and a collision only causes a needless invalidation.
  */
 export class RecentRevisions {
-  readonly #revisions = new Float64Array(slots);
+  readonly #revisions = new Float64Array(SLOTS);
   /** Changes up to this revision are not known by key. */
   unknownUntil: number;
 
@@ -16,11 +16,11 @@ export class RecentRevisions {
   }
 
   note(id: string, revision: number): void {
-    const slot = crc32(id) % slots;
+    const slot = crc32(id) % SLOTS;
     this.#revisions[slot] = Math.max(revision, this.#revisions[slot] ?? 0);
   }
 
   mayHaveChangedAfter(id: string, revision: number): boolean {
-    return Math.max(this.unknownUntil, this.#revisions[crc32(id) % slots] ?? 0) > revision;
+    return Math.max(this.unknownUntil, this.#revisions[crc32(id) % SLOTS] ?? 0) > revision;
   }
 }

@@ -2,9 +2,9 @@ import { type Cache, Threshold } from '@holdfast/base';
 
 const trackedKeys = new Threshold('redis.trackedKeys', 1_000_000, [1, 4]);
 /** The approximate memory per key and reader, excluding the ID. */
-const itemOverheadBytes = 160;
+const ITEM_OVERHEAD_BYTES = 160;
 /** A full table evicts up to this many keys at once, because finding a Map's oldest key must skip its deleted slots. */
-const evictionBatchKeys = 1_024;
+const EVICTION_BATCH_KEYS = 1_024;
 
 /** Which clients may have cached which keys. When it is full, it evicts the oldest keys. */
 export class TrackingTable<Reader> implements Cache {
@@ -93,20 +93,20 @@ export class TrackingTable<Reader> implements Cache {
 
   #count(id: string, items: 1 | -1): void {
     this.items += items;
-    this.sizeBytes += items * (itemOverheadBytes + 2 * id.length);
+    this.sizeBytes += items * (ITEM_OVERHEAD_BYTES + 2 * id.length);
   }
 
   #isFull(spareKeys: number): boolean {
     const { keysMax } = this;
     if (keysMax > 0 && this.keys + spareKeys > keysMax) return true;
-    return this.sizeBytes + spareKeys * itemOverheadBytes > this.#sizeBytesMax;
+    return this.sizeBytes + spareKeys * ITEM_OVERHEAD_BYTES > this.#sizeBytesMax;
   }
 
   #evict(): void {
     if (!this.#isFull(0)) return;
     trackedKeys.hits += 1;
     const limit = Math.min(this.keysMax || this.keys, this.keys);
-    const spareKeys = Math.min(evictionBatchKeys, limit >> 6);
+    const spareKeys = Math.min(EVICTION_BATCH_KEYS, limit >> 6);
     for (const id of this.#readers.keys()) {
       if (!this.#isFull(spareKeys)) return;
       for (const reader of this.take(id) ?? []) this.#onEvicted(id, reader);

@@ -9,11 +9,11 @@ import { PrefixIndex } from './prefix-index.ts';
 import { RecentRevisions } from './recent-revisions.ts';
 import { TrackingTable } from './tracking-table.ts';
 
-const mebibyte = 1_048_576;
+const MEBIBYTE = 1_048_576;
 /** The invalidations (keys times readers) per event loop turn. The rest wait, so that the node does not stall. */
 const entryInvalidations = new Threshold('redis.entryInvalidations', 20_000, [1, 3]);
 /** A backlog that lasts longer counts as missed changes. */
-const backlogMsMax = 2_000;
+const BACKLOG_MS_MAX = 2_000;
 
 export class Tracking implements ChangeListener {
   readonly needsExpiries = true;
@@ -36,7 +36,7 @@ export class Tracking implements ChangeListener {
     this.#feed = feed;
     this.#requests = requests;
     this.#report = report;
-    this.#tableBytes = requests.resources.memory.share(1 / 16, mebibyte, 64 * mebibyte);
+    this.#tableBytes = requests.resources.memory.share(1 / 16, MEBIBYTE, 64 * MEBIBYTE);
     this.table = new TrackingTable(this.#tableBytes, (id, tracker) => tracker.invalidate(id, {}));
   }
 
@@ -123,7 +123,7 @@ export class Tracking implements ChangeListener {
     if (backlog.length === 0) return;
     clock.after(0, () => {
       if (backlog !== this.#backlog) return;
-      if (clock.monotonicMs() - sinceMs > backlogMsMax) this.onGap('missed');
+      if (clock.monotonicMs() - sinceMs > BACKLOG_MS_MAX) this.onGap('missed');
       else this.#work(backlog, sinceMs);
     });
   }

@@ -6,54 +6,54 @@
 import { isUtf8 } from 'node:buffer';
 import { legacyLimits, textAt } from '@holdfast/protocol';
 import { Abort } from '../execution/interruptions.ts';
-import { keyBytesMax } from '../protocol/limits.ts';
+import { KEY_BYTES_MAX } from '../protocol/limits.ts';
 
-export const databasesMax = 16;
+export const DATABASES_MAX = 16;
 
 /** Starts an ID outside database 0. The database number and a colon follow. */
-export const databaseSign = '\u0010';
+export const DATABASE_SIGN = '\u0010';
 /** Marks a binary key, whose bytes follow as Latin-1. */
-const bytesSign = '\u0011';
+const BYTES_SIGN = '\u0011';
 /** Beyond this length a binary key continues in base64url: 3 bytes then take 4 in UTF-8, instead of up to 6. */
-const plainBytesMax = legacyLimits.idBytesMax;
-const firstSign = 0x10;
-const lastSign = 0x11;
+const PLAIN_BYTES_MAX = legacyLimits.idBytesMax;
+const FIRST_SIGN = 0x10;
+const LAST_SIGN = 0x11;
 
 /** The ID prefix of a database. IDs in database 0 begin with anything but `DATABASE_SIGN`. */
 export function prefixOf(database: number): string {
-  return database === 0 ? '' : `${databaseSign}${database}:`;
+  return database === 0 ? '' : `${DATABASE_SIGN}${database}:`;
 }
 
 /** @throws {ReplyError} for a key that is too long */
 export function idOf(database: number, key: Buffer): string {
-  if (key.length > keyBytesMax) throw new Abort(`ERR key is too long: the limit is ${keyBytesMax} bytes`);
+  if (key.length > KEY_BYTES_MAX) throw new Abort(`ERR key is too long: the limit is ${KEY_BYTES_MAX} bytes`);
   const name = nameOf(key);
-  if (key.length <= plainBytesMax || !name.startsWith(bytesSign)) return prefixOf(database) + name;
-  return prefixOf(database) + name.slice(0, 1 + plainBytesMax) + key.toString('base64url', plainBytesMax);
+  if (key.length <= PLAIN_BYTES_MAX || !name.startsWith(BYTES_SIGN)) return prefixOf(database) + name;
+  return prefixOf(database) + name.slice(0, 1 + PLAIN_BYTES_MAX) + key.toString('base64url', PLAIN_BYTES_MAX);
 }
 
 function nameOf(key: Buffer): string {
-  const first = key[0] ?? firstSign;
-  const isSign = first === firstSign || first === lastSign;
-  return (isSign ? undefined : textAt(key, 0, key.length)) ?? bytesSign + key.toString('latin1');
+  const first = key[0] ?? FIRST_SIGN;
+  const isSign = first === FIRST_SIGN || first === LAST_SIGN;
+  return (isSign ? undefined : textAt(key, 0, key.length)) ?? BYTES_SIGN + key.toString('latin1');
 }
 
 /** NaN for a native client's ID that starts with `DATABASE_SIGN` but names no database. */
 export function databaseOf(id: string): number {
-  if (!id.startsWith(databaseSign)) return 0;
+  if (!id.startsWith(DATABASE_SIGN)) return 0;
   const database = Number.parseInt(id.slice(1, 3), 10);
-  return database > 0 && database < databasesMax && id.startsWith(prefixOf(database)) ? database : Number.NaN;
+  return database > 0 && database < DATABASES_MAX && id.startsWith(prefixOf(database)) ? database : Number.NaN;
 }
 
 /** The key of an id; undefined when it belongs to another database. */
 export function keyOf(database: number, id: string): Buffer | undefined {
   const prefix = prefixOf(database);
-  if (!id.startsWith(prefix) || (database === 0 && id.startsWith(databaseSign))) return undefined;
+  if (!id.startsWith(prefix) || (database === 0 && id.startsWith(DATABASE_SIGN))) return undefined;
   const name = id.slice(prefix.length);
-  if (name.length <= 1 + plainBytesMax || !name.startsWith(bytesSign)) return bytesOf(name);
+  if (name.length <= 1 + PLAIN_BYTES_MAX || !name.startsWith(BYTES_SIGN)) return bytesOf(name);
   return Buffer.concat([
-    bytesOf(name.slice(0, 1 + plainBytesMax)),
-    Buffer.from(name.slice(1 + plainBytesMax), 'base64url'),
+    bytesOf(name.slice(0, 1 + PLAIN_BYTES_MAX)),
+    Buffer.from(name.slice(1 + PLAIN_BYTES_MAX), 'base64url'),
   ]);
 }
 
@@ -61,12 +61,12 @@ export function keyOf(database: number, id: string): Buffer | undefined {
 export function prefixesOf(database: number, start: Buffer): readonly string[] {
   const prefix = prefixOf(database);
   if (start.length === 0) return [prefix];
-  const asBytes = prefix + bytesSign + start.toString('latin1', 0, plainBytesMax);
+  const asBytes = prefix + BYTES_SIGN + start.toString('latin1', 0, PLAIN_BYTES_MAX);
   return isUtf8(start) ? [prefix + start.toString('utf8'), asBytes] : [asBytes];
 }
 
 /** How native clients store the field name `__proto__`. */
-const escapedProto = '__proto__\ufffd\u{10e000}';
+const ESCAPED_PROTO = '__proto__\ufffd\u{10e000}';
 
 /**
  * Names of fields are stored as text too.
@@ -74,16 +74,16 @@ const escapedProto = '__proto__\ufffd\u{10e000}';
  */
 export function fieldNameOf(field: Buffer, isStored?: (name: string) => boolean): string {
   const name = nameOf(field);
-  if (name === '__proto__') return isStored?.(name) ? name : escapedProto;
-  if (name === escapedProto) return bytesSign + field.toString('latin1');
-  const plain = (field[0] ?? firstSign) === firstSign ? textAt(field, 0, field.length) : undefined;
+  if (name === '__proto__') return isStored?.(name) ? name : ESCAPED_PROTO;
+  if (name === ESCAPED_PROTO) return BYTES_SIGN + field.toString('latin1');
+  const plain = (field[0] ?? FIRST_SIGN) === FIRST_SIGN ? textAt(field, 0, field.length) : undefined;
   return plain !== undefined && isStored?.(plain) ? plain : name;
 }
 
 export function fieldOf(name: string): Buffer {
-  return bytesOf(name === escapedProto ? '__proto__' : name);
+  return bytesOf(name === ESCAPED_PROTO ? '__proto__' : name);
 }
 
 function bytesOf(name: string): Buffer {
-  return name.startsWith(bytesSign) ? Buffer.from(name.slice(1), 'latin1') : Buffer.from(name, 'utf8');
+  return name.startsWith(BYTES_SIGN) ? Buffer.from(name.slice(1), 'latin1') : Buffer.from(name, 'utf8');
 }

@@ -1,6 +1,6 @@
 /** How Redis keys and values are stored as sessions, for tools that read or write them without the Redis port. */
 export { formatDouble } from '../protocol/doubles.ts';
 export { ReplyError } from '../protocol/reply.ts';
-export { databaseOf, databaseSign, databasesMax, fieldNameOf, fieldOf, idOf, keyOf, prefixesOf } from './ids.ts';
+export { DATABASE_SIGN, DATABASES_MAX, databaseOf, fieldNameOf, fieldOf, idOf, keyOf, prefixesOf } from './ids.ts';
 export { decodeText, encodeText, textIn } from './text-value.ts';
 export { decodeField, decodeValue, encodeField, encodeValue, typeOf } from './value.ts';

@@ -1,7 +1,7 @@
 /** MurmurHash64A, computed on 32-bit halves because BigInt would allocate at every step. */
 
-const factorHigh = 0xc6a4a793;
-const factorLow = 0x5bd1e995;
+const FACTOR_HIGH = 0xc6a4a793;
+const FACTOR_LOW = 0x5bd1e995;
 
 /** A mutable 64-bit integer. */
 class Word {
@@ -23,9 +23,9 @@ class Word {
   multiply(): this {
     const { high, low } = this;
     // Each partial product has at most 47 bits, so a double holds it exactly.
-    const carry = ((low >>> 16) * factorLow + Math.floor(((low & 0xffff) * factorLow) / 0x10000)) / 0x10000;
-    this.high = ((carry | 0) + Math.imul(low, factorHigh) + Math.imul(high, factorLow)) | 0;
-    this.low = Math.imul(low, factorLow);
+    const carry = ((low >>> 16) * FACTOR_LOW + Math.floor(((low & 0xffff) * FACTOR_LOW) / 0x10000)) / 0x10000;
+    this.high = ((carry | 0) + Math.imul(low, FACTOR_HIGH) + Math.imul(high, FACTOR_LOW)) | 0;
+    this.low = Math.imul(low, FACTOR_LOW);
     return this;
   }
 }

@@ -1,7 +1,7 @@
 import { decodeNumber, encodeNumber } from '@holdfast/protocol';
 import { encodeText } from './text-value.ts';
 
-const [uint64, int64] = [0xcf, 0xd3];
+const [UINT64, INT64] = [0xcf, 0xd3];
 
 /**
  * Encodes the result of an increment. It is text, unless it replaces a number or bigint of a native client, which keeps
@@ -9,14 +9,14 @@ const [uint64, int64] = [0xcf, 0xd3];
  */
 export function encodeSum(sum: Buffer, before: Uint8Array | undefined): Uint8Array {
   const token = before?.[0] ?? 0xc0;
-  const isNumber = before !== undefined && ((token >= 0xca && token <= int64) || decodeNumber(before) !== undefined);
+  const isNumber = before !== undefined && ((token >= 0xca && token <= INT64) || decodeNumber(before) !== undefined);
   const text = sum.toString('latin1');
   if (!isNumber || !Number.isFinite(Number(text))) return encodeText(sum);
-  const needsBigint = token === uint64 || token === int64 || !Number.isSafeInteger(Number(text));
+  const needsBigint = token === UINT64 || token === INT64 || !Number.isSafeInteger(Number(text));
   if (!needsBigint || text.includes('.') || BigInt.asIntN(64, BigInt(text)) !== BigInt(text)) {
     return encodeNumber(Number(text));
   }
-  const bytes = Buffer.alloc(9, int64);
+  const bytes = Buffer.alloc(9, INT64);
   bytes.writeBigInt64BE(BigInt(text), 1);
   return bytes;
 }

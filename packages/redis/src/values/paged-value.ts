@@ -1,11 +1,11 @@
 import { type Collection, type CollectionMember, limits, type MemberChange } from '@holdfast/protocol';
 import { Abort } from '../execution/interruptions.ts';
-import { tooLong } from '../execution/problems.ts';
+import { TOO_LONG } from '../execution/problems.ts';
 
 /** The longest value with its MessagePack header. */
-const partBytesMax = limits.valueBytesMax + 5;
+const PART_BYTES_MAX = limits.valueBytesMax + 5;
 /** Redis keeps the insertion order only up to a few hundred members. */
-const orderedMembersMax = 1_024;
+const ORDERED_MEMBERS_MAX = 1_024;
 
 /** A collection that is stored as a tree, with the changes to log for it. */
 export class PagedValue {
@@ -35,7 +35,7 @@ export class PagedValue {
   }
 
   /** A hash or set of up to `sortedMax` members is returned in insertion order. */
-  members(sortedMax = orderedMembersMax): Iterable<CollectionMember> {
+  members(sortedMax = ORDERED_MEMBERS_MAX): Iterable<CollectionMember> {
     const { kind, size, sizeBytes } = this.collection;
     const members = this.collection.range(0, size);
     if ((kind !== 'hash' && kind !== 'set') || size > sortedMax || sizeBytes > limits.commandBytesMax) return members;
@@ -45,7 +45,7 @@ export class PagedValue {
 
 /** @throws {Abort} for a name or value that is too long */
 export function checkChange(change: MemberChange): MemberChange {
-  if (change.type === 'put' && change.name.length > partBytesMax) throw new Abort(tooLong);
-  if ('value' in change && change.value.length > partBytesMax) throw new Abort(tooLong);
+  if (change.type === 'put' && change.name.length > PART_BYTES_MAX) throw new Abort(TOO_LONG);
+  if ('value' in change && change.value.length > PART_BYTES_MAX) throw new Abort(TOO_LONG);
   return change;
 }

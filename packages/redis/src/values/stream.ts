@@ -6,10 +6,10 @@ import {
   encodeStreamRow,
   limits,
   type MemberChange,
+  STREAM_ID_MAX,
   type StreamId,
   type StreamRow,
   type StreamRowType,
-  streamIdMax,
   streamLimits,
   streamRank,
   streamRowName,
@@ -18,7 +18,7 @@ import {
 import { Abort } from '../execution/interruptions.ts';
 
 /** The approximate memory overhead of a decoded field or value. */
-const fieldOverheadBytes = 100;
+const FIELD_OVERHEAD_BYTES = 100;
 /** Entries may fill this share of a stream. The rest is for pending entries, so that a full queue can still be consumed. */
 const FULL_SHARE = 0.99;
 const emptyHead: StreamRow<'head'> = { type: 'head', lastId: 0n, maxDeletedId: 0n, entriesAdded: 0n, nextNumber: 0 };
@@ -61,7 +61,7 @@ export class Section<T extends StreamRowType> {
 
   /** The number of rows from this ID on, or of all. */
   count(start?: StreamId): number {
-    return this.#rankOf(streamIdMax + 1n) - this.#rankOf(start);
+    return this.#rankOf(STREAM_ID_MAX + 1n) - this.#rankOf(start);
   }
 
   has(key: StreamId | Buffer): boolean {
@@ -76,7 +76,12 @@ export class Section<T extends StreamRowType> {
   }
 
   /** The stream must not change during the iteration. */
-  *select({ start, end = streamIdMax, count = Infinity, isReverse = false }: Selection = {}): Generator<StreamRow<T>> {
+  *select({
+    start,
+    end = STREAM_ID_MAX,
+    count = Infinity,
+    isReverse = false,
+  }: Selection = {}): Generator<StreamRow<T>> {
     let [from, to] = [this.#rankOf(start), this.#rankOf(end + 1n)];
     if (isReverse) from = Math.max(from, to - count);
     else to = Math.min(to, from + count);
@@ -117,7 +122,7 @@ export class Section<T extends StreamRowType> {
       throw malformedStream();
     }
     if (row.type !== this.#type) throw malformedStream();
-    const fieldBytes = row.type === 'entry' ? fieldOverheadBytes * row.fields.length : 0;
+    const fieldBytes = row.type === 'entry' ? FIELD_OVERHEAD_BYTES * row.fields.length : 0;
     this.#work.step(fieldBytes);
     this.#key.onRead(member.name.length + member.value.length + fieldBytes);
     return row as StreamRow & StreamRow<T>;

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { decodeStored, legacyLimits, limits, pooledBytes, textHead } from '@holdfast/protocol';
 
 /** The longest MessagePack header. It counts against the value limit for text, but not for binary. */
-const headBytesMax = 5;
+const HEAD_BYTES_MAX = 5;
 
 export function encodeText(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;
@@ -25,7 +25,7 @@ function withHead(head: readonly number[], bytes: Uint8Array): Uint8Array {
 }
 
 function isJustWithin(bytesMax: number, length: number): boolean {
-  return length > bytesMax - headBytesMax && length <= bytesMax;
+  return length > bytesMax - HEAD_BYTES_MAX && length <= bytesMax;
 }
 
 function bytesHead(length: number): readonly number[] {

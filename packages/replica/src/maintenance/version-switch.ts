@@ -1,5 +1,5 @@
 import type { Logger } from '@holdfast/base';
-import { firstVersion, oldestPeerVersion } from '@holdfast/sessions';
+import { FIRST_VERSION, OLDEST_PEER_VERSION } from '@holdfast/sessions';
 import { type MaintenancePorts, PeriodicTask } from './periodic-task.ts';
 
 const POLL_EVERY_MS = 1_000;
@@ -35,7 +35,7 @@ export class VersionSwitch extends PeriodicTask {
   get awaitedMembers(): string[] {
     const machine = this.#ports.machine();
     const { version, versions } = machine;
-    const next = Math.min(versions.max, Math.max(oldestPeerVersion, version + 1));
+    const next = Math.min(versions.max, Math.max(OLDEST_PEER_VERSION, version + 1));
     return next > version ? machine.membersBelow(next).map(({ name }) => name) : [];
   }
 
@@ -83,7 +83,7 @@ export class VersionSwitch extends PeriodicTask {
   #update() {
     const { nodeId, isHeld, machine } = this.#ports;
     const { version, versions } = machine();
-    const machineVersion = isHeld ? Math.min(versions.max, Math.max(version, oldestPeerVersion)) : versions.max;
+    const machineVersion = isHeld ? Math.min(versions.max, Math.max(version, OLDEST_PEER_VERSION)) : versions.max;
     const own = machine().member(nodeId);
     if (own === undefined || own.machineVersion === machineVersion) return undefined;
     return { type: 'update-member', nodeId, name: own.name, address: own.address, machineVersion } as const;
@@ -92,7 +92,7 @@ export class VersionSwitch extends PeriodicTask {
   #noteVersion(): void {
     const { version, revision, commonVersion } = this.#ports.machine();
     // The log of every cluster begins at the first version. Leaving it before any write is no upgrade.
-    const isBootstrap = version === firstVersion && revision === 0;
+    const isBootstrap = version === FIRST_VERSION && revision === 0;
     if (this.#seenVersion !== undefined && version > this.#seenVersion) {
       const message = `the cluster switched to state machine version ${version}, which cannot be undone`;
       this.#ports.report('warn', message, { from: this.#seenVersion, version });
@@ -104,7 +104,7 @@ export class VersionSwitch extends PeriodicTask {
   #reportWait(): void {
     const { machine, report } = this.#ports;
     const { version } = machine();
-    const isWaiting = !this.isStopped && this.#seenVersion !== undefined && version < oldestPeerVersion;
+    const isWaiting = !this.isStopped && this.#seenVersion !== undefined && version < OLDEST_PEER_VERSION;
     const names = isWaiting ? this.awaitedMembers.join(', ') : '';
     if (names !== '' && names !== this.#reportedWait) {
       report(

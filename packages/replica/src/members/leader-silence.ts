@@ -5,7 +5,7 @@ const SILENT_TICKS = 11;
 /** The limit after a near miss. By then, Raft's randomized timer has usually expired on some follower. */
 const SILENT_TICKS_MAX = 15;
 /** A leader that returns after a silence in this range is short of CPU time. A longer silence was an outage. */
-const NEAR_MISS_TICKS = [8, 20] as const;
+const nearMissTicks = [8, 20] as const;
 /** A near miss is remembered for half a minute, at the default tick. */
 const MEMORY_TICKS = 600;
 
@@ -20,7 +20,7 @@ export class LeaderSilence {
   #memoryTicks = 0;
 
   onHeard(term: Term): void {
-    const [min, max] = NEAR_MISS_TICKS;
+    const [min, max] = nearMissTicks;
     if (term === this.#term && this.#silentTicks >= min && this.#silentTicks <= max) this.#memoryTicks = MEMORY_TICKS;
     this.#term = term;
     this.#silentTicks = 0;

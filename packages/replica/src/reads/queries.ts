@@ -33,7 +33,7 @@ import type { ViewReads, ViewWaits } from './view-reads.ts';
 import type { Watches } from './watches.ts';
 
 const COMMAND_TIMEOUT_MS = 5_000;
-const EMPTY_MAP = Uint8Array.of(0x80);
+const emptyMap = Uint8Array.of(0x80);
 const notReplicated: Failure = { code: 'NOT_READY', problem: 'the first read of a session could not be replicated' };
 /** Limits the reads that wait for log time to pass an expiry. Further reads are refused. */
 const awaitingTimeMax = new Threshold('replica.readsAwaitingTimeMax', 16_384, [1, 2]);
@@ -247,7 +247,7 @@ export class Queries {
     const metadata = metadataWith(record, accesses.pending(record));
     const session: Session = {
       id,
-      data: isSkipped ? EMPTY_MAP : requireNativeData(record, machine().readPage),
+      data: isSkipped ? emptyMap : requireNativeData(record, machine().readPage),
       metadata,
     };
     read.target.reply(read.number, 'get', session);

@@ -1,5 +1,5 @@
 import { invalid } from '@holdfast/protocol';
-import { previousVersion } from '@holdfast/sessions';
+import { PREVIOUS_VERSION } from '@holdfast/sessions';
 import type { NodeRecord } from '@holdfast/storage';
 import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
 import { openSurvivor } from './survivor.ts';
@@ -17,7 +17,7 @@ export async function downgrade(ports: StorageBootPorts, record: NodeRecord): Pr
   const survivor = await openSurvivor(ports, record, { allowsEmpty: true });
   const { version: machineVersion, sessions } = survivor.machine.info;
   await survivor.close();
-  if (machineVersion <= previousVersion) return { changed: false, machineVersion, sessions };
+  if (machineVersion <= PREVIOUS_VERSION) return { changed: false, machineVersion, sessions };
   throw invalid(
     `the cluster has switched to state machine version ${machineVersion}, which the previous release cannot run`,
     'nothing was changed. To go back, restore a backup from before the upgrade into a new cluster',

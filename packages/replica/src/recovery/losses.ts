@@ -4,8 +4,8 @@ import {
   type LossyReplay,
   mayBeLost,
   type Salvage,
+  UNREADABLE,
   type UnreadableRange,
-  unreadable,
 } from '@holdfast/sessions';
 import type { DroppedEntries } from './log-replay.ts';
 
@@ -50,7 +50,7 @@ export const noLosses: Losses = {
   backupsInDoubt: false,
 };
 
-export const inDoubt = 'the outcome of a logged write to it is unknown';
+export const IN_DOUBT = 'the outcome of a logged write to it is unknown';
 
 /** Combines the salvages before and after a replay. @param loggedIds lost sessions that the log names */
 export function lossesOf(
@@ -61,7 +61,7 @@ export function lossesOf(
 ): Losses {
   const problems = new Map([...after.dropped, ...(before?.dropped ?? [])].map(({ id, problem }) => [id, problem]));
   const named = [...new Set([...loggedIds, ...(replay?.doubtfulIds ?? [])])].filter((id) => !problems.has(id));
-  for (const id of named) problems.set(id, replay?.doubtfulIds.has(id) ? inDoubt : unreadable);
+  for (const id of named) problems.set(id, replay?.doubtfulIds.has(id) ? IN_DOUBT : UNREADABLE);
   const identified = named.filter((id) => before?.lostHashes !== undefined && mayBeLost(before, id)).length;
   const lostRestore = replay?.lostRestore !== undefined;
   return {

@@ -11,7 +11,7 @@ import {
 import { logOptions } from '../state/storage-boot.ts';
 import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
 
-const SEGMENT_NAME = /^\d+\.log$/;
+const segmentNamePattern = /^\d+\.log$/;
 
 interface SalvagedLog {
   /** Undefined if nothing of the last segment is usable. */
@@ -37,7 +37,7 @@ export async function openSalvageLog(
 ): Promise<SalvagedLog> {
   const { disk, directory } = ports;
   const copy = `${recoveryWorkPaths(directory.path).replay}/log`;
-  const segments = (await disk.list(directory.logDirectory)).filter((name) => SEGMENT_NAME.test(name)).sort();
+  const segments = (await disk.list(directory.logDirectory)).filter((name) => segmentNamePattern.test(name)).sort();
   let problem: string | undefined;
   let truncatesDamage = false;
   for (let path = directory.logDirectory; ; path = copy) {

@@ -6,7 +6,7 @@ import { ApplyFailure } from '../state/apply-failure.ts';
 import { isCovered, machineOptionsOf, openSnapshotFiles } from '../state/storage-boot.ts';
 import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
 import { checkUntil, commandEntries, entriesAfter, exactReplayer, finishRestore, replayLog } from './log-replay.ts';
-import { inDoubt, type Losses, lossesOf } from './losses.ts';
+import { IN_DOUBT, type Losses, lossesOf } from './losses.ts';
 import { historyOfLost, newestBackupIndex } from './lost-history.ts';
 import { openSalvageBase, type SalvageSources } from './salvage-base.ts';
 import { openSalvageLog } from './salvage-log.ts';
@@ -105,7 +105,7 @@ async function salvage(
   const lostUsers = new Set(lostWrites.map(({ user }) => user));
   const isOutdated = !continues && appliedIndex < (log?.lastCheckpoint.index ?? 0);
   const { salvaged, after } = await dropDamaged(sources, engine, (record) => {
-    if (lossy?.isInDoubt(record) || lostIds.has(record.id) || lostUsers.has(record.user ?? '')) return inDoubt;
+    if (lossy?.isInDoubt(record) || lostIds.has(record.id) || lostUsers.has(record.user ?? '')) return IN_DOUBT;
     if (isOutdated) return 'only an outdated checkpoint is readable';
     return lossy?.lostRestore === 'replace' ? 'a restore has replaced it' : undefined;
   });
@@ -114,7 +114,7 @@ async function salvage(
   const isMissing = (id: string) => salvaged.get(id) === undefined;
   const found = lossesOf(before, lossy, after, [...history.namedIds].filter(isMissing));
   const losses = { ...found, entries, logProblem: sources.logProblem ?? failure ?? gap };
-  const doubtfulIds = losses.sessions.flatMap(({ id, problem }) => (problem === inDoubt ? [id] : []));
+  const doubtfulIds = losses.sessions.flatMap(({ id, problem }) => (problem === IN_DOUBT ? [id] : []));
   const isEvidenceLost = hasLostWrites || !!sources.logProblem || losses.tombstones > 0 || losses.lostRestore;
   const doubtful = isEvidenceLost ? 'all' : history.firstKnownIndex;
   salvaged.restores.withhold([...history.changedIds, ...lostIds, ...doubtfulIds].filter(isMissing), doubtful);

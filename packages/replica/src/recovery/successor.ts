@@ -3,7 +3,7 @@
  * surviving node cannot see. Fixed gaps cover the progress that the lost members made without it. The wall clock covers
  * an earlier recovery from another survivor.
  */
-import { invalid, recoveryRevisionGap } from '@holdfast/protocol';
+import { invalid, RECOVERY_REVISION_GAP } from '@holdfast/protocol';
 
 /** The start of 2025, UTC. */
 const CLOCK_ORIGIN_MS = 1_735_689_600_000;
@@ -12,7 +12,7 @@ const EPOCH_STEP = 16;
 /** A higher write rate than any cluster sustains. */
 const REVISIONS_PER_SECOND = 2 ** 17;
 /** The keys of stored events have 48 bits for the revision. */
-const REVISION_MAX = 2 ** 48 - 16 * recoveryRevisionGap;
+const REVISION_MAX = 2 ** 48 - 16 * RECOVERY_REVISION_GAP;
 /** Terms must not be reused, because incremental backups identify their history by index and term. */
 const TERM_GAP = 2 ** 16;
 
@@ -26,7 +26,7 @@ export interface HistoryPosition {
 export function successorOf(last: HistoryPosition, nodeId: number, wallMs: number): HistoryPosition {
   const seconds = Math.max((wallMs - CLOCK_ORIGIN_MS) / 1_000, last.epoch + EPOCH_STEP);
   const epoch = Math.floor(seconds / EPOCH_STEP) * EPOCH_STEP + (nodeId % EPOCH_STEP);
-  const revision = last.revision + recoveryRevisionGap + (epoch - last.epoch) * REVISIONS_PER_SECOND;
+  const revision = last.revision + RECOVERY_REVISION_GAP + (epoch - last.epoch) * REVISIONS_PER_SECOND;
   if (revision > REVISION_MAX) {
     throw invalid(
       'recovery would raise the cluster revision above its maximum',

@@ -7,7 +7,7 @@ import type { Log } from '@holdfast/storage';
 /** The size limit of one log read. A single entry may exceed it. */
 const SLICE_BYTES = 262_144;
 const sliceEntries = new Threshold('replica.backupSliceEntries', 1_000, [1, 8]);
-const NOTHING = new Uint8Array(0);
+const nothing = new Uint8Array(0);
 
 /** Identifies an entry and, by Raft's log matching property, all entries before it. */
 export interface LogPosition {
@@ -72,7 +72,7 @@ export class AppliedLog {
       index: entry.index,
       term: entry.term,
       // Backups exclude the membership, so a membership change keeps only its index and term.
-      payload: entry.type === 'EntryNormal' ? entry.data : NOTHING,
+      payload: entry.type === 'EntryNormal' ? entry.data : nothing,
     }));
   }
 }

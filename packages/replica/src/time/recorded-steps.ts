@@ -11,7 +11,7 @@ import { afterStep, type SessionMachine, stepBackOf, uncorrectedMs, type WallOff
 import type { Log } from '@holdfast/storage';
 
 const SLICE_BYTES = 1_048_576;
-const READ_OPERATIONS: readonly number[] = [operationCodes['set-wall-offset'], operationCodes['set-version']];
+const readOperations: readonly number[] = [operationCodes['set-wall-offset'], operationCodes['set-version']];
 
 /**
  * The steps of the wall clocks that the cluster has recorded, as far as this node knows them. The log counts as well as
@@ -81,7 +81,7 @@ export class RecordedSteps {
     const maySwitch = this.#loggedVersion < sinceVersion.stepBack && index > this.#machine().appliedIndex;
     if (version < sinceVersion.wallOffset && !maySwitch) return;
     for (const { operationCode, body } of decodeBatch(data).commands) {
-      if (!READ_OPERATIONS.includes(operationCode)) continue;
+      if (!readOperations.includes(operationCode)) continue;
       const command = decodeCommandBody(operationCode, body);
       if (command.type === 'set-wall-offset') {
         this.#known = afterStep(this.#known, command.wallOffsetMs, timeMs);

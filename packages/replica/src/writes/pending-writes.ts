@@ -1,5 +1,5 @@
 import { Threshold, TransientMap } from '@holdfast/base';
-import { changedIdsOf, decodeBatch, decodeCommandBody, hashedLengthMax, isRequestError } from '@holdfast/protocol';
+import { changedIdsOf, decodeBatch, decodeCommandBody, HASHED_LENGTH_MAX, isRequestError } from '@holdfast/protocol';
 import type { LogIndex, RawNode } from '@holdfast/raft';
 
 /** A larger entry is a barrier. That bounds the time spent on decoding, and the effects that are in flight. */
@@ -108,5 +108,5 @@ export class PendingWrites {
 
 /** Very long IDs may share a key, which only makes a request wait needlessly. */
 function keyOf(id: string): string {
-  return id.length > hashedLengthMax ? id.slice(0, hashedLengthMax) : id;
+  return id.length > HASHED_LENGTH_MAX ? id.slice(0, HASHED_LENGTH_MAX) : id;
 }

@@ -15,7 +15,7 @@ import {
   timeouts,
   transferMs,
 } from '@holdfast/protocol';
-import { deferral, firstVersion, type Reply, refuseAbove } from '@holdfast/sessions';
+import { deferral, FIRST_VERSION, type Reply, refuseAbove } from '@holdfast/sessions';
 import {
   alignReplies,
   awaitedCommands,
@@ -338,7 +338,7 @@ export class Proposals {
       commands: [],
       waiters: [],
       sizeBytes: 0,
-      version: firstVersion,
+      version: FIRST_VERSION,
       openedAtMs: this.#ports.nowMs(),
       earliestDeadlineMs: Number.POSITIVE_INFINITY,
       omitted: [],

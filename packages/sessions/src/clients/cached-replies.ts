@@ -2,17 +2,17 @@ import { copyOf, invariant, Threshold } from '@holdfast/base';
 import { PackReader } from '../pack-reader.ts';
 import { PackWriter } from '../pack-writer.ts';
 import type { Reply } from '../types.ts';
-import { decodeReply, droppedReply, failureCode, largeBytesOf, writeReply } from './reply-codec.ts';
+import { decodeReply, droppedReply, FAILURE_CODE, largeBytesOf, writeReply } from './reply-codec.ts';
 
 /** A flush shrinks the buffer if it exceeds twice the size of the replies by more than this. */
-const spareBytesMax = 1_024;
+const SPARE_BYTES_MAX = 1_024;
 /** Between flushes more unused space is allowed, so that a busy client does not allocate for each burst. */
-const spareBytesBetweenFlushes = 262_144;
+const SPARE_BYTES_BETWEEN_FLUSHES = 262_144;
 
 /** Larger replies are dropped first. */
 export const largeReplyBytes = new Threshold('sessions.largeReplyBytes', 1_024, [32, 256]);
 /** Shorter bodies are never dropped, since that saves little. They include the `retry` result of an `effects` command. */
-const droppedBodyBytesMin = 16;
+const DROPPED_BODY_BYTES_MIN = 16;
 
 const reader = new PackReader();
 /** Scratch space for encoding one reply. */
@@ -187,7 +187,7 @@ export class CachedReplies {
       this.#start = 0;
       this.#end = 0;
     }
-    if (this.#bytes.length > 4 * this.sizeBytes + spareBytesBetweenFlushes) this.trim();
+    if (this.#bytes.length > 4 * this.sizeBytes + SPARE_BYTES_BETWEEN_FLUSHES) this.trim();
   }
 
   /** Writes the sequence number, operation code and body of each reply. */
@@ -204,7 +204,7 @@ export class CachedReplies {
   /** Shrinks the buffer if it is mostly unused. */
   trim(): void {
     const used = this.#end - this.#start;
-    if (this.#bytes.length > 2 * used + spareBytesMax) this.#moveTo(new Uint8Array(used));
+    if (this.#bytes.length > 2 * used + SPARE_BYTES_MAX) this.#moveTo(new Uint8Array(used));
   }
 
   /** Ensures free space after the last reply. */
@@ -245,7 +245,7 @@ export class CachedReplies {
 /** Passes over the rest of the reply whose sequence was just read. Returns whether its body can be dropped. */
 function skipBody(): boolean {
   const code = reader.integer();
-  return reader.skip() >= droppedBodyBytesMin && code !== failureCode;
+  return reader.skip() >= DROPPED_BODY_BYTES_MIN && code !== FAILURE_CODE;
 }
 
 /** Skips the rest of the reply whose sequence number was just read, and returns its end offset. */

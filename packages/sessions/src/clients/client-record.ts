@@ -17,7 +17,7 @@ export interface Client {
 export type ReplyTotals = Record<'count' | 'sizeBytes' | 'droppableBytes' | 'largeBytes', number>;
 
 /** Space for the fields that precede the replies of an encoded client. */
-const clientHeadBytes = 32;
+const CLIENT_HEAD_BYTES = 32;
 
 /** A client ID as a string of eight characters, for use as a map key. */
 export function nameOf(id: Uint8Array): string {
@@ -37,7 +37,7 @@ export function idOf(name: string): Uint8Array {
 /** An array of three numbers, followed by three values for each reply. */
 export function encodeClient({ createdMs, lastUsedMs, lowestUnanswered, replies }: Client): Uint8Array {
   replies.trim();
-  const to = new PackWriter(replies.sizeBytes + clientHeadBytes);
+  const to = new PackWriter(replies.sizeBytes + CLIENT_HEAD_BYTES);
   to.array(3 + 3 * replies.count);
   for (const value of [createdMs, lastUsedMs, lowestUnanswered]) to.integer(value);
   replies.writeTo(to);

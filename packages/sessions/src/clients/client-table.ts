@@ -2,7 +2,7 @@
  * The deduplication table: which writes of which client were applied, and their replies (Raft thesis §6.3).
  *
  * Two things are remembered of a write. That it was applied is a matter of safety. This takes a few bytes, and is kept
- * until the client acknowledges the reply or has been idle for `forgottenAfterMs`. The reply's body only helps a retry,
+ * until the client acknowledges the reply or has been idle for `FORGOTTEN_AFTER_MS`. The reply's body only helps a retry,
  * may take megabytes, and can be dropped: the retry then fails with RESULT_DROPPED instead of being applied again.
  *
  * From version 4 the table is therefore never full, and no write is refused because of another client:
@@ -46,10 +46,10 @@ interface ClientWrite {
 
 /** How far a client's creation time may exceed the entry's time. It comes from a node whose clock may run ahead. */
 export const CREATED_AHEAD_MS = 60_000;
-const forgottenAfterMs = limits.clientIdleMs + CREATED_AHEAD_MS;
+const FORGOTTEN_AFTER_MS = limits.clientIdleMs + CREATED_AHEAD_MS;
 
 /** The memory overhead of a client, excluding its replies. */
-const clientOverheadBytes = 512;
+const CLIENT_OVERHEAD_BYTES = 512;
 const memoryBytes = new Threshold('sessions.clientTableBytes', 32 * 1_048_576, [512, 8_192]);
 /** A client must fit into one item of a snapshot. */
 const clientBytes = new Threshold('sessions.clientReplyBytes', 16 * 1_048_576, [64, 2_048]);
@@ -93,7 +93,7 @@ export class ClientTable {
     if (this.#entryBytes.size > 0) this.#entryBytes.clear();
     this.#longOutputs.expire(timeMs);
     for (const [name, client] of this.#clients) {
-      if (client.lastUsedMs >= timeMs - forgottenAfterMs) break;
+      if (client.lastUsedMs >= timeMs - FORGOTTEN_AFTER_MS) break;
       this.#remove(name, client);
     }
     if (this.#state.version >= sinceVersion.spilledClients && this.#isOverLimit()) {
@@ -106,7 +106,7 @@ export class ClientTable {
   }
 
   #isOverLimit(): boolean {
-    return memoryBytes.isExceededBy(this.#totals.sizeBytes + this.#clients.size * clientOverheadBytes);
+    return memoryBytes.isExceededBy(this.#totals.sizeBytes + this.#clients.size * CLIENT_OVERHEAD_BYTES);
   }
 
   #dropLargeBodies(): void {
@@ -124,7 +124,7 @@ export class ClientTable {
       const { replies, lastUsedMs } = client;
       this.#remove(name, client);
       if (spilledBytes.isExceededBy(replies.sizeBytes)) replies.dropBodies(spilledBytes.value);
-      this.#spilled.put(idOf(name), client, lastUsedMs + forgottenAfterMs + 1);
+      this.#spilled.put(idOf(name), client, lastUsedMs + FORGOTTEN_AFTER_MS + 1);
     }
   }
 

@@ -17,7 +17,7 @@ import type { PackWriter } from '../pack-writer.ts';
 import type { Reply } from '../types.ts';
 
 /** The code that stands for a failure: no operation has it. */
-export const failureCode = 0;
+export const FAILURE_CODE = 0;
 
 /** Stands for an applied write whose reply is no longer kept. It is encoded as a failure with an empty body. */
 export const droppedReply: Reply = {
@@ -29,7 +29,7 @@ const noBody = new Uint8Array(0);
 /** Writes the operation code and the body. */
 export function writeReply(to: PackWriter, reply: Reply): void {
   if (!reply.ok) {
-    to.integer(failureCode);
+    to.integer(FAILURE_CODE);
     to.binary(reply === droppedReply ? noBody : encodeFailure(withShortId(reply.failure)));
     return;
   }
@@ -44,7 +44,7 @@ export function writeReply(to: PackWriter, reply: Reply): void {
  * @throws {RequestError} UPGRADE_REQUIRED, VALIDATION
  */
 export function decodeReply(code: number, body: Uint8Array): Reply {
-  if (code === failureCode) return body.length === 0 ? droppedReply : { ok: false, failure: decodeFailure(body) };
+  if (code === FAILURE_CODE) return body.length === 0 ? droppedReply : { ok: false, failure: decodeFailure(body) };
   const operation = operationOf(code) as CommandType | undefined;
   if (operation === undefined || isQueryCode(code)) {
     throw unsupportedFormat(`a cached reply has unknown operation code ${code}`);

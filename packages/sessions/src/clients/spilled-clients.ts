@@ -5,7 +5,7 @@ import { PackWriter } from '../pack-writer.ts';
 import { CachedReplies } from './cached-replies.ts';
 import type { Client } from './client-record.ts';
 
-const expiryBytes = 8;
+const EXPIRY_BYTES = 8;
 const reader = new PackReader();
 const writer = new PackWriter(4_096);
 
@@ -25,7 +25,7 @@ export class SpilledClients {
   get(clientId: Uint8Array, timeMs: number): Client | undefined {
     const value = this.#table.get(keyOf(clientId));
     if (value === undefined || viewOf(value).getFloat64(0) <= timeMs) return undefined;
-    reader.open(value, expiryBytes);
+    reader.open(value, EXPIRY_BYTES);
     return {
       createdMs: reader.integer(),
       lastUsedMs: reader.integer(),
@@ -35,7 +35,7 @@ export class SpilledClients {
   }
 
   put(clientId: Uint8Array, { createdMs, lastUsedMs, lowestUnanswered, replies }: Client, expiresAtMs: number): void {
-    writer.length = expiryBytes;
+    writer.length = EXPIRY_BYTES;
     for (const value of [createdMs, lastUsedMs, lowestUnanswered]) writer.integer(value);
     writer.append(replies.bytes);
     viewOf(writer.bytes).setFloat64(0, expiresAtMs);

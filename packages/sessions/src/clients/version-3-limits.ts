@@ -5,8 +5,8 @@
 import { limits } from '@holdfast/protocol';
 import type { Client, ReplyTotals } from './client-record.ts';
 
-const repliesMax = 1_000_000;
-const largeBytesMax = 64 * 1_048_576;
+const REPLIES_MAX = 1_000_000;
+const LARGE_BYTES_MAX = 64 * 1_048_576;
 
 export function refuseNewClient(clients: number): string | undefined {
   if (clients < limits.clientsMax) return undefined;
@@ -17,14 +17,14 @@ export function refuseNewClient(clients: number): string | undefined {
 export function refuseReply(client: Client, sequence: number, totals: ReplyTotals): string | undefined {
   const { clientKeptBytesMax } = limits;
   const { largeBytes } = client.replies;
-  if (totals.count >= repliesMax) {
-    return `the cluster has reached its limit of ${repliesMax} unacknowledged write replies`;
+  if (totals.count >= REPLIES_MAX) {
+    return `the cluster has reached its limit of ${REPLIES_MAX} unacknowledged write replies`;
   }
   // The lowest pending write is always accepted, because later replies cannot be acknowledged before it.
   if (largeBytes >= clientKeptBytesMax && sequence !== client.lowestUnanswered) {
     return `this client has ${largeBytes} bytes of unacknowledged take and transaction replies; the limit is ${clientKeptBytesMax}`;
   }
-  if (totals.largeBytes >= largeBytesMax) {
+  if (totals.largeBytes >= LARGE_BYTES_MAX) {
     return `the cluster retains too many unacknowledged take and transaction replies (${totals.largeBytes} bytes)`;
   }
   return undefined;

@@ -3,7 +3,7 @@ import { finish, mix } from '@holdfast/tables';
 import { isHiddenId } from '../bytes.ts';
 import { foldNumber } from '../hash.ts';
 import type { SessionRecord } from '../types.ts';
-import { type Child, firstEntry, overflowChild, Page, pageTypes } from './page.ts';
+import { type Child, FIRST_ENTRY, overflowChild, Page, pageTypes } from './page.ts';
 import { openCollection } from './paged-collection.ts';
 import { namesLiveCollection } from './reclaimer.ts';
 import { collectionIdOf, isPageId, pageNumberOf } from './record-ids.ts';
@@ -67,7 +67,7 @@ export class CollectionAudit {
     for (const child of page.references()) this.#count(id, child, 1);
     // Branches of the garbage stack have no order.
     if (page.isBranch) return;
-    for (let at = firstEntry, last = Number.NEGATIVE_INFINITY; at < page.end; at = page.next(at)) {
+    for (let at = FIRST_ENTRY, last = Number.NEGATIVE_INFINITY; at < page.end; at = page.next(at)) {
       if (page.keyAt(at) < last) this.#problem = `a page of collection ${id} is out of order`;
       last = page.keyAt(at);
     }

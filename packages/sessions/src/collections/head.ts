@@ -5,7 +5,7 @@
 
 import { viewOf } from '@holdfast/base';
 import { type CollectionKind, collectionKinds, knownKinds, pooledBytes } from '@holdfast/protocol';
-import { firstEntry, Page, pageTypes } from './page.ts';
+import { FIRST_ENTRY, Page, pageTypes } from './page.ts';
 
 export const headAt = { kind: 8, pageBytes: 9, nextPage: 11, nextSequence: 19, roots: 27 } as const;
 
@@ -92,5 +92,5 @@ export function mayHavePages(head: Uint8Array): boolean {
 }
 
 export function hasGarbage(head: Uint8Array): boolean {
-  return viewOf(head).getUint16(headAt.roots) > firstEntry;
+  return viewOf(head).getUint16(headAt.roots) > FIRST_ENTRY;
 }

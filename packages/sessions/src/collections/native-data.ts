@@ -15,10 +15,10 @@ import type { ReadPage } from './pager.ts';
 type Stored = Pick<SessionRecord, 'data' | 'collectionBytes'>;
 
 /** Up to this length, a loop copies faster than a native call. Such short content is never in an overflow page. */
-const shortBytesMax = 32;
-const radix = 1_024;
+const SHORT_BYTES_MAX = 32;
+const RADIX = 1_024;
 /** Encoding an entry of a stream counts as this many members, because its ID must be formatted. */
-const streamRowWeight = 8;
+const STREAM_ROW_WEIGHT = 8;
 
 /** The data of any session. Null for a collection that exceeds the limits of one value. */
 export function nativeData({ data, collectionBytes }: Stored, read: ReadPage): Uint8Array | null {
@@ -44,7 +44,7 @@ export function isStream({ data, collectionBytes }: Stored): boolean {
 export function memberCountOf(record: Stored, read: ReadPage): number {
   if (record.collectionBytes === 0) return 0;
   const { kind, size } = openCollection(record.data, read);
-  return kind === 'stream' ? streamRowWeight * size : size;
+  return kind === 'stream' ? STREAM_ROW_WEIGHT * size : size;
 }
 
 function bytesMaxOf({ size }: PagedCollection): number {
@@ -65,7 +65,7 @@ function encodeMembers({ kind, size, sizeBytes, members, pager }: PagedCollectio
   const append = (leaf: Page, at: number, part: Part): void => {
     const start = leaf.startOf(at, part);
     const length = leaf.lengthOf(at, part);
-    if (length > shortBytesMax) data.set(pager.content(leaf, at, part), end);
+    if (length > SHORT_BYTES_MAX) data.set(pager.content(leaf, at, part), end);
     else copyBytes(leaf.buffer, start, start + length, data, end);
     end += length;
   };
@@ -124,15 +124,15 @@ function reordered(data: Uint8Array, starts: Uint32Array, order: Uint32Array): U
 /** A radix sort of integers below `bound`. Deleting a set waits for it, and a comparison sort is much slower. */
 function sortedIndices(numbers: Float64Array, bound: number): Uint32Array {
   let order: Uint32Array = new Uint32Array(numbers.length).map((_, index) => index);
-  for (let unit = 1; unit < bound; unit *= radix) order = sortedByDigit(numbers, order, unit);
+  for (let unit = 1; unit < bound; unit *= RADIX) order = sortedByDigit(numbers, order, unit);
   return order;
 }
 
 function sortedByDigit(numbers: Float64Array, order: Uint32Array, unit: number): Uint32Array {
-  const digitOf = (index: number): number => ((numbers[index] as number) / unit) & (radix - 1);
-  const ends = new Uint32Array(radix);
+  const digitOf = (index: number): number => ((numbers[index] as number) / unit) & (RADIX - 1);
+  const ends = new Uint32Array(RADIX);
   for (let index = 0; index < order.length; index++) (ends[digitOf(index)] as number)++;
-  for (let digit = 1; digit < radix; digit++) (ends[digit] as number) += ends[digit - 1] as number;
+  for (let digit = 1; digit < RADIX; digit++) (ends[digit] as number) += ends[digit - 1] as number;
   const sorted = new Uint32Array(order.length);
   for (let i = order.length - 1; i >= 0; i--) {
     const index = order[i] as number;

@@ -11,15 +11,15 @@ import { viewOf } from '@holdfast/base';
 import { pooledBytes } from '@holdfast/protocol';
 
 export const pageTypes = { positional: 0, scored: 1, hashed: 2, branch: 3, overflow: 4 } as const;
-export const firstEntry = 1;
-export const childBytes = 24;
+export const FIRST_ENTRY = 1;
+export const CHILD_BYTES = 24;
 
 /** Indexed by leaf type. */
 const entryHeaderBytes = [4, 12, 16];
-const overflowFlag = 0x8000;
-const lengthMask = 0x7fff;
-const overflowBytes = 12;
-const spareBytes = 128;
+const OVERFLOW_FLAG = 0x8000;
+const LENGTH_MASK = 0x7fff;
+const OVERFLOW_BYTES = 12;
+const SPARE_BYTES = 128;
 
 /** A reference to a page, with a summary of all that is below it. */
 export interface Child {
@@ -56,7 +56,7 @@ export class Page {
     this.isBranch = this.type === pageTypes.branch;
     this.#headerBytes = entryHeaderBytes[this.type] ?? 0;
     this.end = data.length;
-    this.buffer = pooledBytes(data.length + spareBytes);
+    this.buffer = pooledBytes(data.length + SPARE_BYTES);
     this.buffer.set(data);
     this.#view = viewOf(this.buffer);
   }
@@ -70,11 +70,11 @@ export class Page {
   }
 
   get isEmpty(): boolean {
-    return this.end === firstEntry;
+    return this.end === FIRST_ENTRY;
   }
 
   next(at: number): number {
-    return at + (this.isBranch ? childBytes : this.#headerBytes + contentBytes(this.#view, at));
+    return at + (this.isBranch ? CHILD_BYTES : this.#headerBytes + contentBytes(this.#view, at));
   }
 
   /** Returns the offset that lies `entries` entries after `from`. For leaves only. */
@@ -92,7 +92,7 @@ export class Page {
     const headerBytes = this.#headerBytes;
     const isHashed = this.type === pageTypes.hashed;
     let count = 0;
-    for (let at = firstEntry, { end } = this; at < end; at += headerBytes + contentBytes(view, at)) {
+    for (let at = FIRST_ENTRY, { end } = this; at < end; at += headerBytes + contentBytes(view, at)) {
       if ((isHashed ? view.getUint32(at + 4) : view.getFloat64(at + 4)) > keyMax) break;
       offsets[count++] = at;
     }
@@ -103,14 +103,14 @@ export class Page {
   countBefore(to: number): number {
     const view = this.#view;
     let count = 0;
-    for (let at = firstEntry; at < to; at += childBytes) count += view.getInt32(at + 16);
+    for (let at = FIRST_ENTRY; at < to; at += CHILD_BYTES) count += view.getInt32(at + 16);
     return count;
   }
 
   /** The child of a branch that holds the entry with this rank, and the rank of its first entry. */
   childWithRank(rank: number): { readonly at: number; readonly firstRank: number } {
     const view = this.#view;
-    for (let at = firstEntry, firstRank = 0, { end } = this; at < end; at += childBytes) {
+    for (let at = FIRST_ENTRY, firstRank = 0, { end } = this; at < end; at += CHILD_BYTES) {
       const count = view.getInt32(at + 16);
       if (firstRank + count > rank) return { at, firstRank };
       firstRank += count;
@@ -158,21 +158,21 @@ export class Page {
   }
 
   startOf(at: number, part: Part): number {
-    return at + this.#headerBytes + (part === parts.name ? 0 : this.#view.getUint16(at) & lengthMask);
+    return at + this.#headerBytes + (part === parts.name ? 0 : this.#view.getUint16(at) & LENGTH_MASK);
   }
 
   lengthOf(at: number, part: Part): number {
     const length = this.#view.getUint16(at + part);
-    return length < overflowFlag ? length : this.#view.getUint32(this.startOf(at, part) + 8);
+    return length < OVERFLOW_FLAG ? length : this.#view.getUint32(this.startOf(at, part) + 8);
   }
 
   overflowOf(at: number, part: Part): Child | undefined {
-    if (this.#view.getUint16(at + part) < overflowFlag) return undefined;
+    if (this.#view.getUint16(at + part) < OVERFLOW_FLAG) return undefined;
     return overflowChild(this.#view.getFloat64(this.startOf(at, part)), this.lengthOf(at, part));
   }
 
   /** The pages that some entries refer to. */
-  references(from = firstEntry, to = this.end): Child[] {
+  references(from = FIRST_ENTRY, to = this.end): Child[] {
     const children: Child[] = [];
     for (let at = from; at < to; at = this.next(at)) {
       const first = this.isBranch ? this.childAt(at) : this.overflowOf(at, parts.name);
@@ -187,11 +187,11 @@ export class Page {
   summary(page: number): Child {
     let count = 0;
     let bytes = 0;
-    for (let at = firstEntry; at < this.end; at = this.next(at)) {
+    for (let at = FIRST_ENTRY; at < this.end; at = this.next(at)) {
       count += this.countAt(at);
       bytes += this.bytesAt(at);
     }
-    return { key: this.isEmpty ? 0 : this.keyAt(firstEntry), page, count: count >>> 0, bytes: bytes >>> 0 };
+    return { key: this.isEmpty ? 0 : this.keyAt(FIRST_ENTRY), page, count: count >>> 0, bytes: bytes >>> 0 };
   }
 
   setChild(at: number, { key, page, count, bytes }: Child): void {
@@ -204,14 +204,14 @@ export class Page {
 
   /** Records that the child has gained or lost entries. */
   adjustChild(at: number, child: Page, count: number, bytes: number): void {
-    this.#view.setFloat64(at, child.keyAt(firstEntry));
+    this.#view.setFloat64(at, child.keyAt(FIRST_ENTRY));
     this.#view.setUint32(at + 16, this.countAt(at) + count);
     this.#view.setUint32(at + 20, this.bytesAt(at) + bytes);
     this.isChanged = true;
   }
 
   insertChild(at: number, child: Child): void {
-    this.#openGap(at, childBytes);
+    this.#openGap(at, CHILD_BYTES);
     this.setChild(at, child);
   }
 
@@ -244,7 +244,7 @@ export class Page {
       if (content.length > 0) this.buffer.set(content, start);
       return;
     }
-    this.#view.setUint16(at + part, overflowFlag | overflowBytes);
+    this.#view.setUint16(at + part, OVERFLOW_FLAG | OVERFLOW_BYTES);
     this.#view.setFloat64(start, content.page);
     this.#view.setUint32(start + 8, content.bytes);
   }
@@ -268,9 +268,9 @@ export function overflowChild(page: number, bytes: number): Child {
 
 function contentBytes(view: DataView, at: number): number {
   const lengths = view.getInt32(at);
-  return ((lengths >>> 16) & lengthMask) + (lengths & lengthMask);
+  return ((lengths >>> 16) & LENGTH_MASK) + (lengths & LENGTH_MASK);
 }
 
 function storedBytes(content: Uint8Array | Child): number {
-  return content instanceof Uint8Array ? content.length : overflowBytes;
+  return content instanceof Uint8Array ? content.length : OVERFLOW_BYTES;
 }

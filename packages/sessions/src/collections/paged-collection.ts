@@ -11,18 +11,18 @@ import {
   invalid,
   type MemberChange,
   pooledCopy,
-  streamRowOverheadBytes,
+  STREAM_ROW_OVERHEAD_BYTES,
   streamRowScore,
 } from '@holdfast/protocol';
 import { murmur3 } from '@holdfast/tables';
 import { decodeHead, type Head, leafTypes, newHead } from './head.ts';
-import { firstEntry, type Page, type Part, pageTypes, parts } from './page.ts';
+import { FIRST_ENTRY, type Page, type Part, pageTypes, parts } from './page.ts';
 import { Pager, type ReadPage } from './pager.ts';
 import { type Bound, type Position, Tree } from './tree.ts';
 
 const none = new Uint8Array(0);
 /** MessagePack around a member of a sorted set: the headers of a pair and a string, and a float. */
-const scoredMemberBytes = 15;
+const SCORED_MEMBER_BYTES = 15;
 
 export function openCollection(head: Uint8Array, read: ReadPage): PagedCollection {
   return new PagedCollection(decodeHead(head), read);
@@ -54,8 +54,8 @@ export class PagedCollection implements Collection {
   get sizeBytes(): number {
     const { count, bytes } = this.members;
     const headerBytes = count <= 0x0f ? 1 : count <= 0xffff ? 3 : 5;
-    if (this.kind === 'stream') return headerBytes + bytes + count * streamRowOverheadBytes;
-    return headerBytes + bytes + (this.kind === 'zset' ? count * scoredMemberBytes : 0);
+    if (this.kind === 'stream') return headerBytes + bytes + count * STREAM_ROW_OVERHEAD_BYTES;
+    return headerBytes + bytes + (this.kind === 'zset' ? count * SCORED_MEMBER_BYTES : 0);
   }
 
   has(name: Uint8Array): boolean {
@@ -118,7 +118,7 @@ export class PagedCollection implements Collection {
       const page = this.pager.freeDiscarded();
       cost += typeof page === 'number' ? Math.ceil(page / head.pageBytes) : 1;
       if (typeof page === 'number' || page.type !== pageTypes.scored) continue;
-      for (let at = firstEntry; at < page.end && this.#byName.count > this.size; at = page.next(at)) {
+      for (let at = FIRST_ENTRY; at < page.end && this.#byName.count > this.size; at = page.next(at)) {
         const name = this.#copy(page, at, parts.name);
         const found = this.#lookUp(name);
         if (found.isEqual && this.#isStale(found.leaf.scoreAt(found.at), name)) removeFound(this.#byName, found);

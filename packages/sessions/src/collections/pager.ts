@@ -1,6 +1,6 @@
 import { corrupt, pooledBytes, type RequestError } from '@holdfast/protocol';
 import type { Head } from './head.ts';
-import { type Child, childBytes, overflowChild, Page, type Part, pageTypes } from './page.ts';
+import { CHILD_BYTES, type Child, overflowChild, Page, type Part, pageTypes } from './page.ts';
 import { pageId } from './record-ids.ts';
 
 /** The data of a hidden record. It need only be valid until the next call. */
@@ -9,7 +9,7 @@ export type ReadPage = (id: string) => Uint8Array | undefined;
 export type WritePage = (id: string, data: Uint8Array | undefined) => void;
 
 /** Overflow pages of more than this many times the page size are freed in the background. */
-const freedAtOncePagesMax = 16;
+const FREED_AT_ONCE_PAGES_MAX = 16;
 
 /** The pages of one collection. Changes are private until `commit`. */
 export class Pager {
@@ -68,7 +68,7 @@ export class Pager {
   }
 
   freeOverflow(overflow: Child): void {
-    const isLarge = overflow.bytes > freedAtOncePagesMax * this.head.pageBytes;
+    const isLarge = overflow.bytes > FREED_AT_ONCE_PAGES_MAX * this.head.pageBytes;
     if (isLarge && overflow.page < this.#firstNewPage) this.discard(overflow);
     else this.free(overflow.page);
   }
@@ -76,7 +76,7 @@ export class Pager {
   /** Pushes a subtree onto the garbage stack, to be freed later. A full stack becomes the bottom entry of a new one. */
   discard(child: Child): void {
     const { head } = this;
-    if (head.garbage.end + childBytes > head.pageBytes) {
+    if (head.garbage.end + CHILD_BYTES > head.pageBytes) {
       const full = this.add(head.garbage);
       head.garbage = Page.empty(pageTypes.branch);
       head.garbage.insertChild(head.garbage.end, full);
@@ -87,8 +87,8 @@ export class Pager {
   /** Frees the top page of the garbage, and discards the pages below it. Returns it, or the size of an overflow page. */
   freeDiscarded(): Page | number {
     const { garbage } = this.head;
-    const number = garbage.pageAt(garbage.end - childBytes);
-    garbage.remove(garbage.end - childBytes, garbage.end);
+    const number = garbage.pageAt(garbage.end - CHILD_BYTES);
+    garbage.remove(garbage.end - CHILD_BYTES, garbage.end);
     const page = this.#load(number);
     this.free(number);
     if (!(page instanceof Page)) return page.length;

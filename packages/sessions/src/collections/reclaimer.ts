@@ -11,10 +11,10 @@ import type { HiddenRecords } from './hidden-records.ts';
 import { openCollection } from './paged-collection.ts';
 import { collectionIdOf, isPageId, jobId } from './record-ids.ts';
 
-const liveMarker = 0xff;
+const LIVE_MARKER = 0xff;
 
 export function namesLiveCollection(job: Uint8Array): boolean {
-  return job[headAt.kind] === liveMarker;
+  return job[headAt.kind] === LIVE_MARKER;
 }
 
 export class Reclaimer {
@@ -108,7 +108,7 @@ function liveJobOf(record: SessionRecord): Uint8Array {
   const id = utf8Copy(record.id);
   const job = new Uint8Array(headAt.kind + 1 + id.length);
   viewOf(job).setFloat64(0, collectionIdOf(record));
-  job[headAt.kind] = liveMarker;
+  job[headAt.kind] = LIVE_MARKER;
   job.set(id, headAt.kind + 1);
   return job;
 }

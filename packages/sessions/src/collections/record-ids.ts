@@ -1,14 +1,14 @@
 /** The hidden records of collections: pages, and the jobs that free them. */
 
 import { copyOf, viewOf } from '@holdfast/base';
-import { hiddenIdPrefix } from '../bytes.ts';
+import { HIDDEN_ID_PREFIX } from '../bytes.ts';
 import { type HashBytes, hashId } from '../hash.ts';
 import { plain } from '../records/session-record.ts';
 import type { SessionRecord } from '../types.ts';
 
-const pagePrefix = `${hiddenIdPrefix}p`;
-const jobPrefix = `${hiddenIdPrefix}j`;
-const radix = 36;
+const PAGE_PREFIX = `${HIDDEN_ID_PREFIX}p`;
+const JOB_PREFIX = `${HIDDEN_ID_PREFIX}j`;
+const RADIX = 36;
 
 /** Replicated. Jobs form a queue, from `firstJob` up to but excluding `nextJob`. */
 export interface CollectionCounters {
@@ -22,24 +22,24 @@ export function newCollectionCounters(): CollectionCounters {
 }
 
 export function pageId(collectionId: number, page: number): string {
-  return `${pagePrefix}${collectionId.toString(radix)}.${page.toString(radix)}`;
+  return `${PAGE_PREFIX}${collectionId.toString(RADIX)}.${page.toString(RADIX)}`;
 }
 
 export function jobId(job: number): string {
-  return jobPrefix + job.toString(radix);
+  return JOB_PREFIX + job.toString(RADIX);
 }
 
 export function isPageId(id: string): boolean {
-  return id.startsWith(pagePrefix);
+  return id.startsWith(PAGE_PREFIX);
 }
 
 export function pageNumberOf(id: string): number {
-  return Number.parseInt(id.slice(id.indexOf('.') + 1), radix);
+  return Number.parseInt(id.slice(id.indexOf('.') + 1), RADIX);
 }
 
 /** The collection to which a head, page or job belongs. The data of heads and jobs begins with this ID. */
 export function collectionIdOf({ id, data }: Pick<SessionRecord, 'id' | 'data'>): number {
-  return isPageId(id) ? Number.parseInt(id.slice(pagePrefix.length), radix) : viewOf(data).getFloat64(0);
+  return isPageId(id) ? Number.parseInt(id.slice(PAGE_PREFIX.length), RADIX) : viewOf(data).getFloat64(0);
 }
 
 /** A head or hidden record with `offset` added to its collection ID. */

@@ -1,7 +1,7 @@
 import { ByteBuffer } from '@holdfast/base';
 import { excerpt } from '@holdfast/protocol';
 import { overflowBytesOf, Pacer, Row } from '@holdfast/tables';
-import { hiddenIdByte, textOf } from '../bytes.ts';
+import { HIDDEN_ID_BYTE, textOf } from '../bytes.ts';
 import { type HashBytes, hashFields } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
 import { headFlags } from '../records/record-codec.ts';
@@ -53,7 +53,7 @@ export class TreeCheck {
       unrestorable ??= restoreProblemOf(Object.assign(storedRow, row, { end }), overflow, item, this.#hashBytes);
       unrestorable ??= fieldsProblemOf(row);
       pacer.spend(4, item.length);
-      if (row.bytes[row.keyAt] !== hiddenIdByte && !hasFlag(row.view, row.valueAt, headFlags.collection)) return;
+      if (row.bytes[row.keyAt] !== HIDDEN_ID_BYTE && !hasFlag(row.view, row.valueAt, headFlags.collection)) return;
       const record = recordOf(row, textOf(row.key));
       audit.add({ id: record.id, collectionBytes: record.collectionBytes, data: overflow ?? record.data });
     };

@@ -5,7 +5,7 @@
 
 import { compareBytes } from '@holdfast/base';
 import { collectionPageBytes } from '@holdfast/protocol';
-import { type Child, childBytes, type Entry, firstEntry, Page, pageTypes, parts } from './page.ts';
+import { CHILD_BYTES, type Child, type Entry, FIRST_ENTRY, Page, pageTypes, parts } from './page.ts';
 import type { Pager } from './pager.ts';
 
 export interface Position {
@@ -55,12 +55,12 @@ export class Tree {
     let count = 0;
     while (page.isBranch) {
       let low = 0;
-      for (let high = (page.end - firstEntry) / childBytes; high - low > 1; ) {
+      for (let high = (page.end - FIRST_ENTRY) / CHILD_BYTES; high - low > 1; ) {
         const middle = (low + high) >>> 1;
-        if (this.#compare(page, firstEntry + middle * childBytes, key, name) < limit) low = middle;
+        if (this.#compare(page, FIRST_ENTRY + middle * CHILD_BYTES, key, name) < limit) low = middle;
         else high = middle;
       }
-      const chosen = firstEntry + low * childBytes;
+      const chosen = FIRST_ENTRY + low * CHILD_BYTES;
       count += page.countBefore(chosen);
       page = this.#pager.get(page.pageAt(chosen));
     }
@@ -84,7 +84,7 @@ export class Tree {
     while (low < high) {
       const { leaf, firstRank } = this.#leafOf(isReverse ? high - 1 : low);
       const offsets: number[] = [];
-      for (let at = firstEntry, rank = firstRank; at < leaf.end && rank < high; at = leaf.next(at), rank++) {
+      for (let at = FIRST_ENTRY, rank = firstRank; at < leaf.end && rank < high; at = leaf.next(at), rank++) {
         if (rank >= low) offsets.push(at);
       }
       if (offsets.length === 0) throw new Error('a leaf has fewer entries than its parent counts');
@@ -96,7 +96,7 @@ export class Tree {
 
   /** Visits all entries in order, much faster than `range`. */
   visitAll(visit: Visit, page = this.#pager.head[this.#root]): void {
-    for (let at = firstEntry; at < page.end; at = page.next(at)) {
+    for (let at = FIRST_ENTRY; at < page.end; at = page.next(at)) {
       if (page.isBranch) this.visitAll(visit, this.#pager.get(page.pageAt(at)));
       else visit(page, at);
     }
@@ -127,8 +127,8 @@ export class Tree {
     let root = pager.head[this.#root];
     this.bytes -= this.#remove(root, from, to, to - from > pager.head.pageBytes / 16, visit);
     this.count -= to - from;
-    while (root.isBranch && root.end === firstEntry + childBytes) {
-      const only = root.pageAt(firstEntry);
+    while (root.isBranch && root.end === FIRST_ENTRY + CHILD_BYTES) {
+      const only = root.pageAt(FIRST_ENTRY);
       root = pager.get(only);
       pager.free(only);
     }
@@ -149,7 +149,7 @@ export class Tree {
     const own = page.keyAt(at);
     if (key !== undefined && own !== key) return own < key ? -1 : 1;
     if (name === undefined) return 0;
-    if (page.isBranch) return this.#compare(this.#pager.get(page.pageAt(at)), firstEntry, undefined, name);
+    if (page.isBranch) return this.#compare(this.#pager.get(page.pageAt(at)), FIRST_ENTRY, undefined, name);
     if (page.overflowOf(at, parts.name) === undefined) return page.compareName(at, name);
     return compareBytes(this.#pager.content(page, at, parts.name), name);
   }
@@ -177,9 +177,9 @@ export class Tree {
       if (right === undefined) page.adjustChild(at, child, 1, insertion.bytes);
       else {
         page.setChild(at, child.summary(number));
-        page.insertChild(at + childBytes, pager.add(right));
+        page.insertChild(at + CHILD_BYTES, pager.add(right));
       }
-    } else page.insertEntry(isAppended ? page.end : page.skip(firstEntry, rank), insertion.entry);
+    } else page.insertEntry(isAppended ? page.end : page.skip(FIRST_ENTRY, rank), insertion.entry);
     return page.end > pager.head.pageBytes ? split(page, insertion.leftShare) : undefined;
   }
 
@@ -197,7 +197,7 @@ export class Tree {
       if (discards && high - low === reference.count) {
         removedBytes += reference.bytes;
         pager.discard(reference);
-        page.remove(at, at + childBytes);
+        page.remove(at, at + CHILD_BYTES);
         continue;
       }
       const child = pager.get(reference.page);
@@ -205,19 +205,19 @@ export class Tree {
       removedBytes += bytes;
       if (child.isEmpty) {
         pager.free(reference.page);
-        page.remove(at, at + childBytes);
+        page.remove(at, at + CHILD_BYTES);
         continue;
       }
       page.adjustChild(at, child, low - high, -bytes);
       if (child.end < pager.head.pageBytes / 3) shrunk.unshift(at);
-      at += childBytes;
+      at += CHILD_BYTES;
     }
-    for (const small of shrunk) if (!this.#merge(page, small)) this.#merge(page, small - childBytes);
+    for (const small of shrunk) if (!this.#merge(page, small)) this.#merge(page, small - CHILD_BYTES);
     return removedBytes;
   }
 
   #removeEntries(leaf: Page, from: number, to: number, visit: Visit | undefined): number {
-    const start = leaf.skip(firstEntry, from);
+    const start = leaf.skip(FIRST_ENTRY, from);
     const end = leaf.skip(start, to - from);
     if (end > leaf.end) throw new Error('a leaf has fewer entries than its parent counts');
     let removedBytes = 0;
@@ -233,22 +233,22 @@ export class Tree {
   /** Merges a child with the next one, if both exist and fit in one page. */
   #merge(parent: Page, at: number): boolean {
     const pager = this.#pager;
-    const nextAt = at + childBytes;
-    if (at < firstEntry || nextAt >= parent.end) return false;
+    const nextAt = at + CHILD_BYTES;
+    if (at < FIRST_ENTRY || nextAt >= parent.end) return false;
     const [left, right] = [pager.get(parent.pageAt(at)), pager.get(parent.pageAt(nextAt))];
     if (left.type !== right.type) throw new Error('the leaves of a tree are at different depths');
     if (left.end + right.end > pager.head.pageBytes) return false;
-    left.takeFrom(right, firstEntry);
+    left.takeFrom(right, FIRST_ENTRY);
     parent.adjustChild(at, left, parent.countAt(nextAt), parent.bytesAt(nextAt));
     pager.free(parent.pageAt(nextAt));
-    parent.remove(nextAt, nextAt + childBytes);
+    parent.remove(nextAt, nextAt + CHILD_BYTES);
     return true;
   }
 }
 
 /** Splits at the entry boundary nearest to the share. No entry fills a page, so each half gets at least one. */
 function split(page: Page, leftShare: number): Page {
-  let at = page.next(firstEntry);
+  let at = page.next(FIRST_ENTRY);
   while (page.next(at) < page.end && at + page.next(at) < 2 * leftShare * page.end) at = page.next(at);
   const right = Page.empty(page.type);
   right.takeFrom(page, at);

@@ -2,11 +2,11 @@
 import { type AccessCommand, type AccessRow, type AccessRows, limits, sinceVersion } from '@holdfast/protocol';
 import { hashIdAt } from '@holdfast/tables';
 import type { AccessTable } from '../records/access-table.ts';
-import { groupLength } from '../records/record-store.ts';
+import { GROUP_LENGTH } from '../records/record-store.ts';
 import { isLive } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import { type Context, done } from './context.ts';
-import { lookupBytes } from './work-meter.ts';
+import { LOOKUP_BYTES } from './work-meter.ts';
 
 export function runAccess(context: Context, { accesses }: AccessCommand): Reply {
   const { state, records } = context;
@@ -20,7 +20,7 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
 
 /** Whether a session still exists may be unknown, so neither the result nor the charged work depends on it. */
 function countInTable({ state, records, work }: Context, table: AccessTable, accesses: AccessRows): number {
-  work.charge(lookupBytes * accesses.length);
+  work.charge(LOOKUP_BYTES * accesses.length);
   for (let row = 0; row < accesses.end; ) {
     const idHashes = hashesOfGroup(accesses, row);
     table.table.prefetch(idHashes);
@@ -52,7 +52,7 @@ function countInSessions(context: Context, accesses: AccessRows): number {
 
 function hashesOfGroup(accesses: AccessRows, first: AccessRow): number[] {
   const hashes: number[] = [];
-  for (let row = first; row < accesses.end && hashes.length < groupLength; row = accesses.after(row)) {
+  for (let row = first; row < accesses.end && hashes.length < GROUP_LENGTH; row = accesses.after(row)) {
     hashes.push(hashIdAt(accesses.view, accesses.idFrom(row), accesses.after(row)));
   }
   return hashes;
@@ -66,7 +66,7 @@ function count(
   idHash: number,
 ): boolean {
   const record = records.getByBytes(accesses, accesses.idFrom(row), accesses.after(row), idHash);
-  work.charge(lookupBytes + (record === undefined ? 0 : 2 * records.table.entries.valueBytesOf(record.address)));
+  work.charge(LOOKUP_BYTES + (record === undefined ? 0 : 2 * records.table.entries.valueBytesOf(record.address)));
   if (record === undefined || record.createdRevision !== accesses.createdRevision(row)) return false;
   if (!isLive(record, times.timeMs)) return false;
   const lastAccessedAt = Math.max(record.lastAccessedAt, accesses.lastAccessedAt(row));

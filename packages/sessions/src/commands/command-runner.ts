@@ -37,7 +37,7 @@ import { runDelete, runExpire, runStore, runTouch } from './session-commands.ts'
 import { runTxn } from './txn.ts';
 import { runDeleteByUser, runDeleteUnchanged, runRevokeSessions } from './user-commands.ts';
 
-const marksMax = 8;
+const MARKS_MAX = 8;
 /** Thrown errors that become a command's reply. Others, such as CORRUPT, concern only this node and must propagate. */
 const refusals: readonly FailureCode[] = ['VALIDATION', 'TOO_LARGE', 'OVERLOADED', 'QUOTA_EXCEEDED'];
 
@@ -171,7 +171,7 @@ export class CommandRunner {
   #mark(index: LogIndex): Reply {
     this.#marks.set(index, this.#context.state.counters.hashes());
     for (const oldest of this.#marks.keys()) {
-      if (this.#marks.size <= marksMax) break;
+      if (this.#marks.size <= MARKS_MAX) break;
       this.#marks.delete(oldest);
     }
     return done('mark', { index });

@@ -11,7 +11,7 @@ import {
   utf8Bytes,
 } from '@holdfast/protocol';
 import { requireNativeData } from '../collections/native-data.ts';
-import { fieldNameBytesMax } from '../records/field-history.ts';
+import { FIELD_NAME_BYTES_MAX } from '../records/field-history.ts';
 import { logicalBytes } from '../records/session-record.ts';
 import type { SessionMachine } from '../session-machine.ts';
 
@@ -33,7 +33,7 @@ export function legacyRefusal(machine: Machine, operationCode: number, body: Uin
   return {
     code: 'NOT_SUPPORTED',
     problem:
-      `a last-write save would remove a field whose name is over ${fieldNameBytesMax} bytes, which state machine version ` +
+      `a last-write save would remove a field whose name is over ${FIELD_NAME_BYTES_MAX} bytes, which state machine version ` +
       `${machine.version} cannot record: replace the session with store, or finish upgrading every member`,
   };
 }
@@ -52,7 +52,7 @@ function removesLongField(machine: Machine, operationCode: number, body: Uint8Ar
   if (command.type === 'scoped-write') return removesLongField(machine, command.operationCode, command.body);
   if (command.type !== 'save' || command.policy !== 'last-write') return false;
   const record = machine.get(command.id);
-  if (record === undefined || logicalBytes(record) <= fieldNameBytesMax) return false;
+  if (record === undefined || logicalBytes(record) <= FIELD_NAME_BYTES_MAX) return false;
   const names = readFields(requireNativeData(record, machine.readPage)).keys();
-  return [...names].some((name) => utf8Bytes(name) > fieldNameBytesMax);
+  return [...names].some((name) => utf8Bytes(name) > FIELD_NAME_BYTES_MAX);
 }

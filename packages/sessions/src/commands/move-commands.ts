@@ -8,7 +8,7 @@ import { isLive, logicalBytes, metadataOf, plain } from '../records/session-reco
 import type { Reply } from '../types.ts';
 import { type Context, conflict, done, notFound } from './context.ts';
 import { allChanged } from './field-revisions.ts';
-import { parseBytes } from './work-meter.ts';
+import { PARSE_BYTES } from './work-meter.ts';
 
 /** Moves a session to a new ID. It counts as newly created, so an older save cannot reach it even if IDs are reused. */
 export function runRegenerate({ state, changes, times }: Context, { id, newId }: RequestOf<'regenerate'>): Reply {
@@ -37,7 +37,7 @@ export function runTake({ changes, pages, times, work }: Context, { id }: Reques
   const sizeBytes = logicalBytes(record);
   if (sizeBytes > limits.takeBytesMax) throw tooLarge('the data to take', sizeBytes, limits.takeBytesMax);
   // Other collections are charged for the data in their event.
-  if (isStream(record)) work.charge(parseBytes * memberCountOf(record, pages.read));
+  if (isStream(record)) work.charge(PARSE_BYTES * memberCountOf(record, pages.read));
   const answer: Session = { id, data: copyOf(requireNativeData(record, pages.read)), metadata: metadataOf(record) };
   changes.remove(record);
   return done('take', answer);

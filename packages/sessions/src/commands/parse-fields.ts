@@ -2,10 +2,10 @@ import { type MapField, readFields } from '@holdfast/protocol';
 import { memberCountOf, requireNativeData } from '../collections/native-data.ts';
 import type { SessionRecord } from '../types.ts';
 import type { Context } from './context.ts';
-import { parseBytes } from './work-meter.ts';
+import { PARSE_BYTES } from './work-meter.ts';
 
 /** The charge for decoding a field's name and indexing it. */
-const fieldBytes = 4 * parseBytes;
+const FIELD_BYTES = 4 * PARSE_BYTES;
 
 export interface Fields {
   readonly data: Uint8Array;
@@ -22,6 +22,6 @@ export function parseFields({ pages, work }: Context, record: SessionRecord): Fi
   try {
     return { data, spans: readFields(data, count) };
   } finally {
-    work.charge(record.collectionBytes + fieldBytes * count.fields + parseBytes * count.values);
+    work.charge(record.collectionBytes + FIELD_BYTES * count.fields + PARSE_BYTES * count.values);
   }
 }

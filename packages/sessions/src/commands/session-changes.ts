@@ -14,7 +14,7 @@ import type { MissedDeletions } from '../restore/missed-deletions.ts';
 import type { Tombstones } from '../restore/tombstones.ts';
 import type { SessionRecord } from '../types.ts';
 import type { EntryTimes } from './entry-times.ts';
-import { parseBytes, type WorkMeter, writtenBytesOf } from './work-meter.ts';
+import { PARSE_BYTES, type WorkMeter, writtenBytesOf } from './work-meter.ts';
 
 export const eventDataBytes = new Threshold('sessions.eventDataBytes', limits.eventDataBytesPerCommandMax, [64, 8_192]);
 
@@ -108,7 +108,7 @@ export class AppliedChanges implements SessionChanges {
 
   userIndexOf(user: string): UserIndex {
     const userIndex = this.#ports.userIndexes.get(user);
-    this.#ports.work.charge(userIndex.ids.reduce((sum, id) => sum + parseBytes + id.length, 0));
+    this.#ports.work.charge(userIndex.ids.reduce((sum, id) => sum + PARSE_BYTES + id.length, 0));
     return userIndex;
   }
 
@@ -211,7 +211,7 @@ export class AppliedChanges implements SessionChanges {
     if (data?.length !== sizeBytes) return null;
     this.#eventBytes += sizeBytes;
     this.#assembledBytes += collectionBytes;
-    this.#ports.work.charge(sizeBytes + parseBytes * memberCountOf(record, this.#ports.pages.read));
+    this.#ports.work.charge(sizeBytes + PARSE_BYTES * memberCountOf(record, this.#ports.pages.read));
     return data;
   }
 }

@@ -2,7 +2,7 @@
 
 import type { ExpireCommand, RequestOf } from '@holdfast/protocol';
 import { hashId, hashLabels } from '../hash.ts';
-import { groupLength } from '../records/record-store.ts';
+import { GROUP_LENGTH } from '../records/record-store.ts';
 import { expiryAfterTouch, expiryFrom, isLive, logicalBytes, withTimes } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, done, getLive, notFound } from './context.ts';
@@ -83,7 +83,7 @@ export function runExpire(context: Context, command: ExpireCommand): Reply {
   userIndexes.expectRemovals(command.ids.length);
   const hashes = command.ids.map(hashId);
   const left = removeWithinBudget(context, command.ids, (id, at) => {
-    if (at % groupLength === 0) records.table.prefetch(hashes.slice(at, at + groupLength), true);
+    if (at % GROUP_LENGTH === 0) records.table.prefetch(hashes.slice(at, at + GROUP_LENGTH), true);
     const record = changes.peek(id, hashes[at] as number);
     if (record === undefined || isLive(record, times.timeMs)) return 0;
     changes.remove(record);

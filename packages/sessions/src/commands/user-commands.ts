@@ -7,10 +7,10 @@ import type { UserIndex } from '../records/user-indexes.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, done, peekLive, refused } from './context.ts';
 import { removeByIds, removeWithinBudget } from './remove-within-budget.ts';
-import { lookupBytes } from './work-meter.ts';
+import { LOOKUP_BYTES } from './work-meter.ts';
 
 /** An extra charge that limits a transaction to about 30,000 lookups, like a log entry. All may go to disk. */
-const atomicLookupSurchargeBytes = 3 * lookupBytes;
+const ATOMIC_LOOKUP_SURCHARGE_BYTES = 3 * LOOKUP_BYTES;
 
 type Age = Pick<SessionRecord, 'id' | 'createdRevision'>;
 
@@ -32,7 +32,7 @@ export function enforceUserLimit(
   // Keep only IDs and revisions, because the records together can be large.
   const live: Age[] = [];
   for (const other of ids) {
-    if (context.isAtomic === true) context.work.charge(atomicLookupSurchargeBytes);
+    if (context.isAtomic === true) context.work.charge(ATOMIC_LOOKUP_SURCHARGE_BYTES);
     const record = other === id ? undefined : peekLive(context, other);
     if (record !== undefined) live.push({ id: other, createdRevision: record.createdRevision });
   }

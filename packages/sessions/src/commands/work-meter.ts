@@ -11,9 +11,9 @@ import type { SessionRecord } from '../types.ts';
 
 export const commandWorkBytes = new Threshold('sessions.commandWorkBytes', limits.commandWorkBytesMax, [8_192, 65_536]);
 /** The charge for finding a record, which may read a block. */
-export const lookupBytes = 1_024;
+export const LOOKUP_BYTES = 1_024;
 /** The charge for parsing one value, member or ID, which costs far more than copying its bytes. */
-export const parseBytes = 64;
+export const PARSE_BYTES = 64;
 /** Searching and shifting a user's list of sessions in memory costs this many times less than reading its bytes. */
 const USER_INDEX_EDIT_DIVISOR = 8;
 

@@ -1,6 +1,6 @@
 /** Keys of the system table. None contains user data. */
 import { viewOf } from '@holdfast/base';
-import { keyPrefixBytes, newKey, numberedKey } from '@holdfast/tables';
+import { KEY_PREFIX_BYTES, newKey, numberedKey } from '@holdfast/tables';
 
 const kinds = {
   client: 17,
@@ -20,7 +20,7 @@ interface KeyRange {
 
 export function clientKey(clientId: Uint8Array): Uint8Array {
   const key = newKey(kinds.client, clientId.length);
-  key.set(clientId, keyPrefixBytes);
+  key.set(clientId, KEY_PREFIX_BYTES);
   return key;
 }
 
@@ -37,7 +37,7 @@ export const stagedRange = rangeOf(kinds.staged);
 export function eventKey(kind: number, revision: number, order: number): Uint8Array {
   const key = newKey(kind, 10);
   key.set(numberedKey(kind, revision, 6));
-  viewOf(key).setUint32(keyPrefixBytes + 6, order);
+  viewOf(key).setUint32(KEY_PREFIX_BYTES + 6, order);
   return key;
 }
 

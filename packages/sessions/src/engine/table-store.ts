@@ -22,13 +22,13 @@ import { spilledClientFormat } from '../clients/spilled-format.ts';
 import type { HashBytes } from '../hash.ts';
 import { encodeState, type MachineState } from '../machine-state.ts';
 import { sessionFormat } from '../records/session-format.ts';
-import { timedTombstoneBytes, tombstoneFormat } from '../restore/tombstones.ts';
+import { TIMED_TOMBSTONE_BYTES, tombstoneFormat } from '../restore/tombstones.ts';
 
-const defaultMemoryBytes = 256 * 1_048_576;
+const DEFAULT_MEMORY_BYTES = 256 * 1_048_576;
 /** Bytes that compaction may move for each byte that a checkpoint wrote. */
-const compactionFactor = 2;
+const COMPACTION_FACTOR = 2;
 /** Tombstones are merged more often, and every run that waits for its merge slows their lookups. */
-const tombstoneWeight = 3;
+const TOMBSTONE_WEIGHT = 3;
 
 /** In the order of the root record. `system` holds clients, events and the chunks of a restore. */
 const tableNames = [
@@ -88,11 +88,11 @@ export class TableStore {
   readonly #writtenBytes = byName(() => 0);
 
   constructor(engine: Engine, shards: number, options: TableStoreOptions) {
-    const { memoryBytes = defaultMemoryBytes, yieldTurn = () => Promise.resolve() } = options;
+    const { memoryBytes = DEFAULT_MEMORY_BYTES, yieldTurn = () => Promise.resolve() } = options;
     this.io = new BlockIo(engine, options.blocks);
     this.pacer = new Pacer(yieldTurn, this.io.options.batchBytes);
     this.#manifest = new Manifest(this.io);
-    const sparse = { valueBytes: timedTombstoneBytes, cacheBytes: memoryBytes };
+    const sparse = { valueBytes: TIMED_TOMBSTONE_BYTES, cacheBytes: memoryBytes };
     this.#tombstoneRuns = new SparseRunSet(this.io, tombstoneFormat, sparse);
     const sessions = sessionFormat(shards, options.hashBytes);
     const plain = { partitions: 1 };
@@ -238,8 +238,8 @@ export class TableStore {
     return tableNames.flatMap((name) => {
       // No request scans staged sessions before the commit, and a dropped restore would waste the work.
       if (name === 'stagedSessions') return [];
-      const writtenBytes = this.#writtenBytes[name] * (name === 'tombstones' ? tombstoneWeight : 1);
-      const budgetBytes = compactionFactor * Math.max(writtenBytes, this.io.options.segmentBytes);
+      const writtenBytes = this.#writtenBytes[name] * (name === 'tombstones' ? TOMBSTONE_WEIGHT : 1);
+      const budgetBytes = COMPACTION_FACTOR * Math.max(writtenBytes, this.io.options.segmentBytes);
       const compactors = this.#committed?.tables[name].compactors ?? [];
       return compactors
         .filter((compactor) => compactor.hasWork(isIdle))

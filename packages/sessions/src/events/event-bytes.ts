@@ -81,10 +81,10 @@ function readTags(from: PackReader): string[] {
 }
 
 /** The approximate size of an event without its ID, user, tags and data. */
-const otherBytes = 128;
+const OTHER_BYTES = 128;
 
 export function sizeOf({ id, data, metadata }: SessionEvent): number {
-  let sizeBytes = otherBytes + utf8Bytes(id) + (metadata.user?.length ?? 0) + (data?.length ?? 0);
+  let sizeBytes = OTHER_BYTES + utf8Bytes(id) + (metadata.user?.length ?? 0) + (data?.length ?? 0);
   for (const tag of metadata.tags) sizeBytes += tag.length;
   return sizeBytes;
 }

@@ -4,12 +4,12 @@ import { PackWriter } from '../pack-writer.ts';
 import { dataBytesOf, readCursor, readDataBytes, readEvent, writeEvent } from './event-bytes.ts';
 
 /** The limits of one page. Never lower them, because stored pages must fit when they are loaded. */
-const pageEvents = 128;
-const pageDataBytes = 65_536;
+const PAGE_EVENTS = 128;
+const PAGE_DATA_BYTES = 65_536;
 /** A page with fewer events stays open after a flush and is rewritten, so that frequent flushes leave no tiny pages. */
-export const wholePageEvents = 16;
+export const WHOLE_PAGE_EVENTS = 16;
 /** A page is a MessagePack array whose header always takes three bytes. */
-const headBytes = 3;
+const HEAD_BYTES = 3;
 
 /** Consecutive events that are stored under one key, held in memory in their stored encoding. */
 export class EventPage {
@@ -20,7 +20,7 @@ export class EventPage {
   written: number | undefined;
   readonly #events: PackWriter;
   /** Where each event begins, and where the last one ends. */
-  readonly #starts = new Uint32Array(pageEvents + 1);
+  readonly #starts = new Uint32Array(PAGE_EVENTS + 1);
   readonly #reader = new PackReader();
   #count = 0;
   #dataBytes = 0;
@@ -30,8 +30,8 @@ export class EventPage {
   constructor(key: Uint8Array, capacityBytes: number) {
     this.key = key;
     this.#events = new PackWriter(capacityBytes);
-    this.#events.length = headBytes;
-    this.#starts[0] = headBytes;
+    this.#events.length = HEAD_BYTES;
+    this.#starts[0] = HEAD_BYTES;
   }
 
   /** The number of events, including dropped ones. */
@@ -45,7 +45,7 @@ export class EventPage {
 
   /** No event can be added. */
   get isClosed(): boolean {
-    return this.#isClosed || this.#count === pageEvents || this.#dataBytes > pageDataBytes;
+    return this.#isClosed || this.#count === PAGE_EVENTS || this.#dataBytes > PAGE_DATA_BYTES;
   }
 
   close(): void {

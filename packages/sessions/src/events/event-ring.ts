@@ -4,13 +4,13 @@ import type { EngineWrite } from '@holdfast/storage';
 import { eventKey } from '../engine/keys.ts';
 import { dataBytesOf, matcherOf, sizeOf } from './event-bytes.ts';
 import type { StoredPage } from './event-codec.ts';
-import { EventPage, wholePageEvents } from './event-page.ts';
+import { EventPage, WHOLE_PAGE_EVENTS } from './event-page.ts';
 
 /** The limit on session data in delete and expire events. See `EventRing` for when it can be exceeded. */
 const dataBytesMax = new Threshold('sessions.keptEventDataBytes', 16 * 1_048_576, [64, 8_192]);
 
 /** Over that limit, a new event evicts about twice its own data, or this much if that is more. */
-const pushedOutBytes = 4_096;
+const PUSHED_OUT_BYTES = 4_096;
 /** A new page is allocated with the size of the previous one. These are the initial and the largest capacity. */
 const capacityBytes = { first: 4_096, max: 131_072 } as const;
 
@@ -47,7 +47,7 @@ export class EventRing {
   /** Copies the event, and keeps no reference to it. */
   add(event: SessionEvent): void {
     this.#append(event);
-    let mayPushOut = Math.max(pushedOutBytes, 2 * dataBytesOf(event));
+    let mayPushOut = Math.max(PUSHED_OUT_BYTES, 2 * dataBytesOf(event));
     for (;;) {
       const oldest = this.#pages[0];
       if (oldest === undefined) return;
@@ -64,7 +64,7 @@ export class EventRing {
   load({ key, events }: StoredPage): void {
     const kept = events.filter((event) => !isBefore(event, this.#keptFrom));
     // Small pages are merged and written again.
-    const isWhole = kept.length >= wholePageEvents;
+    const isWhole = kept.length >= WHOLE_PAGE_EVENTS;
     if (isWhole) this.#begin(key);
     else this.#emptied.push(key);
     for (const event of kept) this.#append(event);
@@ -102,7 +102,7 @@ export class EventRing {
 
   beginWrite(): Iterable<EngineWrite> {
     const last = this.#pages.at(-1);
-    if (last !== undefined && last.count >= wholePageEvents) last.close();
+    if (last !== undefined && last.count >= WHOLE_PAGE_EVENTS) last.close();
     const unwritten = this.#pages.filter((page) => (page.written ?? 0) < page.count);
     const pages = unwritten.map((page) => ({ page, count: page.count }));
     for (const { page, count } of pages) page.written = count;

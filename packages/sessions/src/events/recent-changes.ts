@@ -4,8 +4,8 @@ import { hashId } from '../hash.ts';
 import type { SessionRecord } from '../types.ts';
 
 /** Each map below has a current and a previous generation of up to this size, twice the length of the event log. */
-const generationSize = 65_536;
-const removalsMax = new Threshold('sessions.recentRemovals', generationSize, [1, 16]);
+const GENERATION_SIZE = 65_536;
+const removalsMax = new Threshold('sessions.recentRemovals', GENERATION_SIZE, [1, 16]);
 
 /** Details of recent changes that the state does not hold. They are local to a node: no command may depend on them. */
 export class RecentChanges {
@@ -47,7 +47,7 @@ export class RecentChanges {
 
   noteCauses(revision: number, causes: Effects['causes']): void {
     for (const { id, cause } of causes) this.#causes.set(`${revision}:${hashId(id)}`, cause);
-    if (this.#causes.size < generationSize) return;
+    if (this.#causes.size < GENERATION_SIZE) return;
     this.#causesBefore = this.#causes;
     this.#causes = new Map();
   }

@@ -17,7 +17,7 @@ const kinds = {
   tombstone: 23,
 } as const;
 const secretKinds: readonly unknown[] = [kinds.session, kinds.data, kinds.userIndex, kinds.tombstone];
-export const prefixBytes = 3;
+export const PREFIX_BYTES = 3;
 export const stateKey = startOf(kinds.state);
 
 /** The expiry, user and tag indexes are derived data, and are not read. */
@@ -39,7 +39,7 @@ export function dataKeyOf(sessionKey: Uint8Array): Uint8Array {
 
 /** The IDs and user names in these keys, which an encrypted engine replaced by an HMAC. */
 export function secretParts(key: Uint8Array): readonly KeyPart[] {
-  return key.length > prefixBytes && secretKinds.includes(key[2]) ? [{ start: prefixBytes, end: key.length }] : [];
+  return key.length > PREFIX_BYTES && secretKinds.includes(key[2]) ? [{ start: PREFIX_BYTES, end: key.length }] : [];
 }
 
 function rangeOf(firstKind: number, kindCount = 1): RowRange {

@@ -8,15 +8,15 @@ import { decodeState, encodeState } from '../machine-state.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import { type Item, itemKinds, toChunks } from '../snapshots/snapshot-items.ts';
 import { encodePreamble, preambles } from '../snapshots/snapshot-preamble.ts';
-import { dataKeyOf, prefixBytes, type RowRange, rowRanges, stateKey } from './row-keys.ts';
+import { dataKeyOf, PREFIX_BYTES, type RowRange, rowRanges, stateKey } from './row-keys.ts';
 
-const rowFormat = 1;
-const separateDataFlag = 8;
+const ROW_FORMAT = 1;
+const SEPARATE_DATA_FLAG = 8;
 
 export function hasRowLayout(engine: Engine): boolean {
   // A MessagePack array whose first element is the format. The header of a long array takes three bytes.
   const root = engine.get(stateKey);
-  return root?.[root[0] === 0xdc ? 3 : 1] === rowFormat;
+  return root?.[root[0] === 0xdc ? 3 : 1] === ROW_FORMAT;
 }
 
 /** The retained events, which are not part of a snapshot. */
@@ -48,7 +48,7 @@ export function rowSnapshot(
 
   async function* contents(): AsyncGenerator<Item[]> {
     for await (const { key, value } of readRows(engine, rowRanges.userIndexes)) {
-      const user = key.subarray(prefixBytes);
+      const user = key.subarray(PREFIX_BYTES);
       yield item(itemKinds.userIndex, Uint8Array.of(user.length >>> 8, user.length), user, value);
     }
     const total = state.counters.totalSessions();
@@ -64,14 +64,14 @@ export function rowSnapshot(
     yield item(itemKinds.preamble, encodePreamble(preambles.state, state.version));
     yield item(itemKinds.state, encodeState(state));
     for await (const { key, value } of readRows(engine, rowRanges.clients)) {
-      yield item(itemKinds.client, key.subarray(prefixBytes), value);
+      yield item(itemKinds.client, key.subarray(PREFIX_BYTES), value);
     }
     const isStaged = restore !== null && restore.phase !== 'done';
     for await (const { key, value } of isStaged ? readRows(engine, rowRanges.staged) : []) {
-      yield item(itemKinds.staged, key.subarray(prefixBytes), value);
+      yield item(itemKinds.staged, key.subarray(PREFIX_BYTES), value);
     }
     for await (const { key, value } of readRows(engine, rowRanges.tombstones)) {
-      yield item(itemKinds.tombstone, value, key.subarray(prefixBytes));
+      yield item(itemKinds.tombstone, value, key.subarray(PREFIX_BYTES));
     }
     if (!isClearing) yield* contents();
     yield item(itemKinds.trailer, encodeArray([hash, ...state.counters.export()]));
@@ -80,11 +80,11 @@ export function rowSnapshot(
 }
 
 function sessionParts(engine: Engine, { key, value }: EnginePair): Uint8Array[] {
-  const id = key.subarray(prefixBytes);
+  const id = key.subarray(PREFIX_BYTES);
   const lengths = new Uint8Array(6);
   viewOf(lengths).setUint16(0, id.length);
   viewOf(lengths).setUint32(2, value.length);
-  if (((value[1] ?? 0) & separateDataFlag) === 0) return [lengths, id, value];
+  if (((value[1] ?? 0) & SEPARATE_DATA_FLAG) === 0) return [lengths, id, value];
   const data = engine.get(dataKeyOf(key));
   if (data === undefined) throw engine.reportDamage('the data of a session is missing');
   return [lengths, id, value, data];

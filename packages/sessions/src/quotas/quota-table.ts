@@ -3,9 +3,9 @@ import {
   invalid,
   type Packed,
   parts,
+  QUOTAS_MAX,
   type QuotaLimits,
   quotaLimitsPart,
-  quotasMax,
   type Scope,
 } from '@holdfast/protocol';
 import { logicalBytes } from '../records/session-record.ts';
@@ -65,8 +65,8 @@ export class QuotaTable {
     const existing = this.get(limits);
     if (sessionsMax === null && sizeBytesMax === null) this.#quotas = this.#quotas.filter((each) => each !== existing);
     else if (existing !== undefined) existing.limits = limits;
-    else if (this.#quotas.length < quotasMax) this.#quotas = [...this.#quotas, new Quota(limits, index)];
-    else throw invalid(`the limit of ${quotasMax} quotas is reached`, 'remove unused ones: holdfast quota remove');
+    else if (this.#quotas.length < QUOTAS_MAX) this.#quotas = [...this.#quotas, new Quota(limits, index)];
+    else throw invalid(`the limit of ${QUOTAS_MAX} quotas is reached`, 'remove unused ones: holdfast quota remove');
     return existing !== undefined;
   }
 

@@ -1,11 +1,11 @@
 import {
   describeScope,
   type Failure,
+  QUOTA_KEY_BYTES_MIN,
   type QuotaInfo,
   type QuotaLimits,
   type QuotaUsage,
   quotaCeiling,
-  quotaKeyBytesMin,
   scopeTest,
   utf8Bytes,
 } from '@holdfast/protocol';
@@ -23,7 +23,10 @@ type Evictable = Pick<SessionHead, 'user' | 'expiresAt' | 'accessCount' | 'lastA
 
 /** A session's charge against a byte limit. @param dataBytes its size as clients see it */
 export function quotaBytesOf(id: string, dataBytes: number): number {
-  return dataBytes + (3 * id.length <= quotaKeyBytesMin ? quotaKeyBytesMin : Math.max(quotaKeyBytesMin, utf8Bytes(id)));
+  return (
+    dataBytes +
+    (3 * id.length <= QUOTA_KEY_BYTES_MIN ? QUOTA_KEY_BYTES_MIN : Math.max(QUOTA_KEY_BYTES_MIN, utf8Bytes(id)))
+  );
 }
 
 /** Whether eviction may take the session once its grace period is over. */

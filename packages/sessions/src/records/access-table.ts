@@ -11,9 +11,9 @@ import { type Address, marks, type Row, type Table } from '@holdfast/tables';
 import { utf8OfId } from '../bytes.ts';
 import type { SessionReads, SessionRecord } from '../types.ts';
 import { headAt } from './record-codec.ts';
-import { type ReadsOf, recordHeadAt } from './stored-record.ts';
+import { RECORD_HEAD_AT, type ReadsOf } from './stored-record.ts';
 
-export const accessValueBytes = 24;
+export const ACCESS_VALUE_BYTES = 24;
 const at = { createdRevision: 0, count: 8, lastAccessedAt: 16 } as const;
 
 /** Decodes a row's value. Undefined if it belongs to another session with the same ID. */
@@ -67,7 +67,7 @@ export class AccessTable {
       const mayExist =
         session === 0 ? found === 0 && sessions.stored.has(idHash) : isAt(sessions, session, createdRevision);
       if (!mayExist) return;
-      address = table.make(idHash, accesses.bytes, to - from, accessValueBytes, from);
+      address = table.make(idHash, accesses.bytes, to - from, ACCESS_VALUE_BYTES, from);
     }
     const { view } = entries.slabOf(address);
     const valueAt = entries.valueAt(address);
@@ -91,5 +91,5 @@ function isAt({ entries }: Table, session: Address, createdRevision: number): bo
 }
 
 function createdRevisionAt(view: DataView, valueAt: number): number {
-  return view.getFloat64(valueAt + recordHeadAt + headAt.createdRevision);
+  return view.getFloat64(valueAt + RECORD_HEAD_AT + headAt.createdRevision);
 }

@@ -11,10 +11,10 @@ import type { FieldRevision } from '../types.ts';
 import { headAt, headFlags, labelsEnd, type ViewedBytes } from './record-codec.ts';
 
 /** The longest name whose length fits. */
-export const fieldNameBytesMax = 0xffff;
+export const FIELD_NAME_BYTES_MAX = 0xffff;
 
-const lengthBytes = 2;
-const revisionBytes = 8;
+const LENGTH_BYTES = 2;
+const REVISION_BYTES = 8;
 
 /** Where the field revisions of one record are. */
 export interface FieldRange {
@@ -35,8 +35,8 @@ export function fieldRangeIn(source: ViewedBytes, start: number, headBytes: numb
 export function hasOverflowed(view: DataView, { from, to, count }: FieldRange): boolean {
   let at = from;
   for (let left = count; left > 0; left -= 1) {
-    if (at + lengthBytes > to) return true;
-    at += lengthBytes + view.getUint16(at) + revisionBytes;
+    if (at + LENGTH_BYTES > to) return true;
+    at += LENGTH_BYTES + view.getUint16(at) + REVISION_BYTES;
   }
   return at !== to;
 }
@@ -65,9 +65,9 @@ export function readLegacyFieldRevisions(bytes: Uint8Array, count: number): Fiel
 function storedLengths(view: DataView, { from, to, count }: FieldRange): number[] | undefined {
   const lengths: number[] = [];
   for (let at = from; lengths.length < count; ) {
-    if (at + lengthBytes > to) return undefined;
+    if (at + LENGTH_BYTES > to) return undefined;
     const length = view.getUint16(at);
-    at += lengthBytes + length + revisionBytes;
+    at += LENGTH_BYTES + length + REVISION_BYTES;
     if (at > to) return undefined;
     lengths.push(length);
   }
@@ -79,12 +79,12 @@ function overflowedLengths(view: DataView, range: FieldRange): number[] | undefi
   const lengths: number[] = [];
   let at = range.from;
   while (lengths.length < range.count) {
-    if (at + lengthBytes > range.to) return undefined;
-    const nameAt = at + lengthBytes;
+    if (at + LENGTH_BYTES > range.to) return undefined;
+    const nameAt = at + LENGTH_BYTES;
     let end = nameAt + view.getUint16(at);
-    while (end + revisionBytes <= range.to && !isRevision(view.getFloat64(end))) end += fieldNameBytesMax + 1;
+    while (end + REVISION_BYTES <= range.to && !isRevision(view.getFloat64(end))) end += FIELD_NAME_BYTES_MAX + 1;
     lengths.push(end - nameAt);
-    at = end + revisionBytes;
+    at = end + REVISION_BYTES;
   }
   return at === range.to ? lengths : undefined;
 }
@@ -102,11 +102,11 @@ function decode(
   const fields: FieldRevision[] = [];
   let at = from;
   for (const length of lengths) {
-    const end = at + lengthBytes + length;
-    const field = textAt(bytes, at + lengthBytes, end);
+    const end = at + LENGTH_BYTES + length;
+    const field = textAt(bytes, at + LENGTH_BYTES, end);
     if (field === undefined) return undefined;
     fields.push({ field, revision: view.getFloat64(end) });
-    at = end + revisionBytes;
+    at = end + REVISION_BYTES;
   }
   return fields;
 }

@@ -4,14 +4,14 @@ import { viewOf } from '@holdfast/base';
 import { pooledCopy } from '@holdfast/protocol';
 import { checkedOverflow, marks, overflowBytesOf, Row } from '@holdfast/tables';
 import { utf8OfId } from '../bytes.ts';
-import { lookupBytes, type WorkMeter } from '../commands/work-meter.ts';
+import { LOOKUP_BYTES, type WorkMeter } from '../commands/work-meter.ts';
 import type { SessionRecord } from '../types.ts';
 import { hasOverflowRow } from './record-codec.ts';
 import type { RecordStore } from './record-store.ts';
 import { StoredRecord } from './stored-record.ts';
 
 /** A row up to this size is cached, unless its data is stored apart. Only the names of changed fields make it larger. */
-const cachedRowBytesMax = 4_096;
+const CACHED_ROW_BYTES_MAX = 4_096;
 
 /** A large session that is only in the engine. Data that is stored apart is read on demand. */
 class ColdRecord extends StoredRecord {
@@ -59,13 +59,13 @@ export class LazyRecords {
     const { entries, stored, format } = table;
     const { bytes, view, length } = utf8OfId(id);
     let address = entries.find(idHash, view, length);
-    this.#work?.charge(lookupBytes);
+    this.#work?.charge(LOOKUP_BYTES);
     if (address === 0) {
       const row = stored.find(idHash, bytes, 0, length);
       if (row === undefined) return undefined;
       const rowBytes = row.end - row.valueAt;
       const overflowBytes = overflowBytesOf(format, row);
-      if (overflowBytes > 0 || rowBytes > cachedRowBytesMax) {
+      if (overflowBytes > 0 || rowBytes > CACHED_ROW_BYTES_MAX) {
         const cold = new ColdRecord(id, row, hasLegacyFields, this.#read);
         this.#work?.charge(rowBytes + overflowBytes - cold.sizeBytes);
         return cold;

@@ -11,7 +11,7 @@ import { textOf, utf8Length } from '../bytes.ts';
 import { hashFields, hashId, hashLabels } from '../hash.ts';
 import type { FieldRevision, SessionRecord } from '../types.ts';
 
-export const recordFormat = 1;
+export const RECORD_FORMAT = 1;
 export const headFlags = { expires: 1, ttl: 2, user: 4, apart: 8, lifetime: 16, collection: 32 } as const;
 /** The offsets of the fixed fields in a record's head. User, tags and field revisions follow, in this order. */
 export const headAt = {
@@ -31,7 +31,7 @@ export const headAt = {
   userBytes: 84,
   fields: 86,
 } as const;
-export const labelsAt = 88;
+export const LABELS_AT = 88;
 
 export interface ViewedBytes {
   readonly bytes: Uint8Array;
@@ -39,10 +39,10 @@ export interface ViewedBytes {
 }
 
 /** Data up to this size is stored inline. Larger data has a separate row, which touches do not rewrite. */
-const inlineDataBytesMax = 1_024;
+const INLINE_DATA_BYTES_MAX = 1_024;
 
 export function hasOverflowRow({ sizeBytes }: Pick<SessionRecord, 'sizeBytes'>): boolean {
-  return sizeBytes > inlineDataBytesMax;
+  return sizeBytes > INLINE_DATA_BYTES_MAX;
 }
 
 /** A session without its data, which is enough for lists and counts. */
@@ -50,7 +50,7 @@ export type SessionHead = Omit<SessionRecord, 'data'>;
 
 /** The encoded size of a session without its data. */
 export function headBytesOf({ user, tags, fields, collectionBytes }: SessionRecord): number {
-  let total = labelsAt + (user === null ? 0 : utf8Length(user));
+  let total = LABELS_AT + (user === null ? 0 : utf8Length(user));
   for (const tag of tags) total += 1 + utf8Length(tag);
   for (const { field } of fields) total += 10 + utf8Length(field);
   return collectionBytes > 0 ? total + 4 : total;
@@ -64,7 +64,7 @@ export function writeHead(record: SessionHead, { bytes, view }: ViewedBytes, sta
   const { expiresAt, ttlMs, lifetimeMs, user, tags, fields } = record;
   invariant(tags.length <= 0xff && fields.length <= 0xffff, 'a record has too many tags or field revisions');
   invariant(record.sizeBytes <= 0xffff_ffff && record.collectionBytes <= 0xffff_ffff, 'a record is too large');
-  view.setUint8(start, recordFormat);
+  view.setUint8(start, RECORD_FORMAT);
   view.setUint8(
     start + headAt.flags,
     (expiresAt === null ? 0 : headFlags.expires) |
@@ -87,10 +87,10 @@ export function writeHead(record: SessionHead, { bytes, view }: ViewedBytes, sta
   view.setUint32(start + headAt.sizeBytes, record.sizeBytes);
   view.setUint32(start + headAt.dataHash, record.dataHash);
   view.setUint16(start + headAt.fields, fields.length);
-  let at = start + labelsAt;
+  let at = start + LABELS_AT;
   if (user !== null) at = setText(bytes, at, user);
-  invariant(at - start - labelsAt <= 0xffff, 'the user of a record is too long');
-  view.setUint16(start + headAt.userBytes, at - start - labelsAt);
+  invariant(at - start - LABELS_AT <= 0xffff, 'the user of a record is too long');
+  view.setUint16(start + headAt.userBytes, at - start - LABELS_AT);
   for (const tag of tags) {
     const lengthAt = at;
     at = setText(bytes, at + 1, tag);
@@ -115,7 +115,7 @@ export function tagsIn({ bytes, view }: ViewedBytes, start: number): readonly st
   const count = view.getUint8(start + headAt.tags);
   if (count === 0) return noTags;
   const tags: string[] = [];
-  let at = start + labelsAt + view.getUint16(start + headAt.userBytes);
+  let at = start + LABELS_AT + view.getUint16(start + headAt.userBytes);
   for (let left = count; left > 0; left -= 1) {
     const end = at + 1 + (bytes[at] as number);
     tags.push(textOf(bytes, at + 1, end));
@@ -126,7 +126,7 @@ export function tagsIn({ bytes, view }: ViewedBytes, start: number): readonly st
 
 /** Where user and tags end. */
 export function labelsEnd({ bytes, view }: ViewedBytes, start: number): number {
-  let at = start + labelsAt + view.getUint16(start + headAt.userBytes);
+  let at = start + LABELS_AT + view.getUint16(start + headAt.userBytes);
   for (let left = view.getUint8(start + headAt.tags); left > 0; left -= 1) at += 1 + (bytes[at] as number);
   return at;
 }
@@ -147,11 +147,11 @@ export function decodeSession(
   dataEnd: number,
 ): SessionRecord {
   if (start === end) throw damagedSession();
-  if (bytes[start] !== recordFormat) throw unsupportedFormat(`session ${id} is stored in format ${bytes[start]}`);
+  if (bytes[start] !== RECORD_FORMAT) throw unsupportedFormat(`session ${id} is stored in format ${bytes[start]}`);
   try {
     const set = view.getUint8(start + headAt.flags);
     const sizeBytes = view.getUint32(start + headAt.sizeBytes);
-    let at = start + labelsAt;
+    let at = start + LABELS_AT;
     /** Returns where the skipped bytes begin. */
     const skip = (length: number): number => {
       at += length;

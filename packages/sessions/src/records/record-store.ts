@@ -6,10 +6,10 @@ import type { MachineState } from '../machine-state.ts';
 import type { SessionRecord } from '../types.ts';
 import type { AccessTable } from './access-table.ts';
 import { hasOverflowRow, headAt, headBytesOf, type ViewedBytes, writeHead } from './record-codec.ts';
-import { recordHeadAt, StoredRecord, writePreface } from './stored-record.ts';
+import { RECORD_HEAD_AT, StoredRecord, writePreface } from './stored-record.ts';
 
 /** How many sessions to prefetch together. More would leave the processor's L1 cache before they are used. */
-export const groupLength = 24;
+export const GROUP_LENGTH = 24;
 
 interface CacheUse {
   readonly usedBytes: number;
@@ -91,12 +91,12 @@ export class RecordStore {
     const isFound = before instanceof StoredRecord && before.id === id && entries.isCurrent(before.address);
     const old = isFound ? before.address : entries.find(idHash, view, length);
     const headBytes = headBytesOf(record);
-    const address = this.table.make(idHash, bytes, length, recordHeadAt + headBytes + record.sizeBytes);
+    const address = this.table.make(idHash, bytes, length, RECORD_HEAD_AT + headBytes + record.sizeBytes);
     const slab = entries.slabOf(address);
     const start = entries.valueAt(address);
     writePreface(slab, start, record, headBytes);
-    const dataAt = writeHead(record, slab, start + recordHeadAt);
-    invariant(dataAt === start + recordHeadAt + headBytes, 'the head of a record does not have its computed size');
+    const dataAt = writeHead(record, slab, start + RECORD_HEAD_AT);
+    invariant(dataAt === start + RECORD_HEAD_AT + headBytes, 'the head of a record does not have its computed size');
     invariant(data.length === record.sizeBytes, 'the data of a record does not have its declared size');
     slab.bytes.set(data, dataAt);
     const mayShareData = hasOverflowRow(record) && old !== 0 && !entries.hasMark(old, marks.deleted);
@@ -114,7 +114,7 @@ export class RecordStore {
     const { entries } = this.table;
     const address = this.table.edit(record.address);
     const { view } = entries.slabOf(address);
-    const head = entries.valueAt(address) + recordHeadAt;
+    const head = entries.valueAt(address) + RECORD_HEAD_AT;
     view.setFloat64(head + headAt.lastAccessedAt, lastAccessedAt);
     view.setFloat64(head + headAt.accessCount, accessCount);
   }

@@ -3,11 +3,11 @@ import type { Address, Row } from '@holdfast/tables';
 import { textOf } from '../bytes.ts';
 import type { FieldRevision, SessionReads, SessionRecord } from '../types.ts';
 import { fieldRangeIn, hasOverflowed, readFieldRevisions, readLegacyFieldRevisions } from './field-history.ts';
-import { headAt, headFlags, labelsAt, tagsIn, type ViewedBytes } from './record-codec.ts';
+import { headAt, headFlags, LABELS_AT, tagsIn, type ViewedBytes } from './record-codec.ts';
 
 const at = { labelsHash: 0, fieldsHash: 4, headBytes: 8 } as const;
 /** Where the head begins. */
-export const recordHeadAt = 12;
+export const RECORD_HEAD_AT = 12;
 const noFields: readonly FieldRevision[] = [];
 
 /** Looks up the reads that a record's row does not have yet. */
@@ -48,7 +48,7 @@ export class StoredRecord implements SessionRecord {
     this.#slab = slab;
     this.#start = start;
     this.#hasLegacyFields = hasLegacyFields;
-    this.#head = start + recordHeadAt;
+    this.#head = start + RECORD_HEAD_AT;
   }
 
   /** Includes later reads in `accessCount` and `lastAccessedAt`. They are looked up when first needed. */
@@ -136,7 +136,7 @@ export class StoredRecord implements SessionRecord {
   get user(): string | null {
     if (this.#user === undefined) {
       const { bytes, view } = this.#slab;
-      const start = this.#head + labelsAt;
+      const start = this.#head + LABELS_AT;
       const end = start + view.getUint16(this.#head + headAt.userBytes);
       this.#user = this.#has(headFlags.user) ? textOf(bytes, start, end) : null;
     }

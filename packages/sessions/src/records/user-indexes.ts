@@ -17,13 +17,13 @@ export interface UserIndex {
 }
 
 export const userIndexAt = { untracked: 0, count: 4, ids: 6 } as const;
-export const idLengthBytes = 2;
-const retainedBytesPerRemoval = 1_024;
+export const ID_LENGTH_BYTES = 2;
+const RETAINED_BYTES_PER_REMOVAL = 1_024;
 /**
  * Caps retained blocks at this multiple of the table's cache: a quarter of the session cache. Only mass expiry reaches
  * it.
  */
-const retainedFactorMax = 4;
+const RETAINED_FACTOR_MAX = 4;
 const empty: UserIndex = { ids: [], untracked: 0 };
 
 /** The number of sessions in an encoded index, tracked or not. */
@@ -54,8 +54,8 @@ export class UserIndexes {
   /** An expiry visits users in random order. So that it reads each block once, blocks stay until the next checkpoint. */
   expectRemovals(sessions: number): void {
     const { stored, entries } = this.table;
-    const wantedBytes = stored.retainedBytesMax + sessions * retainedBytesPerRemoval;
-    stored.retainedBytesMax = Math.min(wantedBytes, retainedFactorMax * entries.memoryBytes);
+    const wantedBytes = stored.retainedBytesMax + sessions * RETAINED_BYTES_PER_REMOVAL;
+    stored.retainedBytesMax = Math.min(wantedBytes, RETAINED_FACTOR_MAX * entries.memoryBytes);
   }
 
   get(user: string): UserIndex {
@@ -65,7 +65,7 @@ export class UserIndexes {
     const start = this.table.entries.valueAt(address);
     const ids: string[] = [];
     for (let at = start + userIndexAt.ids, left = view.getUint16(start + userIndexAt.count); left > 0; left -= 1) {
-      const from = at + idLengthBytes;
+      const from = at + ID_LENGTH_BYTES;
       at = from + view.getUint16(at);
       ids.push(textOf(bytes, from, at));
     }
@@ -90,13 +90,13 @@ export class UserIndexes {
     const key = utf8OfId(id);
     invariant(key.length <= 0xffff, 'the length of an ID fits into 16 bits');
     const oldBytes = old === 0 ? userIndexAt.ids : entries.valueBytesOf(old);
-    const sizeBytes = oldBytes + idLengthBytes + key.length;
+    const sizeBytes = oldBytes + ID_LENGTH_BYTES + key.length;
     const address = old === 0 ? this.#create(user, sizeBytes) : this.table.edit(old, sizeBytes);
     const { bytes, view } = entries.slabOf(address);
     const start = entries.valueAt(address);
     view.setUint16(start + userIndexAt.count, count + 1);
     view.setUint16(start + oldBytes, key.length);
-    copyBytes(key.bytes, 0, key.length, bytes, start + oldBytes + idLengthBytes);
+    copyBytes(key.bytes, 0, key.length, bytes, start + oldBytes + ID_LENGTH_BYTES);
   }
 
   #remove(user: string, id: string): void {
@@ -113,10 +113,10 @@ export class UserIndexes {
     const end = start + entries.valueBytesOf(address);
     const key = utf8OfId(id);
     for (let at = start + userIndexAt.ids, next = at; at < end; at = next) {
-      next = at + idLengthBytes + view.getUint16(at);
+      next = at + ID_LENGTH_BYTES + view.getUint16(at);
       // IDs tend to share a prefix, so the last byte is compared first.
       if (bytes[next - 1] !== key.bytes[key.length - 1]) continue;
-      if (next - at - idLengthBytes !== key.length || !hasKeyAt(view, at + idLengthBytes, key)) continue;
+      if (next - at - ID_LENGTH_BYTES !== key.length || !hasKeyAt(view, at + ID_LENGTH_BYTES, key)) continue;
       bytes.copyWithin(at, next, end);
       view.setUint16(start + userIndexAt.count, view.getUint16(start + userIndexAt.count) - 1);
       this.table.edit(address, end - start - (next - at));

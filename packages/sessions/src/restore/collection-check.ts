@@ -9,8 +9,8 @@ import { leafTypes } from '../collections/head.ts';
 import { type Child, pageTypes } from '../collections/page.ts';
 import { collectionIdOf, pageNumberOf } from '../collections/record-ids.ts';
 import {
+  COUNTER_MAX,
   type CollectionRecord,
-  counterMax,
   demand,
   type HeadSummary,
   isCounter,
@@ -21,7 +21,7 @@ import {
 
 /** A summary takes about 250 bytes. Above this number, some collections are left for another pass. */
 const pagesPerPass = new Threshold('sessions.checkedPagesPerPass', 200_000, [2, 16]);
-const depthMax = 64;
+const DEPTH_MAX = 64;
 
 export interface BrokenCollection {
   readonly problem: string;
@@ -120,7 +120,7 @@ export class CollectionCheck {
   }
 
   #isInShare(id: number): boolean {
-    return (Number.isNaN(id) ? counterMax + 1 : id) % this.#share.modulus === this.#share.remainder;
+    return (Number.isNaN(id) ? COUNTER_MAX + 1 : id) % this.#share.modulus === this.#share.remainder;
   }
 
   #postponeHalf(): void {
@@ -189,7 +189,7 @@ class Walk {
   #visit(page: PageSummary, depth: number): void {
     const isBranch = page.type === pageTypes.branch;
     demand(page.count > 0 || (depth === 0 && !isBranch), 'a page is empty');
-    demand(depth < depthMax, 'its tree is too deep');
+    demand(depth < DEPTH_MAX, 'its tree is too deep');
     if (isBranch) for (const child of page.references) this.#visit(this.#take(child, page), depth + 1);
     else this.#visitLeaf(page, depth);
   }

@@ -11,7 +11,7 @@ import {
   encodeArray,
   Fields,
   parts,
-  recoveryRevisionGap,
+  RECOVERY_REVISION_GAP,
   type Scope,
   sinceVersion,
 } from '@holdfast/protocol';
@@ -25,11 +25,11 @@ import { tombstoneRetention } from './tombstones.ts';
 
 /** About three million deletions of IDs of 40 bytes. */
 const recordBytesMax = new Threshold('sessions.missedDeletionBytes', 256 * 1_048_576, [64, 4_096]);
-const rowOverheadBytes = 24;
+const ROW_OVERHEAD_BYTES = 24;
 /** A row is rewritten whole. This admits several hundred scopes and prefixes for one user, or for flushes. */
-const rowBytesMax = 16_384;
+const ROW_BYTES_MAX = 16_384;
 /** No ID begins with these bytes, which do not occur in UTF-8. */
-const userKeyByte = 0xfe;
+const USER_KEY_BYTE = 0xfe;
 const flushKey = keyOf(Uint8Array.of(0xfd));
 
 /** Narrows a deletion by ID, by user or by flush to the sessions that it applies to. */
@@ -122,7 +122,7 @@ export class MissedDeletions {
   /** Starts recording after a salvage has dropped sessions. Call it before the recovery raises the revision. */
   beginSalvage(): void {
     this.#beginRecording();
-    this.#state.misses.salvageRevision = this.#state.revision + recoveryRevisionGap;
+    this.#state.misses.salvageRevision = this.#state.revision + RECOVERY_REVISION_GAP;
   }
 
   /** Call before each log entry. */
@@ -149,7 +149,7 @@ export class MissedDeletions {
   /** Marks backups as possibly holding deleted sessions: all backups so far, or those before a log index. */
   doubt(doubtful: 'all' | number): void {
     const { misses, revision } = this.#state;
-    if (doubtful === 'all') misses.doubtedRevision = revision + recoveryRevisionGap;
+    if (doubtful === 'all') misses.doubtedRevision = revision + RECOVERY_REVISION_GAP;
     else misses.doubtedIndex = Math.max(misses.doubtedIndex, doubtful);
   }
 
@@ -183,8 +183,8 @@ export class MissedDeletions {
     );
     const added = { scope, prefix, isLogin, revision: revision + 1, index: appliedIndex + 1, deletedAt: logTimeMs };
     const after = encodeArray(parts.valuesOf(rowPart, [...deletions.filter((other) => other !== same), added]));
-    const addedBytes = after.length + (before === undefined ? key.length + rowOverheadBytes : -before.length);
-    const isRowFull = same === undefined && (before?.length ?? 0) > rowBytesMax;
+    const addedBytes = after.length + (before === undefined ? key.length + ROW_OVERHEAD_BYTES : -before.length);
+    const isRowFull = same === undefined && (before?.length ?? 0) > ROW_BYTES_MAX;
     if (isRowFull || recordBytesMax.isExceededBy(misses.sizeBytes + addedBytes)) {
       misses.hasOverflowed = true;
       misses.doubtedRevision = Math.max(misses.doubtedRevision, revision + 1);
@@ -202,12 +202,12 @@ export class MissedDeletions {
 }
 
 function userKey(user: string): Key {
-  return keyOf(Uint8Array.from([userKeyByte, ...utf8Copy(user)]));
+  return keyOf(Uint8Array.from([USER_KEY_BYTE, ...utf8Copy(user)]));
 }
 
 function decodeRow(row: Uint8Array | undefined): readonly MissedDeletion[] {
   const what = 'a missed deletion';
   return row === undefined
     ? []
-    : rowPart.read(new Fields(decodeArray(row, what, { depthMax: 2, itemsMax: rowBytesMax }), what), what);
+    : rowPart.read(new Fields(decodeArray(row, what, { depthMax: 2, itemsMax: ROW_BYTES_MAX }), what), what);
 }

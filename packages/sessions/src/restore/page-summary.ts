@@ -5,17 +5,17 @@ import { collectionPageBytes, limits } from '@holdfast/protocol';
 import { finish, mix, murmur3 } from '@holdfast/tables';
 import { textOf } from '../bytes.ts';
 import { decodeHead, type Head, headAt } from '../collections/head.ts';
-import { type Child, childBytes, firstEntry, Page, pageTypes, parts } from '../collections/page.ts';
+import { CHILD_BYTES, type Child, FIRST_ENTRY, Page, pageTypes, parts } from '../collections/page.ts';
 import { PagedCollection } from '../collections/paged-collection.ts';
 import { namesLiveCollection } from '../collections/reclaimer.ts';
 import { isPageId } from '../collections/record-ids.ts';
 import type { SessionRecord } from '../types.ts';
 
 /** Counters from a backup must have room to grow. */
-export const counterMax = 2 ** 52;
+export const COUNTER_MAX = 2 ** 52;
 /** A split can leave a page slightly above its nominal size. */
-const pageBytesMax = 2 * collectionPageBytes.max;
-const overflowReferenceBytes = 12;
+const PAGE_BYTES_MAX = 2 * collectionPageBytes.max;
+const OVERFLOW_REFERENCE_BYTES = 12;
 const none: readonly never[] = [];
 const float = new DataView(new ArrayBuffer(8));
 
@@ -69,7 +69,7 @@ export function demand(condition: boolean, problem: string): asserts condition {
 }
 
 export function isCounter(number: number): boolean {
-  return Number.isInteger(number) && number >= 0 && number <= counterMax;
+  return Number.isInteger(number) && number >= 0 && number <= COUNTER_MAX;
 }
 
 function summarizeHead(data: Uint8Array, collectionBytes: number): HeadSummary {
@@ -94,11 +94,11 @@ function summarizeHead(data: Uint8Array, collectionBytes: number): HeadSummary {
 }
 
 function summarizePage(data: Uint8Array): PageSummary {
-  demand(data.length > 0 && data.length <= pageBytesMax, 'a page has an invalid size');
+  demand(data.length > 0 && data.length <= PAGE_BYTES_MAX, 'a page has an invalid size');
   const page = new Page(data);
   const { type, end, isBranch } = page;
   demand(type <= pageTypes.branch, 'a page has an invalid type');
-  demand(!isBranch || (end - firstEntry) % childBytes === 0, 'a page ends within an entry');
+  demand(!isBranch || (end - FIRST_ENTRY) % CHILD_BYTES === 0, 'a page ends within an entry');
   const leaf = isBranch ? { lastKey: 0, hash: 0, longNames: none } : summarizeLeaf(page);
   const { key, count, bytes } = page.summary(0);
   const references = page.references();
@@ -112,11 +112,11 @@ function summarizeLeaf(page: Page): Pick<PageSummary, 'lastKey' | 'hash' | 'long
   let lastKey = Number.NEGATIVE_INFINITY;
   let lastName: Uint8Array | undefined;
   let hash = 0;
-  for (let at = firstEntry; at < page.end; at = page.next(at)) {
+  for (let at = FIRST_ENTRY; at < page.end; at = page.next(at)) {
     demand(page.next(at) <= page.end, 'a page ends within an entry');
     for (const part of [parts.name, parts.value]) {
       const length = view.getUint16(at + part);
-      demand(length < 0x8000 || length === 0x8000 + overflowReferenceBytes, 'a page has a malformed reference');
+      demand(length < 0x8000 || length === 0x8000 + OVERFLOW_REFERENCE_BYTES, 'a page has a malformed reference');
     }
     if (page.type === pageTypes.positional) continue;
     const [key, score] = [page.keyAt(at), page.scoreAt(at)];

@@ -7,13 +7,13 @@ import {
   sinceVersion,
 } from '@holdfast/protocol';
 import { Pacer, type Row } from '@holdfast/tables';
-import { hiddenIdByte, textOf } from '../bytes.ts';
+import { HIDDEN_ID_BYTE, textOf } from '../bytes.ts';
 import { collectionIdOf } from '../collections/record-ids.ts';
 import { headFlags } from '../records/record-codec.ts';
 import { hasFlag } from '../records/session-format.ts';
 import { recordOf } from '../records/stored-record.ts';
 import { CollectionCheck } from './collection-check.ts';
-import { checkStructure, collectionIdsPerRestore, decodeRestoreChunk, invalidChunk } from './restore-chunk.ts';
+import { COLLECTION_IDS_PER_RESTORE, checkStructure, decodeRestoreChunk, invalidChunk } from './restore-chunk.ts';
 import { committable, refuseIfExhausted } from './restore-commands.ts';
 import type { RestoreMoverPorts } from './restore-mover.ts';
 import type { RestoreState } from './restore-state.ts';
@@ -102,7 +102,7 @@ export class ProposalCheck {
     const pacer = new Pacer(yieldTurn, table.stored.io.options.batchBytes);
     const firstId = collections?.firstId ?? 0;
     const visit = (row: Row): undefined => {
-      if (row.bytes[row.keyAt] !== hiddenIdByte && !hasFlag(row.view, row.valueAt, headFlags.collection)) return;
+      if (row.bytes[row.keyAt] !== HIDDEN_ID_BYTE && !hasFlag(row.view, row.valueAt, headFlags.collection)) return;
       const stored = recordOf(row, textOf(row.key));
       const record = {
         id: stored.id,
@@ -111,7 +111,7 @@ export class ProposalCheck {
       };
       // A merge also stages copies of live collections. Check only those from the backup.
       const offset = collectionIdOf(record) - firstId;
-      if (offset >= 0 && offset < collectionIdsPerRestore) check.add(record);
+      if (offset >= 0 && offset < COLLECTION_IDS_PER_RESTORE) check.add(record);
       pacer.spend(1, stored.sizeBytes);
     };
     try {

@@ -1,7 +1,7 @@
 /** Applies the cluster's checks to a backup on the client, for both `backup verify` and `restore`. */
 
 import type { ByteBuffer } from '@holdfast/base';
-import { corrupt, excerpt, limits, machineVersionMax, problemOf, type RequestError } from '@holdfast/protocol';
+import { corrupt, excerpt, limits, MACHINE_VERSION_MAX, problemOf, type RequestError } from '@holdfast/protocol';
 import type { Row } from '@holdfast/tables';
 import { isHiddenId, textOf } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
@@ -12,7 +12,7 @@ import { CollectionCheck } from './collection-check.ts';
 import { checkCounters, checkSession, decodeRestoreChunk } from './restore-chunk.ts';
 import { type RestoreChunk, restoreChunks, withoutFieldRevisions } from './restore-source.ts';
 
-const checkedChunkBytes = 262_144;
+const CHECKED_CHUNK_BYTES = 262_144;
 
 /**
  * Like `restoreChunks`. If the iteration ends without an error, a cluster accepts all chunks and their commit.
@@ -48,7 +48,7 @@ export async function checkRestorable(
   readSnapshot: () => AsyncIterable<Uint8Array>,
   hashBytes: HashBytes,
 ): Promise<void> {
-  for await (const _chunk of checkedRestoreChunks(readSnapshot, hashBytes, checkedChunkBytes));
+  for await (const _chunk of checkedRestoreChunks(readSnapshot, hashBytes, CHECKED_CHUNK_BYTES));
 }
 
 /** Why a restore would refuse this stored session, if it would. @param item scratch space */
@@ -70,7 +70,7 @@ export function restoreProblemOf(
 
 function checkRecord(record: SessionRecord): void {
   checkCounters(record);
-  if (!isHiddenId(record.id)) checkSession(record, machineVersionMax);
+  if (!isHiddenId(record.id)) checkSession(record, MACHINE_VERSION_MAX);
 }
 
 function checkChunk(chunk: Uint8Array, collections: CollectionCheck, hashBytes: HashBytes): void {

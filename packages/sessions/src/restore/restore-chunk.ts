@@ -21,10 +21,10 @@ import { decodeSessionAt } from '../snapshots/snapshot-items.ts';
 import type { SessionRecord } from '../types.ts';
 import { isCounter, summarize } from './page-summary.ts';
 
-export const lengthBytes = 4;
+export const LENGTH_BYTES = 4;
 const noData = new Uint8Array(0);
 /** Collection IDs in chunks are below this. Every restore reserves that many. */
-export const collectionIdsPerRestore = 2 ** 32;
+export const COLLECTION_IDS_PER_RESTORE = 2 ** 32;
 
 export function encodeRestoreChunk(items: readonly Uint8Array[]): Uint8Array {
   const chunk = new Uint8Array(items.reduce((sum, item) => sum + restoreItemBytes(item), 0));
@@ -32,14 +32,14 @@ export function encodeRestoreChunk(items: readonly Uint8Array[]): Uint8Array {
   let at = 0;
   for (const item of items) {
     view.setUint32(at, item.length);
-    chunk.set(item, at + lengthBytes);
-    at += lengthBytes + item.length;
+    chunk.set(item, at + LENGTH_BYTES);
+    at += LENGTH_BYTES + item.length;
   }
   return chunk;
 }
 
 export function restoreItemBytes(item: Uint8Array): number {
-  return lengthBytes + item.length;
+  return LENGTH_BYTES + item.length;
 }
 
 /** @throws {RequestError} VALIDATION */
@@ -47,7 +47,7 @@ export function decodeRestoreChunk(chunk: Uint8Array, shards: number, hashBytes:
   const view = viewOf(chunk);
   const records: SessionRecord[] = [];
   for (let at = 0; at < chunk.length; ) {
-    const start = at + lengthBytes;
+    const start = at + LENGTH_BYTES;
     at = start + (start <= chunk.length ? view.getUint32(at) : 0);
     if (at > chunk.length) throw invalidChunk('it ends within a session');
     try {
@@ -116,7 +116,7 @@ export function checkSession(record: SessionRecord, version: number): void {
 function checkCollectionRecord(record: SessionRecord, audit: CollectionAudit): void {
   try {
     const id = collectionIdOf(record);
-    if (!Number.isInteger(id) || id < 0 || id >= collectionIdsPerRestore) throw new RangeError(`its ID is ${id}`);
+    if (!Number.isInteger(id) || id < 0 || id >= COLLECTION_IDS_PER_RESTORE) throw new RangeError(`its ID is ${id}`);
     audit.add(record);
     if (audit.malformed !== undefined) throw new RangeError(audit.malformed);
   } catch (error) {

@@ -21,11 +21,11 @@ import type { EventLog } from '../events/event-log.ts';
 import type { MachineState } from '../machine-state.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import type { Reply } from '../types.ts';
-import { counterMax } from './page-summary.ts';
-import { checkRecords, collectionIdsPerRestore, decodeRestoreChunk, invalidChunk } from './restore-chunk.ts';
+import { COUNTER_MAX } from './page-summary.ts';
+import { COLLECTION_IDS_PER_RESTORE, checkRecords, decodeRestoreChunk, invalidChunk } from './restore-chunk.ts';
 import type { RestoreState } from './restore-state.ts';
 import { StagedGeneration } from './staged-generation.ts';
-import { revisionOfOtherCluster } from './tombstones.ts';
+import { REVISION_OF_OTHER_CLUSTER } from './tombstones.ts';
 
 /** Another restore may take over from one that has been idle for this long. */
 export const restoreIdleMs = new Threshold('sessions.restoreIdleMs', 60_000, [500, 5_000]);
@@ -35,7 +35,7 @@ const abandonedMs = new Threshold('sessions.restoreAbandonedMs', 600_000, [300, 
  * Staged sessions get their revision before the commit. It must exceed every revision that clients see until then, so it
  * is reserved this far ahead: hours of writes at full speed.
  */
-const revisionGap = 1_000_000_000;
+const REVISION_GAP = 1_000_000_000;
 
 export function runRestoreBegin(context: Context, command: RestoreBeginCommand): Reply {
   const { restoreId: id, mode } = command;
@@ -43,7 +43,7 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
   const { restore, counters, revision, version } = state;
   const exhausted = version >= sinceVersion.strictRestore ? refuseIfExhausted(state) : undefined;
   if (exhausted !== undefined) return refused(exhausted);
-  const isForeign = version >= sinceVersion.deletionTime && command.deletedAfter === revisionOfOtherCluster;
+  const isForeign = version >= sinceVersion.deletionTime && command.deletedAfter === REVISION_OF_OTHER_CLUSTER;
   const givenAfter = isForeign ? 0 : command.deletedAfter;
   const isNonBlocking =
     version >= sinceVersion.stagedRestores && (mode === 'replace' || counters.totalSessions() === 0);
@@ -66,7 +66,7 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
   if (version >= sinceVersion.mergeRule) context.misses.beginRestore(command.deletedAfter === null);
   if (restore?.phase === 'staging') drop(context);
   const collections = version < sinceVersion.stagedRestores ? null : { firstId: state.collections.nextId, checksum: 0 };
-  if (collections !== null) state.collections.nextId += collectionIdsPerRestore;
+  if (collections !== null) state.collections.nextId += COLLECTION_IDS_PER_RESTORE;
   const counts = { chunks: 0, moved: 0, restored: 0, skipped: 0, skippedDeleted: 0, revision: 0 };
   const { timeMs } = times;
   state.restore = { id, mode, deletedAfter, phase: 'staging', timeMs, ...counts, collections, generation: null };
@@ -76,7 +76,7 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
 }
 
 function beginGeneration({ counters, revision }: MachineState, restore: RestoreState): void {
-  restore.revision = revision + revisionGap;
+  restore.revision = revision + REVISION_GAP;
   restore.generation = { counters: new ShardCounters(counters.shards), collections: newCollectionCounters() };
   counters.changedIds = new Set();
 }
@@ -98,7 +98,7 @@ export function runRestoreCopy(context: Context, command: RestoreCopyCommand): R
 
 /** Each restore reserves collection IDs and revisions, which must stay safe integers. */
 export function refuseIfExhausted({ collections, revision }: MachineState): Failure | undefined {
-  if (collections.nextId + collectionIdsPerRestore <= counterMax && revision <= counterMax) return undefined;
+  if (collections.nextId + COLLECTION_IDS_PER_RESTORE <= COUNTER_MAX && revision <= COUNTER_MAX) return undefined;
   return {
     code: 'VALIDATION',
     problem: 'this cluster has reached its limit of about a million restores',

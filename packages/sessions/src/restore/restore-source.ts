@@ -1,7 +1,7 @@
 /** The client's side of a restore: converts a snapshot to restore chunks. */
 
 import { viewOf } from '@holdfast/base';
-import { hiddenIdByte, utf8Copy } from '../bytes.ts';
+import { HIDDEN_ID_BYTE, utf8Copy } from '../bytes.ts';
 import { collectionIdOf, renumbered } from '../collections/record-ids.ts';
 import type { HashBytes } from '../hash.ts';
 import {
@@ -9,17 +9,17 @@ import {
   headAt,
   headBytesOf,
   headFlags,
-  labelsAt,
+  LABELS_AT,
   labelsEnd,
   writeHead,
 } from '../records/record-codec.ts';
 import { decodeSessionItem } from '../snapshots/snapshot-items.ts';
-import { countSessions, itemIdAt, sessionBatches } from '../snapshots/snapshot-sessions.ts';
+import { countSessions, ITEM_ID_AT, sessionBatches } from '../snapshots/snapshot-sessions.ts';
 import type { SessionRecord } from '../types.ts';
-import { encodeRestoreChunk, lengthBytes, restoreItemBytes } from './restore-chunk.ts';
+import { encodeRestoreChunk, LENGTH_BYTES, restoreItemBytes } from './restore-chunk.ts';
 
 /** Collection IDs are renumbered in ranges of this size, which keeps the mapping small. */
-const rangeSize = 256;
+const RANGE_SIZE = 256;
 
 export interface RestoreChunk {
   readonly chunk: Uint8Array;
@@ -66,8 +66,8 @@ export async function* restoreChunks(
  * wrote wrong lengths for very long names, so they are cut out without being read. A malformed item is left as it is.
  */
 export function withoutFieldRevisions(item: Uint8Array): Uint8Array {
-  const head = itemIdAt + (((item[0] ?? 0) << 8) | (item[1] ?? 0));
-  if (head + labelsAt > item.length || (item[head + headAt.fields] === 0 && item[head + headAt.fields + 1] === 0))
+  const head = ITEM_ID_AT + (((item[0] ?? 0) << 8) | (item[1] ?? 0));
+  if (head + LABELS_AT > item.length || (item[head + headAt.fields] === 0 && item[head + headAt.fields + 1] === 0))
     return item;
   const view = viewOf(item);
   const from = labelsEnd({ bytes: item, view }, head);
@@ -84,10 +84,10 @@ export function withoutFieldRevisions(item: Uint8Array): Uint8Array {
 /** Adds to the timestamps of the sessions in a valid chunk, in place. */
 export function shiftTimes(chunk: Uint8Array, shiftMs: number): void {
   const view = viewOf(chunk);
-  for (let at = 0; at < chunk.length; at += lengthBytes + view.getUint32(at)) {
-    const item = at + lengthBytes;
-    if (chunk[item + itemIdAt] === hiddenIdByte) continue;
-    const head = item + itemIdAt + view.getUint16(item);
+  for (let at = 0; at < chunk.length; at += LENGTH_BYTES + view.getUint32(at)) {
+    const item = at + LENGTH_BYTES;
+    if (chunk[item + ITEM_ID_AT] === HIDDEN_ID_BYTE) continue;
+    const head = item + ITEM_ID_AT + view.getUint16(item);
     const expires = (view.getUint8(head + headAt.flags) & headFlags.expires) !== 0;
     for (const field of [headAt.createdAt, headAt.lastAccessedAt, ...(expires ? [headAt.expiresAt] : [])]) {
       view.setFloat64(head + field, Math.max(0, view.getFloat64(head + field) + shiftMs));
@@ -99,11 +99,11 @@ export function shiftTimes(chunk: Uint8Array, shiftMs: number): void {
 export function latestExpiryIn(chunk: Uint8Array): number {
   const view = viewOf(chunk);
   let latestMs = 0;
-  for (let at = 0; at < chunk.length; at += lengthBytes + view.getUint32(at)) {
-    const item = at + lengthBytes;
-    if (chunk[item + itemIdAt] === hiddenIdByte) continue;
-    const head = item + itemIdAt + (((chunk[item] ?? 0) << 8) | (chunk[item + 1] ?? 0));
-    const expires = head + labelsAt <= chunk.length && (view.getUint8(head + headAt.flags) & headFlags.expires) !== 0;
+  for (let at = 0; at < chunk.length; at += LENGTH_BYTES + view.getUint32(at)) {
+    const item = at + LENGTH_BYTES;
+    if (chunk[item + ITEM_ID_AT] === HIDDEN_ID_BYTE) continue;
+    const head = item + ITEM_ID_AT + (((chunk[item] ?? 0) << 8) | (chunk[item + 1] ?? 0));
+    const expires = head + LABELS_AT <= chunk.length && (view.getUint8(head + headAt.flags) & headFlags.expires) !== 0;
     if (!expires) return Number.POSITIVE_INFINITY;
     latestMs = Math.max(latestMs, view.getFloat64(head + headAt.expiresAt));
   }
@@ -112,18 +112,18 @@ export function latestExpiryIn(chunk: Uint8Array): number {
 
 function isOfCollection(item: Uint8Array): boolean {
   const idBytes = ((item[0] ?? 0) << 8) | (item[1] ?? 0);
-  const flags = item[itemIdAt + idBytes + headAt.flags] ?? 0;
-  return item[itemIdAt] === hiddenIdByte || (flags & headFlags.collection) !== 0;
+  const flags = item[ITEM_ID_AT + idBytes + headAt.flags] ?? 0;
+  return item[ITEM_ID_AT] === HIDDEN_ID_BYTE || (flags & headFlags.collection) !== 0;
 }
 
 /** A backup's collection IDs are sparse, and must fit into the range that the cluster reserves for a restore. */
 function withSmallCollectionId(item: Uint8Array, ranges: Map<number, number>, hashBytes: HashBytes): Uint8Array {
   try {
     const record = decodeSessionItem(item, 1, hashBytes);
-    const from = Math.floor(collectionIdOf(record) / rangeSize);
+    const from = Math.floor(collectionIdOf(record) / RANGE_SIZE);
     const to = ranges.get(from) ?? ranges.size;
     ranges.set(from, to);
-    return encodeItem(renumbered(record, (to - from) * rangeSize, 1, hashBytes));
+    return encodeItem(renumbered(record, (to - from) * RANGE_SIZE, 1, hashBytes));
   } catch {
     // The check of its chunk reports a malformed record.
     return item;
@@ -133,12 +133,12 @@ function withSmallCollectionId(item: Uint8Array, ranges: Map<number, number>, ha
 export function encodeItem(record: SessionRecord): Uint8Array {
   const id = utf8Copy(record.id);
   const headBytes = headBytesOf(record);
-  const bytes = new Uint8Array(itemIdAt + id.length + headBytes + record.sizeBytes);
+  const bytes = new Uint8Array(ITEM_ID_AT + id.length + headBytes + record.sizeBytes);
   const view = viewOf(bytes);
   view.setUint16(0, id.length);
   view.setUint32(2, headBytes + (hasOverflowRow(record) ? 0 : record.sizeBytes));
-  bytes.set(id, itemIdAt);
-  writeHead(record, { bytes, view }, itemIdAt + id.length);
+  bytes.set(id, ITEM_ID_AT);
+  writeHead(record, { bytes, view }, ITEM_ID_AT + id.length);
   bytes.set(record.data, bytes.length - record.sizeBytes);
   return bytes;
 }

@@ -5,7 +5,7 @@ import type { Fields, Packed } from '@holdfast/protocol';
 import { type CollectionCounters, newCollectionCounters } from '../collections/record-ids.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 
-const countersPerShard = 4;
+const COUNTERS_PER_SHARD = 4;
 const restoreModes = ['replace', 'merge'] as const;
 /**
  * `staging`: chunks are arriving. `committed`: the commit's entry is being applied. Only a blocking restore then has the
@@ -105,7 +105,7 @@ export function decodeRestoreState(fields: Fields | null): RestoreState | null {
 
 function decodeGeneration(fields: Fields): GenerationCounters {
   const collections = { ...newCollectionCounters(), nextJob: fields.integer('nextJob') };
-  const numbers = Array.from({ length: fields.left - (fields.left % countersPerShard) }, () =>
+  const numbers = Array.from({ length: fields.left - (fields.left % COUNTERS_PER_SHARD) }, () =>
     fields.integer('counter'),
   );
   return { collections, counters: ShardCounters.import(numbers) };

@@ -1,9 +1,9 @@
 import {
   type BackupPosition,
   type Failure,
+  RECOVERY_REVISION_GAP,
   RequestError,
   type RestoreOutcome,
-  recoveryRevisionGap,
   sinceVersion,
 } from '@holdfast/protocol';
 import type { Context } from '../commands/context.ts';
@@ -73,7 +73,7 @@ export class Restores {
   withhold(ids: readonly string[], doubtful: 'all' | number): void {
     const { revision, logTimeMs, version } = this.#ports.state;
     const { tombstones } = this.#ports;
-    const tombstone = tombstones.longLived(revision + recoveryRevisionGap, logTimeMs);
+    const tombstone = tombstones.longLived(revision + RECOVERY_REVISION_GAP, logTimeMs);
     for (const id of ids) tombstones.set({ id, idHash: hashId(id) }, tombstone, version);
     this.#record.doubt(doubtful);
   }

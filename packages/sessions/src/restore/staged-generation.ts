@@ -3,9 +3,9 @@ import { noKey } from '@holdfast/tables';
 import { isHiddenId, textOf } from '../bytes.ts';
 import { collectionIdOf, isPageId, jobId } from '../collections/record-ids.ts';
 import { entryWorkBytes } from '../commands/entry-budget.ts';
-import { lookupBytes, type WorkMeter } from '../commands/work-meter.ts';
+import { LOOKUP_BYTES, type WorkMeter } from '../commands/work-meter.ts';
 import { hashId } from '../hash.ts';
-import { groupLength, type RecordStore } from '../records/record-store.ts';
+import { GROUP_LENGTH, type RecordStore } from '../records/record-store.ts';
 import { plain } from '../records/session-record.ts';
 import type { SessionRecord } from '../types.ts';
 import type { RestorePorts } from './merge-rule.ts';
@@ -43,8 +43,8 @@ export class StagedGeneration {
 
   add(records: readonly SessionRecord[]): void {
     const { staged } = this.#ports.contents;
-    for (let from = 0; from < records.length; from += groupLength) {
-      const group = records.slice(from, from + groupLength);
+    for (let from = 0; from < records.length; from += GROUP_LENGTH) {
+      const group = records.slice(from, from + GROUP_LENGTH);
       staged.records.table.prefetch(
         group.map(({ idHash }) => idHash),
         true,
@@ -89,7 +89,7 @@ export class StagedGeneration {
   /** Rechecks a user's staged sessions. The user index is bounded, so any that it omits require a full scan. */
   recheckUser(user: string, work: WorkMeter): void {
     const { ids, untracked } = this.#ports.contents.staged.userIndexes.get(user);
-    work.charge(lookupBytes * ids.length);
+    work.charge(LOOKUP_BYTES * ids.length);
     for (const id of ids) this.recheck(id);
     if (untracked > 0) this.recheckAll();
   }
@@ -157,7 +157,7 @@ function scanStep(
     for (const key of view.keysAfter(lastKey)) {
       const id = textOf(key);
       visit(id);
-      work.charge(lookupBytes + (records.get(id, hashId(id))?.sizeBytes ?? 0));
+      work.charge(LOOKUP_BYTES + (records.get(id, hashId(id))?.sizeBytes ?? 0));
       const spentBytes = work.bytes - fromBytes;
       if (copyStepBytes.isReachedBy(spentBytes) || entryWorkBytes.isReachedBy(spentBytes))
         return { lastKey: key, isDone: false };

@@ -17,27 +17,27 @@ export interface Tombstone {
 
 /** How long the deletion of a session that never expires, or may not in some backup, is remembered. */
 export const tombstoneRetention = new Threshold('sessions.tombstoneKeptMs', 7 * 86_400_000, [1_000, 8_000]);
-export const tombstoneKeptMs = tombstoneRetention.defaultValue;
-const salvageRetentionMs = 3_650 * 86_400_000;
+export const TOMBSTONE_KEPT_MS = tombstoneRetention.defaultValue;
+const SALVAGE_RETENTION_MS = 3_650 * 86_400_000;
 /**
  * The `deletedAfter` of a backup from another cluster, whose revisions mean nothing here. A deletion then counts if it
  * followed the creation of the session. Before version 4, this value has the effect of null.
  */
-export const revisionOfOtherCluster = Number.MAX_SAFE_INTEGER;
+export const REVISION_OF_OTHER_CLUSTER = Number.MAX_SAFE_INTEGER;
 /** From version 5, IDs with this prefix belong to `Version5Marks`, and their sessions leave no tombstones. */
-export const reservedPrefix = '\0holdfast:';
+export const RESERVED_PREFIX = '\0holdfast:';
 /** Expiries are rounded up to this, so that the jitter of a recomputed TTL rarely counts as shortening. */
-const resolutionMs = 1_000;
+const RESOLUTION_MS = 1_000;
 /** f64 revision, f64 until. From version 4, an f64 deletion time follows. */
-export const tombstoneBytes = 16;
-export const timedTombstoneBytes = 24;
-const untilAt = 8;
-const encoded = new Uint8Array(timedTombstoneBytes);
-const encodedWithoutTime = encoded.subarray(0, tombstoneBytes);
+export const TOMBSTONE_BYTES = 16;
+export const TIMED_TOMBSTONE_BYTES = 24;
+const UNTIL_AT = 8;
+const encoded = new Uint8Array(TIMED_TOMBSTONE_BYTES);
+const encodedWithoutTime = encoded.subarray(0, TOMBSTONE_BYTES);
 const encodedView = viewOf(encoded);
 
 export function tombstoneExpiryOf(view: DataView, valueAt: number): number {
-  return view.getFloat64(valueAt + untilAt);
+  return view.getFloat64(valueAt + UNTIL_AT);
 }
 
 export const tombstoneFormat: TableFormat = {
@@ -97,13 +97,13 @@ export class Tombstones {
 
   /** For a salvage. The expiry of a lost session is unknown, so this tombstone outlasts any backup. */
   longLived(revision: number, timeMs: number): Tombstone {
-    return { revision, untilMs: timeMs + salvageRetentionMs, deletedAt: timeMs + 1 };
+    return { revision, untilMs: timeMs + SALVAGE_RETENTION_MS, deletedAt: timeMs + 1 };
   }
 
   set({ id, idHash }: Pick<SessionRecord, 'id' | 'idHash'>, tombstone: Tombstone, version: number): void {
     encodedView.setFloat64(0, tombstone.revision);
-    encodedView.setFloat64(untilAt, tombstone.untilMs);
-    encodedView.setFloat64(tombstoneBytes, tombstone.deletedAt);
+    encodedView.setFloat64(UNTIL_AT, tombstone.untilMs);
+    encodedView.setFloat64(TOMBSTONE_BYTES, tombstone.deletedAt);
     this.#table.set(utf8OfId(id), version >= sinceVersion.deletionTime ? encoded : encodedWithoutTime, idHash);
   }
 
@@ -118,7 +118,7 @@ export class Tombstones {
 }
 
 function isReserved(id: string, version: number): boolean {
-  return version >= sinceVersion.missedWrites && id.startsWith(reservedPrefix);
+  return version >= sinceVersion.missedWrites && id.startsWith(RESERVED_PREFIX);
 }
 
 /**
@@ -128,16 +128,16 @@ function isReserved(id: string, version: number): boolean {
  */
 function isPartOfCreation(before: SessionRecord, after: SessionRecord, timeMs: number, version: number): boolean {
   if (version >= sinceVersion.mergeRule && after.user !== null) return false;
-  const isNew = before.expiresAt === null && timeMs - before.createdAt < resolutionMs;
+  const isNew = before.expiresAt === null && timeMs - before.createdAt < RESOLUTION_MS;
   return isNew && (version < sinceVersion.deletionTime || before.user === null);
 }
 
 function restorableUntil({ expiresAt }: SessionRecord, timeMs: number): number {
-  return Math.ceil((expiresAt ?? timeMs + tombstoneRetention.value) / resolutionMs) * resolutionMs;
+  return Math.ceil((expiresAt ?? timeMs + tombstoneRetention.value) / RESOLUTION_MS) * RESOLUTION_MS;
 }
 
 function decodeTombstone(bytes: Uint8Array): Tombstone {
   const view = viewOf(bytes);
-  const deletedAt = bytes.length > tombstoneBytes ? view.getFloat64(tombstoneBytes) : Number.POSITIVE_INFINITY;
-  return { revision: view.getFloat64(0), untilMs: view.getFloat64(untilAt), deletedAt };
+  const deletedAt = bytes.length > TOMBSTONE_BYTES ? view.getFloat64(TOMBSTONE_BYTES) : Number.POSITIVE_INFINITY;
+  return { revision: view.getFloat64(0), untilMs: view.getFloat64(UNTIL_AT), deletedAt };
 }

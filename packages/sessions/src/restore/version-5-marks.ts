@@ -3,11 +3,17 @@
  * that time must replay unchanged, so this record has no bound, and it widens the scope of database 0 to all databases.
  * The switch to version 6 takes over its doubts, and the merge rule reads its deletions until they expire.
  */
-import { type BackupPosition, filtersOfScope, recoveryRevisionGap, type Scope, sinceVersion } from '@holdfast/protocol';
+import {
+  type BackupPosition,
+  filtersOfScope,
+  RECOVERY_REVISION_GAP,
+  type Scope,
+  sinceVersion,
+} from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
 import { isOpen } from './restore-state.ts';
-import { reservedPrefix, type Tombstone, type Tombstones, tombstoneRetention } from './tombstones.ts';
+import { RESERVED_PREFIX, type Tombstone, type Tombstones, tombstoneRetention } from './tombstones.ts';
 
 /** The deletion of a user's sessions whose IDs have a prefix. */
 export interface Revocation {
@@ -17,16 +23,16 @@ export interface Revocation {
 
 const markIds = {
   /** A backup is in doubt if its revision or index is below the `revision` of these. */
-  doubtedRevision: `${reservedPrefix}doubt:revision`,
-  doubtedIndex: `${reservedPrefix}doubt:index`,
+  doubtedRevision: `${RESERVED_PREFIX}doubt:revision`,
+  doubtedIndex: `${RESERVED_PREFIX}doubt:index`,
   /** Backups below its `revision` may hold dropped sessions. Its `deletedAt` is infinite until the first write. */
-  salvage: `${reservedPrefix}salvage`,
+  salvage: `${RESERVED_PREFIX}salvage`,
   /** Exists if any revocation of the user does. */
-  ofUser: (user: string) => `${reservedPrefix}user:${user}`,
-  ofRevocation: (user: string, prefix: string) => `${reservedPrefix}revoked:${user.length}:${user}${prefix}`,
+  ofUser: (user: string) => `${RESERVED_PREFIX}user:${user}`,
+  ofRevocation: (user: string, prefix: string) => `${RESERVED_PREFIX}revoked:${user.length}:${user}${prefix}`,
 };
 /** A longer prefix of a revocation is cut, which revokes more. */
-const prefixCharactersMax = 256;
+const PREFIX_CHARACTERS_MAX = 256;
 
 export class Version5Marks {
   readonly #tombstones: Tombstones;
@@ -53,7 +59,7 @@ export class Version5Marks {
       markIds.ofUser(user),
       markIds.ofRevocation(user, charactersOf(prefix).join('')),
     ]);
-    for (const id of [...ids.filter((id) => !id.startsWith(reservedPrefix)), ...marks]) {
+    for (const id of [...ids.filter((id) => !id.startsWith(RESERVED_PREFIX)), ...marks]) {
       const earlier = this.#get(id);
       const untilMs = Math.max(earlier?.untilMs ?? 0, logTimeMs + tombstoneRetention.value);
       const deletedAt = Math.max(earlier?.deletedAt ?? 0, logTimeMs);
@@ -72,7 +78,7 @@ export class Version5Marks {
 
   beginSalvage(): void {
     const { revision, logTimeMs } = this.#state;
-    const mark = this.#tombstones.longLived(revision + recoveryRevisionGap, logTimeMs);
+    const mark = this.#tombstones.longLived(revision + RECOVERY_REVISION_GAP, logTimeMs);
     this.#setSalvage({ ...mark, deletedAt: Number.POSITIVE_INFINITY });
   }
 
@@ -80,7 +86,7 @@ export class Version5Marks {
     const { revision, logTimeMs, version } = this.#state;
     const keep = (id: string, at: number) =>
       this.#tombstones.set({ id, idHash: hashId(id) }, this.#tombstones.longLived(at, logTimeMs), version);
-    if (doubtful === 'all') keep(markIds.doubtedRevision, revision + recoveryRevisionGap);
+    if (doubtful === 'all') keep(markIds.doubtedRevision, revision + RECOVERY_REVISION_GAP);
     else if (doubtful > this.#revisionOf(markIds.doubtedIndex)) keep(markIds.doubtedIndex, doubtful);
   }
 
@@ -138,5 +144,5 @@ export function narrowedAtVersion5({ user, prefix }: Revocation, scope: Scope | 
 }
 
 function charactersOf(text: string): string[] {
-  return [...text.slice(0, 2 * prefixCharactersMax)].slice(0, prefixCharactersMax);
+  return [...text.slice(0, 2 * PREFIX_CHARACTERS_MAX)].slice(0, PREFIX_CHARACTERS_MAX);
 }

@@ -2,15 +2,15 @@
 
 import { ByteBuffer } from '@holdfast/base';
 import type { Engine } from '@holdfast/storage';
-import { keyPrefixBytes, overflowBytesOf, type Row, RunCursor, type RunSet, readRoot } from '@holdfast/tables';
-import { hiddenIdByte, textOf, utf8Copy } from '../bytes.ts';
+import { KEY_PREFIX_BYTES, overflowBytesOf, type Row, RunCursor, type RunSet, readRoot } from '@holdfast/tables';
+import { HIDDEN_ID_BYTE, textOf, utf8Copy } from '../bytes.ts';
 import { nameOf } from '../clients/client-record.ts';
 import { clientRange } from '../engine/keys.ts';
 import { TableStore } from '../engine/table-store.ts';
 import { type HashBytes, hashId } from '../hash.ts';
 import { decodeState, type MachineState } from '../machine-state.ts';
 import { isAccessOf } from '../records/access-table.ts';
-import { tombstoneBytes } from '../restore/tombstones.ts';
+import { TOMBSTONE_BYTES } from '../restore/tombstones.ts';
 import { writeFixedItem, writeRowItem, writeSessionItem, writeUserIndexItem } from '../snapshots/row-items.ts';
 import { type ItemBytes, itemKinds } from '../snapshots/snapshot-items.ts';
 import { loadReadableSegment, SetDamage } from './readable-segments.ts';
@@ -65,7 +65,7 @@ export class Checkpoint {
     const { stored, overflow } = this.#store.tables.sessions;
     const isLost = (hash: number, key: Uint8Array) => !unlessDamaged(() => stored.find(hash, key, 0, key.length));
     for (const { hash, key } of hashes.size > 0 ? this.#rowsOf(overflow) : []) {
-      if (hashes.has(hash) && key[0] !== hiddenIdByte && isLost(hash, key)) yield textOf(key);
+      if (hashes.has(hash) && key[0] !== HIDDEN_ID_BYTE && isLost(hash, key)) yield textOf(key);
     }
     for (const id of doubtfulIds) if (isLost(hashId(id), utf8Copy(id))) yield id;
   }
@@ -74,7 +74,7 @@ export class Checkpoint {
   survivingClients(): Set<string> | undefined {
     if (!this.damageOf('system').isFound && !this.damageOf('spilledClients').isFound) return undefined;
     const names = new Set<string>();
-    for (const row of this.#clientRows()) names.add(nameOf(row.key.subarray(keyPrefixBytes)));
+    for (const row of this.#clientRows()) names.add(nameOf(row.key.subarray(KEY_PREFIX_BYTES)));
     return names;
   }
 
@@ -88,13 +88,13 @@ export class Checkpoint {
       return { kind, payload: buffer.contents.slice() };
     };
     for (const row of this.#clientRows()) {
-      yield { kind: itemKinds.client, payload: row.bytes.subarray(row.keyAt + keyPrefixBytes, row.end) };
+      yield { kind: itemKinds.client, payload: row.bytes.subarray(row.keyAt + KEY_PREFIX_BYTES, row.end) };
     }
     for (const row of this.#rowsOf(spilledClients.stored)) {
       yield { kind: itemKinds.spilledClient, payload: row.bytes.subarray(row.keyAt, row.end) };
     }
     for (const row of this.#rowsOf(tombstones.stored)) {
-      const kind = row.end - row.valueAt > tombstoneBytes ? itemKinds.timedTombstone : itemKinds.tombstone;
+      const kind = row.end - row.valueAt > TOMBSTONE_BYTES ? itemKinds.timedTombstone : itemKinds.tombstone;
       yield item(kind, writeFixedItem, row);
     }
     for (const row of this.#rowsOf(misses.stored)) yield item(itemKinds.missedDeletions, writeRowItem, row);

@@ -1,11 +1,19 @@
 /** Rebuilds the directory of a segment of sessions from its blocks, in which each record states its own length. */
-import { type Block, Directory, DirectoryBuilder, hashIdAt, keyLengthBytes, Row, type RunSet } from '@holdfast/tables';
-import { hasOverflowRow, headAt, labelsAt, recordFormat } from '../records/record-codec.ts';
-import { recordHeadAt } from '../records/stored-record.ts';
+import {
+  type Block,
+  Directory,
+  DirectoryBuilder,
+  hashIdAt,
+  KEY_LENGTH_BYTES,
+  Row,
+  type RunSet,
+} from '@holdfast/tables';
+import { hasOverflowRow, headAt, LABELS_AT, RECORD_FORMAT } from '../records/record-codec.ts';
+import { RECORD_HEAD_AT } from '../records/stored-record.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
 /** Damage to a directory often extends to the blocks just before it. */
-const lostBlocksMax = 2;
+const LOST_BLOCKS_MAX = 2;
 
 interface RebuiltDirectory {
   readonly directory: Directory;
@@ -22,7 +30,7 @@ interface RebuiltDirectory {
 export function rebuildDirectory({ io, format }: RunSet, lastBlock: number): RebuiltDirectory | undefined {
   const read = (number: number) => (number < 0 ? undefined : unlessDamaged(() => io.read(number)));
   let end = lastBlock;
-  while (end > lastBlock - lostBlocksMax && read(end - 1) === undefined) end -= 1;
+  while (end > lastBlock - LOST_BLOCKS_MAX && read(end - 1) === undefined) end -= 1;
   const blocks: Row[][] = [];
   for (let rows = rowsIn(read(end - 1)); rows !== undefined; rows = rowsIn(read(end - 1 - blocks.length))) {
     blocks.push(rows);
@@ -31,7 +39,7 @@ export function rebuildDirectory({ io, format }: RunSet, lastBlock: number): Reb
   const builder = new DirectoryBuilder(format);
   for (const rows of blocks.reverse()) {
     builder.beginBlock(rows[0] as Row);
-    for (const row of rows) builder.add(row, keyLengthBytes + row.end - row.keyAt);
+    for (const row of rows) builder.add(row, KEY_LENGTH_BYTES + row.end - row.keyAt);
   }
   return { directory: new Directory(builder.finish()), firstBlock: end - blocks.length, isTruncated: end < lastBlock };
 }
@@ -42,11 +50,11 @@ function rowsIn(block: Block | undefined): Row[] | undefined {
   const { bytes, view } = block;
   const rows: Row[] = [];
   for (let at = 0; at < bytes.length; ) {
-    const keyAt = at + keyLengthBytes;
+    const keyAt = at + KEY_LENGTH_BYTES;
     if (keyAt > bytes.length || view.getUint16(at) === 0) return undefined;
     const valueAt = keyAt + view.getUint16(at);
-    const head = valueAt + recordHeadAt;
-    if (head + labelsAt > bytes.length || bytes[head] !== recordFormat) return undefined;
+    const head = valueAt + RECORD_HEAD_AT;
+    if (head + LABELS_AT > bytes.length || bytes[head] !== RECORD_FORMAT) return undefined;
     const sizeBytes = view.getUint32(head + headAt.sizeBytes);
     // The length of the head directly precedes it.
     at = head + view.getUint32(head - 4) + (hasOverflowRow({ sizeBytes }) ? 0 : sizeBytes);

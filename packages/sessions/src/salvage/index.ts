@@ -11,5 +11,5 @@ export {
   type Salvage,
   salvageCheckpoint,
   salvageSnapshot,
-  unreadable,
+  UNREADABLE,
 } from './snapshot-salvage.ts';

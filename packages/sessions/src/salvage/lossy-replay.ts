@@ -18,7 +18,7 @@ import {
 import type { Engine } from '@holdfast/storage';
 import { entryWorkBytes } from '../commands/entry-budget.ts';
 import { namedIds, unwrapped } from '../commands/named-ids.ts';
-import { lookupBytes } from '../commands/work-meter.ts';
+import { LOOKUP_BYTES } from '../commands/work-meter.ts';
 import type { CommandFilter } from '../entry-applier.ts';
 import type { LoaderOptions } from '../machine-loader.ts';
 import { UserIndexes } from '../records/user-indexes.ts';
@@ -32,7 +32,7 @@ import { hasLostSessions, mayBeLost, type Salvage } from './snapshot-salvage.ts'
 /** The reply to a skipped write. It is a temporary refusal, so the deduplication table does not cache it. */
 const skipped: Failure = { code: 'OVERLOADED', problem: 'a salvage has skipped this write' };
 /** A write reads, parses and rewrites its session. */
-const workPerByte = 8;
+const WORK_PER_BYTE = 8;
 
 export class LossyReplay {
   readonly machine: SessionMachine;
@@ -219,7 +219,7 @@ export class LossyReplay {
     const uncounted = this.#uncounted;
     if (entryWorkBytes.isReachedBy(2 * workBytes + uncounted.workBytes)) return true;
     if (uncounted.sessions === 0 || !needsSpace(operationCode)) return false;
-    const addedBytes = uncounted.sizeBytes + body.length + ids.length * (this.#sizeOf(ids) + lookupBytes);
+    const addedBytes = uncounted.sizeBytes + body.length + ids.length * (this.#sizeOf(ids) + LOOKUP_BYTES);
     return this.machine.quotas.all.some(
       ({ covers, limits, sessions, sizeBytes }) =>
         ids.some(covers) &&
@@ -285,10 +285,10 @@ export class LossyReplay {
       if (user !== null) this.#doubtfulUsers.add(user);
     }
     this.#sessionBytesMax = Math.max(this.#sessionBytesMax, this.#sizeOf(ids) + body.length);
-    const sizeBytes = Math.max(1, ids.length) * (this.#sessionBytesMax + lookupBytes);
+    const sizeBytes = Math.max(1, ids.length) * (this.#sessionBytesMax + LOOKUP_BYTES);
     this.#uncounted.sessions += ids.length;
     this.#uncounted.sizeBytes += sizeBytes;
-    this.#uncounted.workBytes += workPerByte * sizeBytes;
+    this.#uncounted.workBytes += WORK_PER_BYTE * sizeBytes;
   }
 
   /** The size of the largest of these sessions. */

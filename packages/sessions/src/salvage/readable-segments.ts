@@ -4,7 +4,7 @@ import { copyOf } from '@holdfast/base';
 import type { Fields } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
 import { bitmapKey, Directory, isSet, Row, Run, type RunSet, type Segment } from '@holdfast/tables';
-import { hiddenIdByte, textOf } from '../bytes.ts';
+import { HIDDEN_ID_BYTE, textOf } from '../bytes.ts';
 import { rebuildDirectory } from './directory-rebuild.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
@@ -115,7 +115,7 @@ class SegmentScan {
       const read = segment.readBlock(block, false);
       return ordinals.map((ordinal) => segment.point(new Row(), read, ordinal));
     });
-    const named = holdsSessions ? rows?.filter((row) => row.bytes[row.keyAt] !== hiddenIdByte) : undefined;
+    const named = holdsSessions ? rows?.filter((row) => row.bytes[row.keyAt] !== HIDDEN_ID_BYTE) : undefined;
     damage.isFound ||= rows === undefined;
     const live = this.#live;
     if (live === undefined) {

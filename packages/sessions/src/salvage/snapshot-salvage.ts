@@ -13,7 +13,7 @@ import { CollectionCheck } from '../restore/collection-check.ts';
 import type { RestoreState } from '../restore/restore-state.ts';
 import { SnapshotItemWriter } from '../snapshots/snapshot-item-writer.ts';
 import {
-  chunkBytesMax,
+  CHUNK_BYTES_MAX,
   damagedSnapshot,
   decodeSessionItem,
   type ItemBytes,
@@ -72,7 +72,7 @@ const rewrittenKinds: readonly number[] = [
   itemKinds.stagedSession,
   itemKinds.stagedUserIndex,
 ];
-export const unreadable = 'its record is in a damaged block';
+export const UNREADABLE = 'its record is in a damaged block';
 
 export function hasLostSessions({ lostHashes }: Salvage): boolean {
   return lostHashes?.size !== 0;
@@ -100,7 +100,7 @@ export async function salvageCheckpoint(
   hashBytes: HashBytes,
   unwanted?: Unwanted,
 ): Promise<Salvage> {
-  const problems = new Map([...checkpoint.lostIds()].map((id) => [id, unreadable]));
+  const problems = new Map([...checkpoint.lostIds()].map((id) => [id, UNREADABLE]));
   const salvaged = await salvage(checkpoint.state, () => checkpoint.items(), hashBytes, unwanted, problems);
   const { ranges, hashes, hasUnknownHashes } = checkpoint.damageOf('sessions');
   const areHashesKnown = !hasUnknownHashes && (hashes.size > 0 || salvaged.unidentified === 0);
@@ -177,7 +177,7 @@ async function salvage(
   const missing = state.counters.totalSessions() - counters.totalSessions();
   const lostIdsByUser = userIndexes.missingIds();
   const listedIds = missing > problems.size ? [...lostIdsByUser.values()].flat() : [];
-  for (const id of listedIds) if (!problems.has(id)) drop(id, unreadable);
+  for (const id of listedIds) if (!problems.has(id)) drop(id, UNREADABLE);
 
   const restore = state.restore !== null && state.restore.phase !== 'done' ? state.restore : undefined;
   const misses = { ...state.misses, recheckFrom: null };
@@ -192,7 +192,7 @@ async function salvage(
       if (omitted.has(position) || rewrittenKinds.includes(kind)) continue;
       writer.add(kind, kind === itemKinds.session ? withSoundFields(payload, decode) : payload);
       bufferedBytes += payload.length;
-      if (bufferedBytes < chunkBytesMax) continue;
+      if (bufferedBytes < CHUNK_BYTES_MAX) continue;
       bufferedBytes = 0;
       yield* writer.takeChunks();
     }

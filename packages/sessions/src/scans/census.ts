@@ -12,7 +12,7 @@ export type CountVisitor = Parameters<Lister['count']>[2];
 type GroupOf = (id: string) => number;
 
 /** Expiry times are summed in two halves: one sum would pass 2^53 and drift. */
-const half = 2 ** 26;
+const HALF = 2 ** 26;
 
 interface Sums {
   count: number;
@@ -83,10 +83,10 @@ export class Census {
       sums.count += sign;
       sums.sizeBytes += sign * (id.length + logicalBytes(head));
       if (expiresAt === null) return;
-      const high = Math.floor(expiresAt / half);
+      const high = Math.floor(expiresAt / HALF);
       sums.expiring += sign;
       sums.high += sign * high;
-      sums.low += sign * (expiresAt - high * half);
+      sums.low += sign * (expiresAt - high * HALF);
     };
     // The scan freezes its view in this same turn, so every change is counted exactly once.
     counters.onChange = add;
@@ -106,7 +106,7 @@ export class Census {
 function totalsOf(groups: ReadonlyMap<number, Sums>): Map<number, GroupTotals> {
   const totals = new Map<number, GroupTotals>();
   for (const [group, { count, sizeBytes, expiring, high, low }] of groups) {
-    const meanExpiresAt = expiring === 0 ? 0 : (high * half + low) / expiring;
+    const meanExpiresAt = expiring === 0 ? 0 : (high * HALF + low) / expiring;
     if (count > 0) totals.set(group, { count, sizeBytes, expiring, meanExpiresAt });
   }
   return totals;

@@ -1,4 +1,4 @@
-import { type Address, endOfGroup, marks, never, Pacer, type Segment, type Table } from '@holdfast/tables';
+import { type Address, END_OF_GROUP, marks, NEVER, Pacer, type Segment, type Table } from '@holdfast/tables';
 import { textOf } from '../bytes.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { expiryOf } from '../records/session-format.ts';
@@ -50,16 +50,16 @@ export class DueFinder {
     for (const list of table.changes.lists) {
       const expiryAt = (position: number): number => {
         const address = position < list.length ? list.at(position) : 0;
-        if (address === 0 || entries.hasMark(address, marks.deleted)) return never;
+        if (address === 0 || entries.hasMark(address, marks.deleted)) return NEVER;
         return expiryOf(entries.slabOf(address).view, entries.valueAt(address));
       };
       for (const position of list.bounds.scan(nowMs, expiryAt)) {
-        yield position === endOfGroup ? undefined : textOf(entries.keyOf(list.at(position)));
+        yield position === END_OF_GROUP ? undefined : textOf(entries.keyOf(list.at(position)));
       }
     }
     for (const segment of table.stored.segments) {
       for (const ordinal of segment.due(nowMs)) {
-        yield ordinal === endOfGroup ? undefined : this.#unchangedId(table, segment, ordinal);
+        yield ordinal === END_OF_GROUP ? undefined : this.#unchangedId(table, segment, ordinal);
       }
     }
   }

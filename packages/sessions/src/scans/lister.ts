@@ -11,7 +11,7 @@ import {
   type RequestOf,
 } from '@holdfast/protocol';
 import { Pacer, type Row, type ScanPosition, type TableView } from '@holdfast/tables';
-import { hiddenIdByte, prefixEnd, textOf, utf8Copy } from '../bytes.ts';
+import { HIDDEN_ID_BYTE, prefixEnd, textOf, utf8Copy } from '../bytes.ts';
 import { nativeData } from '../collections/native-data.ts';
 import { hashId, shardOf } from '../hash.ts';
 import { readsIn } from '../records/access-table.ts';
@@ -28,11 +28,11 @@ import { inListOrder, positionOf, scanStartOf } from './long-ids.ts';
 export type ListPage = Omit<RequestOf<'list'>, 'type'>;
 
 /** The size of an item in a page, without its strings and data. */
-const itemBytes = 100;
+const ITEM_BYTES = 100;
 /** Hidden records sort after all sessions of their shard. */
-const firstHiddenKey = Uint8Array.of(hiddenIdByte);
+const firstHiddenKey = Uint8Array.of(HIDDEN_ID_BYTE);
 /** The cost of a lookup that reads a block, in scanned records. */
-const lookupCost = 16;
+const LOOKUP_COST = 16;
 
 export interface ListerOptions {
   readonly records: RecordStore;
@@ -119,7 +119,7 @@ export class Lister {
 
 function scan({ sessions, accesses }: Views, { filter, nowMs, ...paging }: Query, pacer: Pacer): Slices {
   const from = utf8Copy(filter.prefix ?? '');
-  const to = from.length === 0 || from[0] === hiddenIdByte ? firstHiddenKey : prefixEnd(from);
+  const to = from.length === 0 || from[0] === HIDDEN_ID_BYTE ? firstHiddenKey : prefixEnd(from);
   const label = filter.user ?? filter.tag;
   const labelHash = label === undefined ? undefined : hashId(label);
   // A user or tag filter skips most sessions, so looking up the read counts of the matches is cheaper than a join.
@@ -139,7 +139,7 @@ function readsAt(access: Row | undefined, { createdRevision }: SessionHead): Ses
 
 function readsFrom(accesses: TableView | undefined, pacer: Pacer): ReadsOf {
   return (head) => {
-    pacer.spend(lookupCost);
+    pacer.spend(LOOKUP_COST);
     return readsAt(accesses?.get(utf8Copy(head.id)), head);
   };
 }
@@ -157,7 +157,7 @@ async function* lookUp(views: Views, ids: readonly string[], shards: number, que
     // Copied, because the row may be evicted.
     const head = plain(recordOf(row, id).including(readsFrom(views.accesses, pacer)));
     if (matches(head, filter, nowMs)) heads.push(head);
-    if (!pacer.spend(lookupCost)) continue;
+    if (!pacer.spend(LOOKUP_COST)) continue;
     yield heads;
     heads = [];
     await pacer.pause();
@@ -189,7 +189,7 @@ async function pageOf(
   let pageBytes = 0;
   for await (const slice of matching) {
     for (const head of slice) {
-      pageBytes += itemBytes + 3 * (head.id.length + (head.user?.length ?? 0) + head.tags.join('').length);
+      pageBytes += ITEM_BYTES + 3 * (head.id.length + (head.user?.length ?? 0) + head.tags.join('').length);
       if (withData) pageBytes += logicalBytes(head);
       if (heads.length > 0 && (heads.length >= limit || pageBytes > limits.listPageBytesMax)) {
         return { heads, isLast: false };

@@ -8,8 +8,8 @@ import { textOf, utf8, utf8Copy } from '../bytes.ts';
 import { shardOf } from '../hash.ts';
 import type { SessionHead } from '../records/record-codec.ts';
 
-const stemBytes = 960;
-const digestLength = 16;
+const STEM_BYTES = 960;
+const DIGEST_LENGTH = 16;
 
 interface Member {
   readonly position: string;
@@ -18,9 +18,9 @@ interface Member {
 
 /** The stem is extended to a character boundary. Undefined for an ID that is no longer than its stem. */
 function stemOf(id: string): string | undefined {
-  if (id.length * 3 <= stemBytes) return undefined;
+  if (id.length * 3 <= STEM_BYTES) return undefined;
   const { bytes, length } = utf8(id);
-  let end = stemBytes;
+  let end = STEM_BYTES;
   while (end < length && ((bytes[end] ?? 0) & 0xc0) === 0x80) end += 1;
   return end < length ? textOf(bytes.subarray(0, end)) : undefined;
 }
@@ -38,13 +38,13 @@ export function positionOf({ id, shard }: SessionHead): string {
 export function scanStartOf(position: string, shards: number): ScanPosition {
   const stem = stemOf(position);
   if (stem === undefined) return { partition: shardOf(position, shards), key: utf8Copy(position) };
-  return { partition: (Number(position.slice(stem.length + digestLength)) >>> 0) % shards, key: utf8Copy(stem) };
+  return { partition: (Number(position.slice(stem.length + DIGEST_LENGTH)) >>> 0) % shards, key: utf8Copy(stem) };
 }
 
 /** Equal for positions with the same stem and shard; undefined for a short id. */
 function groupOf(position: string): string | undefined {
   const stem = stemOf(position);
-  return stem === undefined ? undefined : stem + position.slice(stem.length + digestLength);
+  return stem === undefined ? undefined : stem + position.slice(stem.length + DIGEST_LENGTH);
 }
 
 /** The start of a sorted group, up to the first ID that no page has room for. */

@@ -20,7 +20,7 @@ const blockTables = [
   'misses',
 ] as const;
 export type BlockTable = (typeof blockTables)[number];
-const countBytes = 4;
+const COUNT_BYTES = 4;
 
 /** Yields after each slice. @param auditOf returns the check for a table's live rows, if it has one */
 export async function* writeBlockItems(
@@ -119,8 +119,8 @@ export class BlockLoader {
 }
 
 function split(item: Uint8Array): [count: number, rest: Uint8Array] {
-  if (item.length <= countBytes) throw damagedSnapshot('a block is too short');
-  return [viewOf(item).getUint32(0), item.subarray(countBytes)];
+  if (item.length <= COUNT_BYTES) throw damagedSnapshot('a block is too short');
+  return [viewOf(item).getUint32(0), item.subarray(COUNT_BYTES)];
 }
 
 function directoryOf(bytes: Uint8Array): Directory {

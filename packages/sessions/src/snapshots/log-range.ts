@@ -12,7 +12,7 @@ import { damagedSnapshot, type Item, itemKinds, toChunks } from './snapshot-item
 import { encodePreamble, preambles } from './snapshot-preamble.ts';
 import { verifiedItems } from './verified-items.ts';
 
-const entryHeadBytes = 16;
+const ENTRY_HEAD_BYTES = 16;
 /** Backups omit membership. A range has a single state machine version, so any `set-version` in it had no effect. */
 const leftOut: ReadonlySet<number> = new Set([
   operationCodes['allocate-member'],
@@ -66,7 +66,7 @@ export async function* readLogRange(
 
 /** f64 index, f64 term, and the batch without the commands in `leftOut`. */
 function entryParts({ index, term, payload }: LogEntry): Uint8Array[] {
-  const head = new Uint8Array(entryHeadBytes);
+  const head = new Uint8Array(ENTRY_HEAD_BYTES);
   viewOf(head).setFloat64(0, index);
   viewOf(head).setFloat64(8, term);
   return payload.length === 0 ? [head] : [head, withoutLeftOut(payload)];
@@ -79,9 +79,9 @@ function withoutLeftOut(payload: Uint8Array): Uint8Array {
 }
 
 function readEntry(item: Uint8Array): LogEntry {
-  if (item.length < entryHeadBytes) throw damagedSnapshot('an entry is too short');
+  if (item.length < ENTRY_HEAD_BYTES) throw damagedSnapshot('an entry is too short');
   const index: LogIndex = viewOf(item).getFloat64(0);
   const term: Term = viewOf(item).getFloat64(8);
   // Copy the payload, so that its chunk can be freed.
-  return { index, term, payload: item.slice(entryHeadBytes) };
+  return { index, term, payload: item.slice(ENTRY_HEAD_BYTES) };
 }

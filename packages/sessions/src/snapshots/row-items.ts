@@ -3,12 +3,12 @@
 import { ByteBuffer, copyBytes } from '@holdfast/base';
 import { limits, type RequestError, textAt, unsupportedFormat } from '@holdfast/protocol';
 import { hashIdAt, mix, pointToEntry, Row, type Table } from '@holdfast/tables';
-import { hiddenIdByte } from '../bytes.ts';
+import { HIDDEN_ID_BYTE } from '../bytes.ts';
 import { foldNumber, type HashBytes } from '../hash.ts';
 import { nameLengthsIn } from '../records/field-history.ts';
-import { hasOverflowRow, headAt, headFlags, labelsAt, recordFormat } from '../records/record-codec.ts';
-import { recordHeadAt, writePreface } from '../records/stored-record.ts';
-import { idLengthBytes, userIndexAt } from '../records/user-indexes.ts';
+import { hasOverflowRow, headAt, headFlags, LABELS_AT, RECORD_FORMAT } from '../records/record-codec.ts';
+import { RECORD_HEAD_AT, writePreface } from '../records/stored-record.ts';
+import { ID_LENGTH_BYTES, userIndexAt } from '../records/user-indexes.ts';
 import { damagedSnapshot } from './snapshot-items.ts';
 
 /** MessagePack headers: the short form and its limit, then the forms with 8, 16 and 32 bits. */
@@ -24,9 +24,9 @@ const text: Header = { short: 0xa0, shortMax: 31, long: [0xd9, 0xda, 0xdb] };
 /** u16 ID length, u32 value length, ID, value, and the data if the value does not contain it. */
 export function writeSessionItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }: Row, overflow?: Uint8Array): void {
   out.uint16(valueAt - keyAt);
-  out.uint32(end - valueAt - recordHeadAt);
+  out.uint32(end - valueAt - RECORD_HEAD_AT);
   out.append(bytes, keyAt, valueAt);
-  out.append(bytes, valueAt + recordHeadAt, end);
+  out.append(bytes, valueAt + RECORD_HEAD_AT, end);
   if (overflow !== undefined) out.append(overflow);
 }
 
@@ -38,7 +38,7 @@ export function writeUserIndexItem(out: ByteBuffer, { bytes, view, keyAt, valueA
   writeHeader(out, integer, view.getUint32(valueAt + userIndexAt.untracked));
   writeHeader(out, array, view.getUint16(valueAt + userIndexAt.count));
   for (let at = valueAt + userIndexAt.ids; at < end; ) {
-    const from = at + idLengthBytes;
+    const from = at + ID_LENGTH_BYTES;
     at = from + view.getUint16(at);
     writeHeader(out, text, at - from);
     out.append(bytes, from, at);
@@ -93,11 +93,11 @@ export class ItemLoader {
     const idBytes = view.getUint16(this.#take(2));
     const valueBytes = view.getUint32(this.#take(4));
     const id = this.#at;
-    const isHidden = idBytes > 1 && this.#bytes[id] === hiddenIdByte;
+    const isHidden = idBytes > 1 && this.#bytes[id] === HIDDEN_ID_BYTE;
     if (isHidden) this.#take(1);
     this.#text(isHidden ? idBytes - 1 : idBytes);
-    const head = this.#take(labelsAt);
-    if (view.getUint8(head) !== recordFormat) {
+    const head = this.#take(LABELS_AT);
+    if (view.getUint8(head) !== RECORD_FORMAT) {
       throw unsupportedFormat(`a session is stored in format ${view.getUint8(head)}`);
     }
     const flags = view.getUint8(head + headAt.flags);
@@ -118,9 +118,9 @@ export class ItemLoader {
     if (this.#hashBytes(this.#bytes.subarray(data, this.#end), 0) >>> 0 !== view.getUint32(head + headAt.dataHash)) {
       throw this.#damaged('does not match its checksum');
     }
-    const row = this.#make(table, id, idBytes, recordHeadAt + this.#end - head);
+    const row = this.#make(table, id, idBytes, RECORD_HEAD_AT + this.#end - head);
     writePreface(row, row.valueAt, hashes, data - head);
-    copyBytes(this.#bytes, head, this.#end, row.bytes, row.valueAt + recordHeadAt);
+    copyBytes(this.#bytes, head, this.#end, row.bytes, row.valueAt + RECORD_HEAD_AT);
     return this.#insert(table, row);
   }
 

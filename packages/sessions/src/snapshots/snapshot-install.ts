@@ -5,10 +5,10 @@ import { keyOf } from '@holdfast/tables';
 import { clientKey, stagedKey } from '../engine/keys.ts';
 import { TableStore } from '../engine/table-store.ts';
 import { decodeState, type MachineState } from '../machine-state.ts';
-import { accessValueBytes } from '../records/access-table.ts';
+import { ACCESS_VALUE_BYTES } from '../records/access-table.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
 import { isStaged } from '../restore/restore-state.ts';
-import { timedTombstoneBytes, tombstoneBytes } from '../restore/tombstones.ts';
+import { TIMED_TOMBSTONE_BYTES, TOMBSTONE_BYTES } from '../restore/tombstones.ts';
 import type { SessionMachineOptions } from '../types.ts';
 import { builtInVersions } from '../versions.ts';
 import { BlockLoader } from './block-items.ts';
@@ -17,9 +17,9 @@ import { damagedSnapshot, itemBatches, itemKinds } from './snapshot-items.ts';
 import { checkPreamble, preambles } from './snapshot-preamble.ts';
 import { generationsOf } from './state-audit.ts';
 
-const clientIdBytes = 16;
+const CLIENT_ID_BYTES = 16;
 /** Items are buffered and sorted, because older nodes send them in any order. */
-const bufferedSegments = 2;
+const BUFFERED_SEGMENTS = 2;
 
 /**
  * Replaces the contents of an engine by a snapshot. The engine counts as empty until the result is committed.
@@ -103,16 +103,17 @@ class Installation {
     if (kind === itemKinds.block) this.#blocks.block(payload);
     else if (kind === itemKinds.segment) this.#blocks.segment(payload);
     else if (kind === itemKinds.run) this.#blocks.run(payload);
-    else if (kind === itemKinds.access) this.#loader.fixed(tables.accesses, payload, accessValueBytes, 'a read count');
+    else if (kind === itemKinds.access)
+      this.#loader.fixed(tables.accesses, payload, ACCESS_VALUE_BYTES, 'a read count');
     else if (kind === itemKinds.missedDeletions) this.#loader.row(tables.misses, payload, 'a missed deletion');
     else if (kind === itemKinds.tombstone || kind === itemKinds.timedTombstone) {
-      const valueBytes = kind === itemKinds.tombstone ? tombstoneBytes : timedTombstoneBytes;
+      const valueBytes = kind === itemKinds.tombstone ? TOMBSTONE_BYTES : TIMED_TOMBSTONE_BYTES;
       this.#loader.fixed(tables.tombstones, payload, valueBytes, 'a tombstone');
     } else if (kind === itemKinds.client) {
-      tables.system.set(keyOf(clientKey(payload.subarray(0, clientIdBytes))), payload.subarray(clientIdBytes));
+      tables.system.set(keyOf(clientKey(payload.subarray(0, CLIENT_ID_BYTES))), payload.subarray(CLIENT_ID_BYTES));
     } else if (kind === itemKinds.spilledClient) {
-      if (payload.length <= clientIdBytes + 8) throw damagedSnapshot('a spilled client is too short');
-      tables.spilledClients.set(keyOf(payload.subarray(0, clientIdBytes)), payload.subarray(clientIdBytes));
+      if (payload.length <= CLIENT_ID_BYTES + 8) throw damagedSnapshot('a spilled client is too short');
+      tables.spilledClients.set(keyOf(payload.subarray(0, CLIENT_ID_BYTES)), payload.subarray(CLIENT_ID_BYTES));
     } else if (kind === itemKinds.staged) {
       if (payload.length < 4) throw damagedSnapshot('a staged chunk is too short');
       tables.system.set(keyOf(stagedKey(viewOf(payload).getUint32(0))), payload.subarray(4));
@@ -129,7 +130,7 @@ class Installation {
   async catchUp(): Promise<void> {
     const { store } = this;
     store.freeMemory();
-    if (store.dirtyBytes >= bufferedSegments * store.io.options.segmentBytes) await store.spill();
+    if (store.dirtyBytes >= BUFFERED_SEGMENTS * store.io.options.segmentBytes) await store.spill();
     if (store.io.isFull) await store.io.send();
     if (store.pacer.spend(0)) await store.pacer.pause();
   }

@@ -1,8 +1,8 @@
 import { ByteBuffer, Threshold } from '@holdfast/base';
 import type { HashBytes } from '../hash.ts';
-import { chunkBytesMax, itemHeadBytes } from './snapshot-items.ts';
+import { CHUNK_BYTES_MAX, ITEM_HEAD_BYTES } from './snapshot-items.ts';
 
-const chunkBytes = new Threshold('sessions.snapshotChunkBytes', chunkBytesMax, [512, 4_096]);
+const chunkBytes = new Threshold('sessions.snapshotChunkBytes', CHUNK_BYTES_MAX, [512, 4_096]);
 
 /** Encodes snapshot items directly into a buffer, and cuts it into chunks. */
 export class SnapshotItemWriter {
@@ -18,14 +18,14 @@ export class SnapshotItemWriter {
 
   /** The caller appends the payload to the result, then calls `end`. */
   begin(kind: number): ByteBuffer {
-    this.#start = this.#buffer.extend(itemHeadBytes);
+    this.#start = this.#buffer.extend(ITEM_HEAD_BYTES);
     this.#buffer.bytes[this.#start] = kind;
     return this.#buffer;
   }
 
   end(): void {
     const { bytes, view, length } = this.#buffer;
-    const payload = bytes.subarray(this.#start + itemHeadBytes, length);
+    const payload = bytes.subarray(this.#start + ITEM_HEAD_BYTES, length);
     view.setUint32(this.#start + 1, payload.length);
     this.hash = this.#hashBytes(payload, this.hash) >>> 0;
   }

@@ -33,10 +33,10 @@ export const itemKinds = {
   segment: 17,
   missedDeletions: 18,
 } as const;
-export const chunkBytesMax = 262_144;
-export const itemHeadBytes = 5;
+export const CHUNK_BYTES_MAX = 262_144;
+export const ITEM_HEAD_BYTES = 5;
 /** The largest is a log entry in an incremental backup. */
-const itemBytesMax = limits.entryBytesMax + 1_024;
+const ITEM_BYTES_MAX = limits.entryBytesMax + 1_024;
 
 /** An item as it was read. */
 export interface ItemBytes {
@@ -52,29 +52,29 @@ export interface Item {
 
 /** Packs items into chunks of up to 256 KiB. */
 export async function* toChunks(slices: AsyncIterable<readonly Item[]>): AsyncGenerator<Uint8Array> {
-  let chunk = new Uint8Array(chunkBytesMax);
+  let chunk = new Uint8Array(CHUNK_BYTES_MAX);
   let used = 0;
   for await (const items of slices) {
     for (const { kind, parts } of items) {
-      const head = new Uint8Array(itemHeadBytes);
+      const head = new Uint8Array(ITEM_HEAD_BYTES);
       head[0] = kind;
       let itemBytes = 0;
       for (const part of parts) itemBytes += part.length;
       viewOf(head).setUint32(1, itemBytes);
       for (const part of [head, ...parts]) {
-        if (part.length < chunkBytesMax - used) {
+        if (part.length < CHUNK_BYTES_MAX - used) {
           chunk.set(part, used);
           used += part.length;
           continue;
         }
         for (let at = 0; at < part.length; ) {
-          const fragment = part.subarray(at, at + chunkBytesMax - used);
+          const fragment = part.subarray(at, at + CHUNK_BYTES_MAX - used);
           chunk.set(fragment, used);
           used += fragment.length;
           at += fragment.length;
-          if (used < chunkBytesMax) continue;
+          if (used < CHUNK_BYTES_MAX) continue;
           yield chunk;
-          chunk = new Uint8Array(chunkBytesMax);
+          chunk = new Uint8Array(CHUNK_BYTES_MAX);
           used = 0;
         }
       }
@@ -97,12 +97,12 @@ export async function* itemBatches(chunks: AsyncIterable<Uint8Array>): AsyncGene
     const { buffer, byteOffset } = chunk;
     const items: ItemBytes[] = [];
     for (let at = 0; at < chunk.length; ) {
-      for (; headBytes < itemHeadBytes && at < chunk.length; headBytes += 1, at += 1) {
+      for (; headBytes < ITEM_HEAD_BYTES && at < chunk.length; headBytes += 1, at += 1) {
         if (headBytes === 0) kind = chunk[at] as number;
         else length = length * 256 + (chunk[at] as number);
       }
-      if (headBytes < itemHeadBytes) break;
-      if (length > itemBytesMax) throw damagedSnapshot(`invalid item size: ${length} bytes`);
+      if (headBytes < ITEM_HEAD_BYTES) break;
+      if (length > ITEM_BYTES_MAX) throw damagedSnapshot(`invalid item size: ${length} bytes`);
       const fragment = new Uint8Array(buffer, byteOffset + at, Math.min(length - filled, chunk.length - at));
       at += fragment.length;
       if (fragment.length < length) partial ??= new Uint8Array(length);

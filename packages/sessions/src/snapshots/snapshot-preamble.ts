@@ -5,10 +5,10 @@ import { damagedSnapshot } from './snapshot-items.ts';
 
 /** The magic strings, which tell a snapshot from a log range. */
 export const preambles = { state: 'holdfast state', log: 'holdfast log' } as const;
-const snapshotFormat = 1;
+const SNAPSHOT_FORMAT = 1;
 
 export function encodePreamble(magic: string, version: number): Uint8Array {
-  return encodeArray([magic, snapshotFormat, version]);
+  return encodeArray([magic, SNAPSHOT_FORMAT, version]);
 }
 
 /** @throws {RequestError} CORRUPT, UPGRADE_REQUIRED, VALIDATION for bytes that cannot be decoded */
@@ -17,6 +17,6 @@ export function checkPreamble(magic: string, payload: Uint8Array, versions: Mach
   if (fields.text('magic') !== magic) throw damagedSnapshot('invalid header');
   const format = fields.integer('format');
   const version = fields.integer('machine version');
-  if (format !== snapshotFormat) throw unsupportedFormat(`the state snapshot has unknown format ${format}`);
+  if (format !== SNAPSHOT_FORMAT) throw unsupportedFormat(`the state snapshot has unknown format ${format}`);
   if (version < versions.min || version > versions.max) throw upgradeRequired('the state snapshot', version, versions);
 }

@@ -1,16 +1,16 @@
 import { compareBytes, copyOf, viewOf } from '@holdfast/base';
 import { unsupportedFormat } from '@holdfast/protocol';
-import { hiddenIdByte } from '../bytes.ts';
+import { HIDDEN_ID_BYTE } from '../bytes.ts';
 import type { HashBytes } from '../hash.ts';
 import { decodeState, infoOf, type StateInfo } from '../machine-state.ts';
-import { accessValueBytes, readsIn } from '../records/access-table.ts';
-import { headAt, labelsAt } from '../records/record-codec.ts';
+import { ACCESS_VALUE_BYTES, readsIn } from '../records/access-table.ts';
+import { headAt, LABELS_AT } from '../records/record-codec.ts';
 import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 import { preambles } from './snapshot-preamble.ts';
 import { verifiedBatches, verifiedItems } from './verified-items.ts';
 
 /** The offset of the ID in a session item. */
-export const itemIdAt = 6;
+export const ITEM_ID_AT = 6;
 const stateKinds: ReadonlySet<number> = new Set(Object.values(itemKinds).filter((kind) => kind !== itemKinds.entry));
 
 /**
@@ -38,11 +38,11 @@ export async function* sessionBatches(
 
 /** A malformed item is left as it is. After a salvage, the reads may be those of a session that was dropped. */
 function withReads(item: Uint8Array, access: Uint8Array): Uint8Array {
-  const id = access.subarray(accessValueBytes);
-  const head = itemIdAt + id.length;
-  if (id.length === 0 || item.length < head + labelsAt || viewOf(item).getUint16(0) !== id.length) return item;
+  const id = access.subarray(ACCESS_VALUE_BYTES);
+  const head = ITEM_ID_AT + id.length;
+  if (id.length === 0 || item.length < head + LABELS_AT || viewOf(item).getUint16(0) !== id.length) return item;
   const reads = readsIn(viewOf(access), 0, viewOf(item).getFloat64(head + headAt.createdRevision));
-  if (reads === undefined || compareBytes(id, item.subarray(itemIdAt, head)) !== 0) return item;
+  if (reads === undefined || compareBytes(id, item.subarray(ITEM_ID_AT, head)) !== 0) return item;
   const merged = copyOf(item);
   const view = viewOf(merged);
   const accessCount = view.getFloat64(head + headAt.accessCount) + reads.accessCount;
@@ -63,6 +63,6 @@ export async function snapshotInfo(chunks: AsyncIterable<Uint8Array>, hashBytes:
 /** Hidden records do not count. */
 export function countSessions(items: readonly Uint8Array[]): number {
   let count = 0;
-  for (const item of items) if (item[itemIdAt] !== hiddenIdByte) count += 1;
+  for (const item of items) if (item[ITEM_ID_AT] !== HIDDEN_ID_BYTE) count += 1;
   return count;
 }

@@ -1,7 +1,7 @@
 import { encodeArray, RequestError, sinceVersion } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
 import type { Engine } from '@holdfast/storage';
-import { keyPrefixBytes, Pacer, type Row } from '@holdfast/tables';
+import { KEY_PREFIX_BYTES, Pacer, type Row } from '@holdfast/tables';
 import { clientRange, stagedRange } from '../engine/keys.ts';
 import type { CheckpointView } from '../engine/table-store.ts';
 import type { HashBytes } from '../hash.ts';
@@ -9,7 +9,7 @@ import { decodeState, encodeState, infoOf, type MachineState, type StateInfo } f
 import { MemberTable } from '../member-table.ts';
 import { isAccessOf } from '../records/access-table.ts';
 import { isMoving, isStaged } from '../restore/restore-state.ts';
-import { tombstoneBytes, tombstoneExpiryOf } from '../restore/tombstones.ts';
+import { TOMBSTONE_BYTES, tombstoneExpiryOf } from '../restore/tombstones.ts';
 import { TokenTable } from '../token-table.ts';
 import type { MachineVersions } from '../versions.ts';
 import { type BlockTable, writeBlockItems } from './block-items.ts';
@@ -110,7 +110,7 @@ async function* readRows(
   yield* tables.tombstones.scan({}, pacer, (row) => {
     // Nodes remove expired tombstones at different times, but must write the same rows.
     if (tombstoneExpiryOf(row.view, row.valueAt) <= state.logTimeMs) return;
-    const isTimed = row.end - row.valueAt > tombstoneBytes;
+    const isTimed = row.end - row.valueAt > TOMBSTONE_BYTES;
     emit(isTimed ? itemKinds.timedTombstone : itemKinds.tombstone, writeFixedItem, row);
   });
   yield* tables.misses.scan({}, pacer, (row) => emit(itemKinds.missedDeletions, writeRowItem, row));
@@ -162,7 +162,7 @@ function readClients(
 }
 
 function systemItem(kind: number, writer: SnapshotItemWriter | undefined): (row: Row) => void {
-  return (row) => writer?.add(kind, row.bytes.subarray(row.keyAt + keyPrefixBytes, row.end));
+  return (row) => writer?.add(kind, row.bytes.subarray(row.keyAt + KEY_PREFIX_BYTES, row.end));
 }
 
 function checkAudit(audit: { problem(): string | undefined }, { engine }: ReadingPorts): void {

@@ -1,5 +1,5 @@
 import type { Row } from '@holdfast/tables';
-import { hiddenIdByte, textOf } from '../bytes.ts';
+import { HIDDEN_ID_BYTE, textOf } from '../bytes.ts';
 import { CollectionAudit } from '../collections/collection-audit.ts';
 import type { MachineState } from '../machine-state.ts';
 import { headFlags } from '../records/record-codec.ts';
@@ -55,7 +55,7 @@ class StateAudit {
   }
 
   session(row: Row, overflow?: Uint8Array): void {
-    const isHidden = row.bytes[row.keyAt] === hiddenIdByte;
+    const isHidden = row.bytes[row.keyAt] === HIDDEN_ID_BYTE;
     const record = recordOf(row, isHidden ? textOf(row.key) : '');
     this.#found.add(record);
     if (hasFlag(row.view, row.valueAt, headFlags.user)) this.#sessionsOfUsers += 1;

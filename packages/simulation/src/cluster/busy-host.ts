@@ -9,7 +9,7 @@ const STALL_CHANCE = 0.03;
 /** A stall is followed by this many times its length without one, so that the cluster keeps up. */
 const REST_PER_STALL = 9;
 /** A stall is one pause, or is spread over many readings, because time limits tell these apart. */
-const STEPS_PER_STALL = [1, 1, 16, 128];
+const stepsPerStall = [1, 1, 16, 128];
 /** Timers up to this long only yield to the event loop. */
 const YIELD_MS_MAX = 1;
 
@@ -55,7 +55,7 @@ export class BusyHost {
     if (this.#stepsLeft === 0) {
       if (scheduler.nowMs < this.#restsUntilMs || !random.host.chance(STALL_CHANCE)) return;
       const stallMs = random.host.between(0, profile.stallMsMax);
-      this.#stepsLeft = random.host.pick(STEPS_PER_STALL);
+      this.#stepsLeft = random.host.pick(stepsPerStall);
       this.#stepMs = stallMs / this.#stepsLeft;
       this.#restsUntilMs = scheduler.nowMs + (1 + REST_PER_STALL) * stallMs;
       counts.stalls += 1;

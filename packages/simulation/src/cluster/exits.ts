@@ -3,9 +3,9 @@ import { isRetryable, RequestError } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
 import { Violation } from '../invariants/violation.ts';
 
-const DISK_ERRORS: ReadonlySet<string> = new Set(['LOG_FAILED', 'NO_SPACE', 'IO', 'ENGINE_FAILED', 'ENGINE_FULL']);
+const diskErrors: ReadonlySet<string> = new Set(['LOG_FAILED', 'NO_SPACE', 'IO', 'ENGINE_FAILED', 'ENGINE_FULL']);
 /** A member that has not yet noticed the end of a joiner's predecessor takes the joiner for a mistake. */
-const PREDECESSOR_SEEMS_ALIVE = /is already named|is already running at that address/;
+const predecessorSeemsAlivePattern = /is already named|is already running at that address/;
 
 export interface ExitCircumstances {
   /** A disk operation has failed during this process. */
@@ -32,12 +32,13 @@ export function judgeExit(who: string, error: unknown, circumstances: ExitCircum
 function isJustified(causes: readonly Error[], circumstances: ExitCircumstances): boolean {
   const { hasDiskRefused, wasTampered, isRemoved, isJoining, hasPredecessor } = circumstances;
   const [error] = causes;
-  if (hasDiskRefused && causes.some((cause) => cause instanceof StorageError && DISK_ERRORS.has(cause.code)))
+  if (hasDiskRefused && causes.some((cause) => cause instanceof StorageError && diskErrors.has(cause.code)))
     return true;
   if (!(error instanceof RequestError)) return false;
   if (error.code === 'NOT_AUTHORISED') return isRemoved && error.message.includes('was removed');
   if (error.code === 'CORRUPT') return wasTampered;
-  if (error.code === 'VALIDATION') return isJoining && hasPredecessor && PREDECESSOR_SEEMS_ALIVE.test(error.message);
+  if (error.code === 'VALIDATION')
+    return isJoining && hasPredecessor && predecessorSeemsAlivePattern.test(error.message);
   return isJoining && isRetryable(error.failure);
 }
 

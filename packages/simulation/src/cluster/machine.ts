@@ -1,7 +1,7 @@
 import type { Logger } from '@holdfast/base';
 import type { EmbeddedNode, NodeConfig } from '@holdfast/node';
 import { type MemberInternals, type Platform, startNodeOn } from '@holdfast/node/simulated';
-import { machineVersionMax, problemOf } from '@holdfast/protocol';
+import { MACHINE_VERSION_MAX, problemOf } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
 import type { RedisPort } from '@holdfast/redis';
 import { lua } from '@holdfast/redis/simulated';
@@ -21,7 +21,7 @@ import { configOf, DATA_DIRECTORY, platformOf } from './platform.ts';
 
 /** How long the supervisor waits before it restarts a process that stopped by itself. */
 const RESTART_MS = 200;
-const REPAIRS = ['resumedSnapshots', 'lostStates', 'lostLogs', 'engineRepairs', 'slowHandOvers'] as const;
+const repairs = ['resumedSnapshots', 'lostStates', 'lostLogs', 'engineRepairs', 'slowHandOvers'] as const;
 
 /** How a node finds its cluster; undefined: it must not be started now. */
 export type StartArguments = Pick<NodeConfig, 'join' | 'expect'> | undefined;
@@ -172,7 +172,7 @@ export class Machine extends Hardware {
   /** Installs the newest version and kills the process. */
   upgrade(): void {
     this.#world.trace.line(this.who, () => 'is upgraded');
-    this.version = machineVersionMax;
+    this.version = MACHINE_VERSION_MAX;
     this.kill();
   }
 
@@ -330,7 +330,7 @@ export class Machine extends Hardware {
     trace.line(this.who, () => `${message} ${JSON.stringify(fields ?? {})}`);
     const counter = countLogged(counts, message);
     if (counter === 'failovers') this.#world.triggers.fire('failover', this.name);
-    if (REPAIRS.some((name) => name === counter)) this.#world.triggers.fire('repair', this.name);
+    if (repairs.some((name) => name === counter)) this.#world.triggers.fire('repair', this.name);
     // A node that heals itself would hide the bug that lost its data.
     if ((counter === 'lostStates' || counter === 'lostLogs') && !this.#mayHaveLostData) {
       const problem = `${this.who}: ${message} ${JSON.stringify(fields ?? {})}`;

@@ -2,7 +2,7 @@
 import type { Clock, Logger } from '@holdfast/base';
 import type { NodeConfig } from '@holdfast/node';
 import type { Instruments, Platform } from '@holdfast/node/simulated';
-import { machineVersionMax, operationCodes, versionNeededBy } from '@holdfast/protocol';
+import { MACHINE_VERSION_MAX, operationCodes, versionNeededBy } from '@holdfast/protocol';
 import { RedisPort } from '@holdfast/redis';
 import type { StorageBootPorts } from '@holdfast/replica';
 import type { ApplyObserver } from '@holdfast/sessions';
@@ -15,19 +15,19 @@ import type { Incarnation } from './incarnation.ts';
 
 export const DATA_DIRECTORY = '/data';
 /** The root secret of every simulated cluster. */
-export const ROOT_SECRET: Uint8Array = Buffer.from('the root secret of a simulated cluster');
+export const rootSecret: Uint8Array = Buffer.from('the root secret of a simulated cluster');
 
 /** Callbacks chained to this promise run after the current event's inputs. Cheaper than `queueMicrotask`. */
 const endOfTurn = Promise.resolve();
 /** Treats `touch` as a new command, so that native clients also meet refusals before an upgrade. */
 const ofCommand = (code: number, body: Uint8Array): number =>
-  code === operationCodes.touch ? machineVersionMax : versionNeededBy(code, body);
+  code === operationCodes.touch ? MACHINE_VERSION_MAX : versionNeededBy(code, body);
 /** Few shards: their hashes are compared after every entry. */
 const SHARDS = 4;
 const MEBIBYTE = 1_048_576;
 const KEY_BYTES = 8;
-const memoryBytes = 100 * MEBIBYTE;
-const memoryBytesMax = 4_096 * MEBIBYTE;
+const MEMORY_BYTES = 100 * MEBIBYTE;
+const MEMORY_BYTES_MAX = 4_096 * MEBIBYTE;
 
 export interface ProcessHooks extends Pick<Instruments, 'onMember' | 'raftTap'> {
   /** For the storage layer's reports. */
@@ -47,7 +47,7 @@ export function configOf({ profile, seed }: World, hardware: Hardware): Omit<Nod
     dataDirectory: DATA_DIRECTORY,
     name: hardware.name,
     listen: hardware.address,
-    token: ROOT_SECRET,
+    token: rootSecret,
     staleReadGraceMs: staleReadGraceMsOf({ profile, seed }),
     shards: SHARDS,
     // `storagePorts` replaces this backend if the seed uses the simulated engine.
@@ -103,9 +103,9 @@ export function platformOf(world: World, hardware: Hardware, incarnation: Incarn
     },
     process: {
       gauges: gaugesOf(clock),
-      memoryBytes: () => memoryBytes,
-      anonymousMemoryBytes: () => memoryBytes,
-      machineMemoryBytes: () => memoryBytesMax,
+      memoryBytes: () => MEMORY_BYTES,
+      anonymousMemoryBytes: () => MEMORY_BYTES,
+      machineMemoryBytes: () => MEMORY_BYTES_MAX,
       memoryGauge: (limitBytes) => ({
         usedBytes: () => hardware.memoryShare * limitBytes,
         allocatedBytes: () => (hardware.retainsMemory ? NORMAL_MEMORY_SHARE : hardware.memoryShare) * limitBytes,
@@ -141,7 +141,7 @@ export function gaugesOf(clock: Clock): Platform['process']['gauges'] {
   const startedAtMs = clock.wallMs();
   return () => ({
     ...{ wallMs: clock.wallMs(), version: 'simulated', startedAtMs, processorMs: 0 },
-    ...{ memoryBytes, anonymousMemoryBytes: memoryBytes, memoryBytesMax },
+    ...{ memoryBytes: MEMORY_BYTES, anonymousMemoryBytes: MEMORY_BYTES, memoryBytesMax: MEMORY_BYTES_MAX },
   });
 }
 

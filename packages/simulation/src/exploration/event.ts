@@ -1,7 +1,7 @@
 import type { NodeId } from '@holdfast/raft';
 import type { NetworkMessage } from './network-message.ts';
 
-const KINDS = [
+const kinds = [
   // Network events. `repeat` delivers a message and keeps it in flight.
   'deliver',
   'repeat',
@@ -16,7 +16,7 @@ const KINDS = [
   'apply',
   'crash',
 ] as const;
-export type EventKind = (typeof KINDS)[number];
+export type EventKind = (typeof kinds)[number];
 
 /** A possible transition of the cluster. */
 export interface Event {
@@ -28,12 +28,12 @@ export interface Event {
 
 /** Encodes an event as a number, which is valid only within one exploration. */
 export function encodeEvent({ kind, node, message }: Event): number {
-  return KINDS.indexOf(kind) + KINDS.length * (message?.id ?? node);
+  return kinds.indexOf(kind) + kinds.length * (message?.id ?? node);
 }
 
 export function decodeEvent(code: number, messageAt: (id: number) => NetworkMessage): Event {
-  const kind = KINDS[code % KINDS.length] ?? 'crash';
-  const rest = Math.floor(code / KINDS.length);
+  const kind = kinds[code % kinds.length] ?? 'crash';
+  const rest = Math.floor(code / kinds.length);
   if (kind !== 'deliver' && kind !== 'repeat') return { kind, node: rest };
   const message = messageAt(rest);
   return { kind, node: message.message.to, message };

@@ -2,7 +2,7 @@ import type { LogIndex, NodeId, ReadState, Term } from '@holdfast/raft';
 import { Interning } from './interning.ts';
 import { commitOf, isLeader, type LocalState, termOf } from './local-state.ts';
 import { type LogPrefix, upTo } from './log-prefix.ts';
-import { BASE } from './stable-log.ts';
+import { base } from './stable-log.ts';
 
 /** Past events that invariants depend on, even if no node remembers them. Equal histories are one object. */
 export interface History {
@@ -40,7 +40,7 @@ export class Histories {
   /** Records a node's new state. Checks reads, election safety and state machine safety (Raft thesis Figure 3.2). */
   observe(history: History, local: LocalState, reads: readonly ReadState[]): Observation {
     for (const { index, context } of reads) {
-      const floor = history.readFloors[context - 1] ?? BASE.index;
+      const floor = history.readFloors[context - 1] ?? base.index;
       if (index < floor)
         return { problem: `read ${context} is answered at ${index}, but ${floor} was committed before it` };
     }

@@ -1,7 +1,7 @@
 import type { History } from './history.ts';
 import { isLeader, type LocalState, termOf } from './local-state.ts';
 import { type LogPrefix, upTo } from './log-prefix.ts';
-import { BASE } from './stable-log.ts';
+import { base } from './stable-log.ts';
 
 /** Describes a violated cluster invariant, if any (Raft thesis Figure 3.2). `changed` is the node that took a step. */
 export function brokenInvariant(
@@ -18,7 +18,7 @@ export function brokenInvariant(
   for (const local of locals) {
     if (!isLeader(local)) continue;
     // Leader completeness covers only entries committed in earlier terms.
-    const bound = commitTerms.findLastIndex((term) => term < termOf(local)) + 1 + BASE.index;
+    const bound = commitTerms.findLastIndex((term) => term < termOf(local)) + 1 + base.index;
     if (upTo(local.log, bound) !== upTo(committed, bound)) {
       return `node ${local.node} leads term ${termOf(local)} without committed entry ${bound}`;
     }

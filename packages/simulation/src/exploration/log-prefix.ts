@@ -1,5 +1,5 @@
 import type { Entry, LogIndex, Term } from '@holdfast/raft';
-import { BASE } from './stable-log.ts';
+import { base } from './stable-log.ts';
 
 /** A log from its beginning to one entry. Equal prefixes are one object. */
 export interface LogPrefix {
@@ -14,7 +14,7 @@ export interface LogPrefix {
 
 /** The empty log, from which all others grow: prefixes of different trees are never equal. */
 export function emptyLog(): LogPrefix {
-  return { index: BASE.index, term: BASE.term, before: undefined, path: '', next: new Map() };
+  return { index: base.index, term: base.term, before: undefined, path: '', next: new Map() };
 }
 
 /** @throws {Error} when there is a gap before the entries */

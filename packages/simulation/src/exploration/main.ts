@@ -3,25 +3,25 @@ import { parseArgs } from 'node:util';
 import { runCommand, UsageError, wholeNumber } from '../command-line.ts';
 import { Random, SEED_MAX } from '../world/random.ts';
 import { type Exploration, explore } from './explore.ts';
-import { checkScope, DEFAULT_SCOPE, type Scope } from './scope.ts';
+import { checkScope, defaultScope, type Scope } from './scope.ts';
 import type { Violation } from './violation.ts';
 import { type Walks, walk } from './walk.ts';
 
 const USAGE = `npm run explore -- [options]     model-check the Raft implementation on a small cluster
-  --nodes N        voters (default ${DEFAULT_SCOPE.nodes})
-  --terms N        terms after the first (default ${DEFAULT_SCOPE.terms})
-  --campaigns N    total election timeouts (default ${DEFAULT_SCOPE.campaigns})
-  --entries N      total proposals, excluding the leaders' own entries (default ${DEFAULT_SCOPE.entries})
-  --crashes N      total crashes, each losing all unfinished writes (default ${DEFAULT_SCOPE.crashes})
-  --duplicates N   total duplicated messages (default ${DEFAULT_SCOPE.duplicates})
-  --heartbeats N   total heartbeat timeouts (default ${DEFAULT_SCOPE.heartbeats})
-  --reads N        total linearizable reads (default ${DEFAULT_SCOPE.reads})
+  --nodes N        voters (default ${defaultScope.nodes})
+  --terms N        terms after the first (default ${defaultScope.terms})
+  --campaigns N    total election timeouts (default ${defaultScope.campaigns})
+  --entries N      total proposals, excluding the leaders' own entries (default ${defaultScope.entries})
+  --crashes N      total crashes, each losing all unfinished writes (default ${defaultScope.crashes})
+  --duplicates N   total duplicated messages (default ${defaultScope.duplicates})
+  --heartbeats N   total heartbeat timeouts (default ${defaultScope.heartbeats})
+  --reads N        total linearizable reads (default ${defaultScope.reads})
   --product        enable pre-vote, check-quorum and forget-leader, as in production
   --paged          one entry in each append
   --apply-later    entries are applied at any time after they are committed
   --write-at-once  disk writes complete synchronously, as in most models of Raft
   --keep-all       include obsolete messages when comparing states
-  --states N       maximum number of states to visit (default ${DEFAULT_SCOPE.statesMax})
+  --states N       maximum number of states to visit (default ${defaultScope.statesMax})
   --walks N        run N random walks instead of an exhaustive search; see also --seed N (default 1)
 Any message may be lost or reordered. Exit codes: 0 all invariants hold, 1 violation, 2 usage error.`;
 
@@ -39,11 +39,11 @@ function main(): number {
       states: { type: 'string' },
       walks: { type: 'string' },
       seed: { type: 'string' },
-      product: { type: 'boolean', default: DEFAULT_SCOPE.product },
-      paged: { type: 'boolean', default: DEFAULT_SCOPE.paged },
-      'apply-later': { type: 'boolean', default: DEFAULT_SCOPE.applyLater },
-      'write-at-once': { type: 'boolean', default: DEFAULT_SCOPE.writeAtOnce },
-      'keep-all': { type: 'boolean', default: DEFAULT_SCOPE.keepAll },
+      product: { type: 'boolean', default: defaultScope.product },
+      paged: { type: 'boolean', default: defaultScope.paged },
+      'apply-later': { type: 'boolean', default: defaultScope.applyLater },
+      'write-at-once': { type: 'boolean', default: defaultScope.writeAtOnce },
+      'keep-all': { type: 'boolean', default: defaultScope.keepAll },
     },
   });
   const number = (
@@ -52,20 +52,20 @@ function main(): number {
     max?: number,
   ) => wholeNumber(values[name] ?? String(preset), name, 0, max);
   const scope = checkScope({
-    nodes: number('nodes', DEFAULT_SCOPE.nodes),
-    terms: number('terms', DEFAULT_SCOPE.terms),
-    campaigns: number('campaigns', DEFAULT_SCOPE.campaigns),
-    entries: number('entries', DEFAULT_SCOPE.entries),
-    crashes: number('crashes', DEFAULT_SCOPE.crashes),
-    duplicates: number('duplicates', DEFAULT_SCOPE.duplicates),
-    heartbeats: number('heartbeats', DEFAULT_SCOPE.heartbeats),
-    reads: number('reads', DEFAULT_SCOPE.reads),
+    nodes: number('nodes', defaultScope.nodes),
+    terms: number('terms', defaultScope.terms),
+    campaigns: number('campaigns', defaultScope.campaigns),
+    entries: number('entries', defaultScope.entries),
+    crashes: number('crashes', defaultScope.crashes),
+    duplicates: number('duplicates', defaultScope.duplicates),
+    heartbeats: number('heartbeats', defaultScope.heartbeats),
+    reads: number('reads', defaultScope.reads),
     product: values.product,
     paged: values.paged,
     applyLater: values['apply-later'],
     writeAtOnce: values['write-at-once'],
     keepAll: values['keep-all'],
-    statesMax: number('states', DEFAULT_SCOPE.statesMax),
+    statesMax: number('states', defaultScope.statesMax),
   });
   const walks = number('walks', 0);
   if (values.seed !== undefined && walks === 0) throw new UsageError('--seed requires --walks');

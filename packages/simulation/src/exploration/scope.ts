@@ -32,7 +32,7 @@ export interface Scope {
   readonly statesMax: number;
 }
 
-export const DEFAULT_SCOPE: Scope = {
+export const defaultScope: Scope = {
   nodes: 3,
   terms: 2,
   campaigns: 2,
@@ -50,8 +50,8 @@ export const DEFAULT_SCOPE: Scope = {
 };
 
 /** The bounded counters, in the order of their bit fields in {@link Used}. */
-const BUDGETS = ['campaigns', 'entries', 'crashes', 'duplicates', 'heartbeats', 'reads', 'touched'] as const;
-export type Budget = (typeof BUDGETS)[number];
+const budgets = ['campaigns', 'entries', 'crashes', 'duplicates', 'heartbeats', 'reads', 'touched'] as const;
+export type Budget = (typeof budgets)[number];
 
 /** How much of each budget is used up, four bits each. */
 export type Used = number;
@@ -59,11 +59,11 @@ const BITS = 4;
 const BUDGET_MAX = 2 ** BITS - 1;
 
 export function countUsed(used: Used, budget: Budget): number {
-  return (used >> (BUDGETS.indexOf(budget) * BITS)) & BUDGET_MAX;
+  return (used >> (budgets.indexOf(budget) * BITS)) & BUDGET_MAX;
 }
 
 export function spend(used: Used, budget: Budget): Used {
-  return used + (1 << (BUDGETS.indexOf(budget) * BITS));
+  return used + (1 << (budgets.indexOf(budget) * BITS));
 }
 
 /** @throws {UsageError} naming what is out of range */

@@ -1,7 +1,7 @@
 import type { ConfState, Entry, LogIndex, LogView, Message, NodeId, SnapshotMeta, Term } from '@holdfast/raft';
 
 /** The index and term that precede the first entry of every log. */
-export const BASE = { index: 1, term: 1 } as const;
+export const base = { index: 1, term: 1 } as const;
 
 /**
  * What one node has on its disk. Never changed: a write makes a new one. The commit index is not kept, which Raft does
@@ -13,7 +13,7 @@ export class StableLog implements LogView {
   readonly held: readonly Entry[];
   readonly #conf: ConfState;
 
-  constructor(conf: ConfState, term: Term = BASE.term, vote: NodeId = 0, all: readonly Entry[] = []) {
+  constructor(conf: ConfState, term: Term = base.term, vote: NodeId = 0, all: readonly Entry[] = []) {
     this.#conf = conf;
     this.durableTerm = term;
     this.durableVote = vote;
@@ -21,19 +21,19 @@ export class StableLog implements LogView {
   }
 
   initialState() {
-    return { hardState: { term: this.durableTerm, vote: this.durableVote, commit: BASE.index }, conf: this.#conf };
+    return { hardState: { term: this.durableTerm, vote: this.durableVote, commit: base.index }, conf: this.#conf };
   }
 
   firstIndex(): LogIndex {
-    return BASE.index + 1;
+    return base.index + 1;
   }
 
   lastIndex(): LogIndex {
-    return BASE.index + this.held.length;
+    return base.index + this.held.length;
   }
 
   term(index: LogIndex): Term | undefined {
-    return index === BASE.index ? BASE.term : this.held[index - this.firstIndex()]?.term;
+    return index === base.index ? base.term : this.held[index - this.firstIndex()]?.term;
   }
 
   entries(low: LogIndex, high: LogIndex, sizeBytesMax: number): readonly Entry[] | undefined {

@@ -7,7 +7,7 @@ import { isLeader, type LocalState, termOf } from './local-state.ts';
 import { LocalSteps } from './local-steps.ts';
 import type { NetworkMessage } from './network-message.ts';
 import { type Budget, countUsed, type Scope, spend, type Used } from './scope.ts';
-import { BASE } from './stable-log.ts';
+import { base } from './stable-log.ts';
 
 /** The whole cluster at one moment. Never changed. */
 export interface World {
@@ -72,7 +72,7 @@ export class Worlds {
         if (isLeft('entries')) events.push({ kind: 'propose', node });
         if (isLeft('heartbeats')) events.push({ kind: 'heartbeat', node });
       } else {
-        if (isLeft('campaigns') && termOf(local) < BASE.term + scope.terms) events.push({ kind: 'campaign', node });
+        if (isLeft('campaigns') && termOf(local) < base.term + scope.terms) events.push({ kind: 'campaign', node });
         if (scope.product && local.saved.core.lead !== 0) events.push({ kind: 'forget', node });
       }
       if (isLeft('reads') && local.saved.core.lead !== 0) events.push({ kind: 'read', node });

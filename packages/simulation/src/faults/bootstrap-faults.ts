@@ -6,7 +6,7 @@ import { Nemesis } from './nemesis.ts';
 import { networkFaults } from './network-faults.ts';
 import { processFaults } from './process-faults.ts';
 
-const KINDS = ['crash-in-start', 'crash-at-effect', 'stream-reset', 'partition'] as const;
+const kinds = ['crash-in-start', 'crash-at-effect', 'stream-reset', 'partition'] as const;
 const FAULT_EVERY_MS = 400;
 const DURATION_MS = 2_000;
 const POLL_EVERY_MS = 20;
@@ -18,7 +18,7 @@ export async function bootstrapUnderFaults(target: Target): Promise<void> {
   const nemesis = new Nemesis(target);
   processFaults['crash-in-start'](target);
   networkFaults['stream-reset'](target)();
-  nemesis.start(KINDS, FAULT_EVERY_MS);
+  nemesis.start(kinds, FAULT_EVERY_MS);
   operator.bootstrap();
   // With fewer expected nodes, one lost disk could lose the quorum or allow a second cluster: see `bootstrap/rules.ts`.
   if (profile.expect === profile.nodes && profile.nodes >= 3 && random.nemesis.chance(0.5)) {

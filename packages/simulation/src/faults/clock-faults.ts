@@ -3,7 +3,7 @@ import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 
 const HOUR_MS = 3_600_000;
-const JUMPS_MS = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HOUR_MS];
+const jumpsMs = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HOUR_MS];
 /** Longer than a leader needs to record a step of the clocks. */
 const STEP_RECORDED_MS = 15_000;
 /** The faults that set wall clocks. */
@@ -32,7 +32,7 @@ export const clockFaults = {
   'clock-jump': (target) => {
     const { nemesis } = target.world.random;
     const { machines } = target.cluster;
-    const byMs = nemesis.pick(JUMPS_MS);
+    const byMs = nemesis.pick(jumpsMs);
     const clocks = (nemesis.chance(0.3) ? machines : [nemesis.pick(machines)]).map(({ clock }) => clock);
     for (const clock of clocks) clock.jump(byMs + ownErrorMs(nemesis));
     if (nemesis.chance(0.5)) return undefined;
@@ -109,7 +109,7 @@ export const clockFaults = {
       const minority = (machines.length - 1) >> 1;
       machine.crash();
       if (!isMinority) machine.clock.jump((rank - minority) * apartMs);
-      else if (rank < minority) machine.clock.jump(nemesis.pick(JUMPS_MS) + ownErrorMs(nemesis));
+      else if (rank < minority) machine.clock.jump(nemesis.pick(jumpsMs) + ownErrorMs(nemesis));
       scheduler.after(nemesis.between(0, withinMs), () => world.hasHealed || machine.start());
     }
     // A cluster cannot tell whether its clocks were wrong before a step, or are wrong after it.

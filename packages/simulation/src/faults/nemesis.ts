@@ -34,15 +34,15 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
 };
 
 /** Maximum delays from a trigger to its fault, to hit the triggering step, its fsync or its round trips. */
-const DELAYS_MS = [0, 0.2, 2, 6];
+const delaysMs = [0, 0.2, 2, 6];
 const AWAIT_MS = 300;
 const RARITY = 5;
 /** Limits the faults aimed at each kind of recovery step. Each causes more recovery, which could starve all requests. */
 const SECOND_FAULTS_MAX = 2;
 /** Maximum delays that put a second fault during a recovery step, or just after it. */
-const SECOND_DELAYS_MS = [0.2, 3, 20, 200];
+const secondDelaysMs = [0.2, 3, 20, 200];
 /** Short delays, so that a recurring fault hits the recovery from its previous occurrence. */
-const RECURS_WITHIN_MS = [20, 300, 1_500];
+const recursWithinMs = [20, 300, 1_500];
 
 /** Injects and ends a profile's faults, scheduling each kind independently. */
 export class Nemesis {
@@ -82,7 +82,7 @@ export class Nemesis {
         const aim = nemesis.chance(0.7)
           ? this.#target.cluster.machines.find((machine) => machine.name === name)
           : undefined;
-        scheduler.after(nemesis.between(0, nemesis.pick(DELAYS_MS)), () => this.#isOver || this.#begin(kind, aim));
+        scheduler.after(nemesis.between(0, nemesis.pick(delaysMs)), () => this.#isOver || this.#begin(kind, aim));
       });
     });
   }
@@ -95,7 +95,7 @@ export class Nemesis {
       if (this.#isOver || count === 0) return;
       const aim = this.#target.cluster.machines.find((machine) => machine.name === name);
       if (aim === undefined || counts.faults === 0 || nemesis.chance(0.4)) return this.#interrupt(step, count);
-      scheduler.after(nemesis.between(0, nemesis.pick(SECOND_DELAYS_MS)), () => {
+      scheduler.after(nemesis.between(0, nemesis.pick(secondDelaysMs)), () => {
         if (this.#isOver) return;
         counts.secondFaults += 1;
         // Sometimes pick a random victim, since the recovering node's peer may fail too.
@@ -116,7 +116,7 @@ export class Nemesis {
       trace.line('nemesis', () => `${kind} ends`);
       undo();
       if (!profile.hasLastingFaults || !random.nemesis.chance(0.25)) return;
-      const delayMs = random.nemesis.between(0, random.nemesis.pick(RECURS_WITHIN_MS));
+      const delayMs = random.nemesis.between(0, random.nemesis.pick(recursWithinMs));
       scheduler.after(delayMs, () => this.#isOver || this.#begin(kind, aim));
     };
     this.#open.add(end);

@@ -1,4 +1,4 @@
-import { machineVersionMax } from '@holdfast/protocol';
+import { MACHINE_VERSION_MAX } from '@holdfast/protocol';
 import type { World } from '../world/world.ts';
 import { type Fault, victim } from './fault.ts';
 import { NODES_MAX } from './profile.ts';
@@ -94,7 +94,7 @@ export const operationFaults = {
   /** Upgrades some machines. When all members are upgraded, the cluster switches versions by itself. */
   upgrade: ({ world, cluster }) => {
     const chosen = cluster.machines.filter(
-      ({ version }) => version < machineVersionMax && world.random.nemesis.chance(0.7),
+      ({ version }) => version < MACHINE_VERSION_MAX && world.random.nemesis.chance(0.7),
     );
     for (const machine of chosen) machine.upgrade();
     return () => {

@@ -1,4 +1,4 @@
-import { limits, machineVersionMax } from '@holdfast/protocol';
+import { limits, MACHINE_VERSION_MAX } from '@holdfast/protocol';
 import { Random } from '../world/random.ts';
 import { type TriggerKind, triggerKinds } from '../world/triggers.ts';
 import { type Focus, focusOf } from './focuses.ts';
@@ -104,15 +104,15 @@ export interface ProfileOptions {
 }
 
 /** Most runs are short, which tries more fault combinations per minute. Some scenarios need a long one. */
-const SECONDS: Partial<Record<WorkloadKind, readonly number[]>> = {
+const durationsInSeconds: Partial<Record<WorkloadKind, readonly number[]>> = {
   overload: [1, 2, 3],
   tokens: [4, 4, 20],
   restores: [3, 6],
   'late-writes': [30],
 };
-const PRESET_SECONDS = [2, 2, 3, 3, 3, 5, 5, 15];
+const presetSeconds = [2, 2, 3, 3, 3, 5, 5, 15];
 /** Run lengths for workloads that are not presets. Short, because their load grows with the length. */
-const BUSY_SECONDS = [2, 3, 4];
+const busySeconds = [2, 3, 4];
 /** The most voters in a cluster. Each voter adds a response to every commit. */
 export const NODES_MAX = 7;
 export const PROXIES_MAX = 3;
@@ -121,7 +121,7 @@ const PROXY_CHANCE = 0.35;
 /** The chance that a focus for three nodes runs on five. */
 const ENLARGED_CHANCE = 0.1;
 /** Workloads that can run beside another: they use their own keys, and inject few faults. */
-const COMPANIONS: readonly WorkloadKind[] = [
+const companionWorkloads: readonly WorkloadKind[] = [
   'queues',
   'streams',
   'caching',
@@ -131,14 +131,14 @@ const COMPANIONS: readonly WorkloadKind[] = [
   'quotas',
 ];
 /** Companion workloads whose checks also hold if their keys are flushed or restored. */
-const RESTORE_COMPANIONS: readonly WorkloadKind[] = ['caching', 'iterators', 'tokens'];
+const restoreCompanions: readonly WorkloadKind[] = ['caching', 'iterators', 'tokens'];
 /** The load of a companion grows with the length of the run. */
 const COMPANION_SECONDS_MAX = 10;
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
 
 /** At their minimum in the `overload` workload, unless the seed varies them. They make the capacity small, and the queues quick to react. */
-const OVERLOAD_THRESHOLDS: readonly string[] = [
+const overloadThresholds: readonly string[] = [
   'frontend.admissionWindow',
   'frontend.defaultTimeoutMs',
   'overload.sampleMs',
@@ -148,7 +148,7 @@ const OVERLOAD_THRESHOLDS: readonly string[] = [
 ];
 
 /** Latency is promised for healthy hosts, on which a write seldom waits for a new segment or a checkpoint. */
-const PRODUCTION_TIMING: Partial<Profile> = {
+const productionTiming: Partial<Profile> = {
   tickMs: 50,
   turnMsMax: 0,
   stallMsMax: 0,
@@ -205,12 +205,12 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const seconds =
     options.seconds ??
     focus.seconds ??
-    random.stream('seconds').pick(SECONDS[workload] ?? (isPreset(workload) ? PRESET_SECONDS : BUSY_SECONDS));
+    random.stream('seconds').pick(durationsInSeconds[workload] ?? (isPreset(workload) ? presetSeconds : busySeconds));
   const someThresholds = (focus.someThresholds ?? []).filter((name) => new Random(seed, `some ${name}`).chance(0.5));
   const faultsPerRun = random.pick([10, 30, 30, 60]);
   const isCombined = !isAimed && !isTimed && workload !== 'overload' && seconds <= COMPANION_SECONDS_MAX;
   const companionShare = isCombined ? swarm.pick(focus.faults === undefined ? [0.2, 0.4] : [0, 0.1, 0.3]) : 0;
-  const companions = (workload === 'restores' ? RESTORE_COMPANIONS : COMPANIONS).filter(
+  const companions = (workload === 'restores' ? restoreCompanions : companionWorkloads).filter(
     // The workload of quotas writes several times as much as the others.
     (kind) => kind !== workload && swarm.chance(kind === 'quotas' ? companionShare / seconds : companionShare),
   );
@@ -245,7 +245,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     leaselessMachines: leases.pick([[], [], [], ['m2'], ['m1', 'm3']]),
     leasePromiseMs: leases.pick([20, 80, 80, 300]),
     // The proxy of a timed phase would have to wait for the upgrade.
-    firstVersion: faults.has('upgrade') && !isTimed ? machineVersionMax - 1 - random.below(4) : machineVersionMax,
+    firstVersion: faults.has('upgrade') && !isTimed ? MACHINE_VERSION_MAX - 1 - random.below(4) : MACHINE_VERSION_MAX,
     pageBytes: random.pick([128, 128, 256]),
     hasDiskEngine: random.chance(0.75),
     blockBytes: random.pick([256, 512, 2_048]),
@@ -258,12 +258,12 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     snapshotBytesPerSecond: random.pick([0, 1_024 * KIBIBYTE]),
     windowBytes: random.pick([4, 1_024]) * KIBIBYTE,
     thresholds: {
-      ...(workload === 'overload' && drawThresholds(seed, OVERLOAD_THRESHOLDS)),
+      ...(workload === 'overload' && drawThresholds(seed, overloadThresholds)),
       ...drawThresholds(seed, options.thresholds ?? [...(focus.thresholds ?? []), ...someThresholds]),
       ...(options.thresholds === undefined && !isTimed && drawThresholds(seed, undefined, breadth)),
     },
     inputBytesMax: edges.chance(0.03) ? INPUT_BYTES_MAX : edges.pick([300, 3_000, 3_000, 200_000]),
-    ...(isTimed && PRODUCTION_TIMING),
+    ...(isTimed && productionTiming),
     ...focus.fixed,
     ...(options.inputBytes !== undefined && { inputBytesMax: options.inputBytes }),
   };

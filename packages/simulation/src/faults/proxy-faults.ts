@@ -4,7 +4,7 @@ import { type Fault, installed, type Target } from './fault.ts';
 /** Frames and replies that a proxy may send before it crashes at one. */
 const EFFECTS_MAX = 20;
 /** Around the time in which a proxy leaves a node, gives up a command, and stops trusting a token. */
-const CUTS_MS = [300, 1_500, 5_500, 12_000];
+const cutsMs = [300, 1_500, 5_500, 12_000];
 
 export const proxyFaults = {
   'proxy-crash': (target) => {
@@ -32,7 +32,7 @@ export const proxyFaults = {
     const share = nemesis.pick([0.5, 1]);
     const mode = nemesis.pick(['responses', 'responses', 'requests', 'both', 'broken']);
     counts.proxyPartitions += 1;
-    const lengthMs = Math.min(nemesis.pick(CUTS_MS), 0.6 * profile.faultMs);
+    const lengthMs = Math.min(nemesis.pick(cutsMs), 0.6 * profile.faultMs);
     for (const { name } of installed(target).filter((node) => node === target.aim || nemesis.chance(share))) {
       const setLinks = (state: 'open' | 'stalled' | 'broken'): void => {
         if (mode !== 'responses') network.setLink(proxy.name, name, state);

@@ -6,7 +6,7 @@ import { Random } from '../world/random.ts';
 export type ThresholdNumbers = Readonly<Record<string, number>>;
 
 /** Thresholds that throttle the whole load, and so keep it from reaching others. Seeds lower them less often. */
-const THROTTLES: readonly string[] = [
+const throttles: readonly string[] = [
   'frontend.admissionBytes',
   'frontend.admissionWindow',
   'frontend.waitingBytes',
@@ -38,7 +38,7 @@ export function drawThresholds(seed: number, lowest: readonly string[] | undefin
   for (const threshold of allThresholds()) {
     // Each threshold has its own random stream, so adding one changes no other.
     const random = new Random(seed, threshold.name);
-    const chance = THROTTLES.includes(threshold.name) ? THROTTLE_SHARE * share : share;
+    const chance = throttles.includes(threshold.name) ? THROTTLE_SHARE * share : share;
     if (lowest?.includes(threshold.name)) values[threshold.name] = threshold.simulatedRange[0];
     else if (lowest === undefined && random.chance(chance)) values[threshold.name] = drawValue(random, threshold);
   }

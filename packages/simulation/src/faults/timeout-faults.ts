@@ -7,9 +7,9 @@ import type { NetworkLink } from '../host/network-link.ts';
 import { type Fault, installed, type Target, victim } from './fault.ts';
 
 /** Retry intervals and timeouts lie between 100 ms and 5 s. */
-const LAGS_MS = [150, 600, 1_500, 1_500, 2_500, 6_000];
+const lagsMs = [150, 600, 1_500, 1_500, 2_500, 6_000];
 /** Longer than a Redis command waits, and than an HTTP request waits. */
-const OUTAGES_MS = [3_500, 3_500, 5_500];
+const outagesMs = [3_500, 3_500, 5_500];
 /** A command leads to about this many requests to a replica, at most. */
 const FOLLOW_UPS_MAX = 6;
 const REQUEST_WAIT_MS = 2_000;
@@ -24,7 +24,7 @@ export const timeoutFaults = {
     const { nemesis } = random;
     const machine = target.aim ?? nemesis.pick(target.cluster.machines.slice(0, target.world.profile.nodes));
     const links = linksOf(target, machine, nemesis.pick(['to', 'to', 'from'] as const));
-    const [sinceMs, lagMsMax, growth] = [scheduler.nowMs, nemesis.pick(LAGS_MS), nemesis.pick([1, 3])];
+    const [sinceMs, lagMsMax, growth] = [scheduler.nowMs, nemesis.pick(lagsMs), nemesis.pick([1, 3])];
     const lagMs = (): number => Math.min(lagMsMax, growth * (scheduler.nowMs - sinceMs));
     for (const link of links) link.lagMs = lagMs;
     return () => {
@@ -65,7 +65,7 @@ function withholdResponses(target: Target, machine: Machine, kind: 'write' | 're
   counts.outages += 1;
   if (hangsDisks) for (const { diskHealth } of machines) diskHealth.hang();
   else for (const link of links) link.state = 'stalled';
-  scheduler.after(random.nemesis.pick(OUTAGES_MS), () => {
+  scheduler.after(random.nemesis.pick(outagesMs), () => {
     if (hangsDisks) for (const { diskHealth } of machines) diskHealth.unblock();
     else for (const link of links) link.state = 'open';
   });

@@ -7,7 +7,7 @@ import type { FuzzReader } from './reader.ts';
 const DIRECTORY = '/log';
 const ENTRIES = 120;
 /** The header bytes that record a segment's durable length. Without them, a lost tail looks like an unsynced one. */
-const FLOOR_SLOT = { from: 512, to: 524 };
+const floorSlot = { from: 512, to: 524 };
 const conf: ConfState = { voters: [1, 2, 3], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 const hardState = { term: 3, vote: 2, commit: ENTRIES };
 
@@ -66,7 +66,7 @@ function entryOf(index: number): Entry {
 
 /** Whether the mutation may have destroyed both the tail and its durable length, which no single bit flip can. */
 function mayBeTorn({ path, from, to }: Mutation, last: string | undefined): boolean {
-  return path === last && from < FLOOR_SLOT.to && to > FLOOR_SLOT.from;
+  return path === last && from < floorSlot.to && to > floorSlot.from;
 }
 
 function wrongIn(log: Log, written: readonly Entry[], mayBeShort: boolean): string | undefined {

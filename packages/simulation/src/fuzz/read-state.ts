@@ -9,8 +9,8 @@ import {
   encodeCommandBody,
   encodeMemberChanges,
   encodeValue,
+  MACHINE_VERSION_MAX,
   type MemberChange,
-  machineVersionMax,
   operationCodes,
   type RequestOf,
   storeCommand,
@@ -36,8 +36,8 @@ export async function stateReader(name: string): Promise<FuzzReader> {
   const member = { name: 'n1', address: 'a' };
   const writes: Command[] = [
     { type: 'allocate-member', peerId: 'p', nonce: 'n', ...member },
-    { type: 'update-member', nodeId: 1, machineVersion: machineVersionMax, ...member },
-    { type: 'set-version', version: machineVersionMax },
+    { type: 'update-member', nodeId: 1, machineVersion: MACHINE_VERSION_MAX, ...member },
+    { type: 'set-version', version: MACHINE_VERSION_MAX },
     { type: 'effects', revision: null, operations: basicKinds.map(treeOf), causes: [], output: new Uint8Array(0) },
     ...Array.from({ length: SESSIONS - basicKinds.length }, (_, i) => storeOf(i)),
   ];

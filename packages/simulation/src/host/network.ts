@@ -15,7 +15,7 @@ import { type LinkState, NetworkLink } from './network-link.ts';
 import type { Endpoint } from './tcp-connection.ts';
 
 /** A peer that vanishes without a reset is noticed by a keepalive within this range. */
-const KEEPALIVE_MS = [500, 15_000] as const;
+const keepaliveMs = [500, 15_000] as const;
 
 /** Conditions on the whole network. Chances are per frame. */
 export interface NetworkConditions {
@@ -104,7 +104,7 @@ export class Network implements Fabric {
       this.#hosts.delete(host);
       for (const connection of host.connections) {
         if (isNoticed) connection.reset();
-        else this.scheduler.after(random.between(...KEEPALIVE_MS), () => connection.reset());
+        else this.scheduler.after(random.between(...keepaliveMs), () => connection.reset());
       }
     }
   }

@@ -2,15 +2,15 @@
 import type { Random } from '../world/random.ts';
 
 /** Lengths at which MessagePack, a fixed-width field, a fast path or a limit changes. */
-const EDGES = [1, 16, 32, 64, 128, 256, 512, 1_024, 32_768, 45_056, 65_536, 131_072, 1_048_576, 3_145_728, 8_388_608];
+const edges = [1, 16, 32, 64, 128, 256, 512, 1_024, 32_768, 45_056, 65_536, 131_072, 1_048_576, 3_145_728, 8_388_608];
 const BYTE_ORDER_MARK = '\uFEFF';
 /** Characters that decoders, patterns, protocols or JavaScript objects treat specially. */
-const PREFIXES = ['', '', BYTE_ORDER_MARK, BYTE_ORDER_MARK.repeat(2), '\0', '\uFFFD', '\uFFFF', '\r\n', '*', '%2F'];
+const prefixes = ['', '', BYTE_ORDER_MARK, BYTE_ORDER_MARK.repeat(2), '\0', '\uFFFD', '\uFFFF', '\r\n', '*', '%2F'];
 /** Characters of one to four bytes in UTF-8. */
-const FILLERS = ['k', 'k', 'é', '€', '😀'];
-const RESERVED_NAMES = ['__proto__', 'constructor', 'toString', 'length', '0', '-0', '4294967295'];
-const INVALID_UTF8 = [[0xff], [0x80], [0xc0, 0x80], [0xed, 0xa0, 0x80], [0xe2, 0x82], [0xf4, 0x90, 0x80, 0x80]];
-const INTEGER_BITS = [5, 7, 8, 15, 16, 31, 32, 53, 63];
+const fillers = ['k', 'k', 'é', '€', '😀'];
+const reservedNames = ['__proto__', 'constructor', 'toString', 'length', '0', '-0', '4294967295'];
+const invalidUtf8 = [[0xff], [0x80], [0xc0, 0x80], [0xed, 0xa0, 0x80], [0xe2, 0x82], [0xf4, 0x90, 0x80, 0x80]];
+const integerBits = [5, 7, 8, 15, 16, 31, 32, 53, 63];
 
 const encoder = new TextEncoder();
 
@@ -23,7 +23,7 @@ export class BoundaryInputs {
 
   /** From 0 to `max`, within two of an edge or of `max`. */
   size(max: number): number {
-    const edge = this.#random.pick([...EDGES.filter((length) => length < max), max]);
+    const edge = this.#random.pick([...edges.filter((length) => length < max), max]);
     return Math.max(0, Math.min(max, edge - 2 + this.#random.below(5)));
   }
 
@@ -46,8 +46,8 @@ export class BoundaryInputs {
   }
 
   #textOf(sizeBytes: number): string {
-    const prefix = this.#random.pick(PREFIXES.filter((text) => byteLength(text) <= sizeBytes));
-    const filler = this.#random.pick(FILLERS);
+    const prefix = this.#random.pick(prefixes.filter((text) => byteLength(text) <= sizeBytes));
+    const filler = this.#random.pick(fillers);
     const freeBytes = sizeBytes - byteLength(prefix);
     const width = byteLength(filler);
     return prefix + filler.repeat(Math.floor(freeBytes / width)) + 'k'.repeat(freeBytes % width);
@@ -55,7 +55,7 @@ export class BoundaryInputs {
 
   /** A field name: like `text`, or a name that JavaScript objects treat specially. */
   name(bytesMax: number): string {
-    const reserved = this.#random.pick(RESERVED_NAMES);
+    const reserved = this.#random.pick(reservedNames);
     return reserved.length <= bytesMax && this.#random.chance(0.15) ? reserved : this.text(bytesMax);
   }
 
@@ -77,7 +77,7 @@ export class BoundaryInputs {
     const kind = this.#random.below(4);
     if (kind === 0) return this.#random.bytes(bytes.length);
     if (kind === 1) {
-      const invalid = this.#random.pick(INVALID_UTF8).slice(0, bytes.length);
+      const invalid = this.#random.pick(invalidUtf8).slice(0, bytes.length);
       bytes.set(invalid, this.#random.pick([0, bytes.length - invalid.length]));
     }
     return bytes;
@@ -85,7 +85,7 @@ export class BoundaryInputs {
 
   /** Within one of a power of two at which an encoding of integers changes, with either sign. */
   integer(): bigint {
-    const magnitude = 2n ** BigInt(this.#random.pick(INTEGER_BITS)) + BigInt(this.#random.below(3) - 1);
+    const magnitude = 2n ** BigInt(this.#random.pick(integerBits)) + BigInt(this.#random.below(3) - 1);
     return this.#random.chance(0.5) ? magnitude : -magnitude;
   }
 }

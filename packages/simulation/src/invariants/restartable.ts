@@ -16,7 +16,7 @@ import { readSnapshot } from './final-state.ts';
 import type { LogMirror } from './log-mirror.ts';
 import { Violation } from './violation.ts';
 
-const STEPS: ReadonlySet<DiskOperation> = new Set(['write', 'truncate', 'rename', 'remove']);
+const steps: ReadonlySet<DiskOperation> = new Set(['write', 'truncate', 'rename', 'remove']);
 /** The nth step of a kind is checked with this chance, divided by n. A step that overtakes a slow sync weighs more. */
 const WEIGHT = 0.25;
 const SLOW_WEIGHT = 4;
@@ -45,7 +45,7 @@ export class RestartCheck {
 
   /** A disk operation takes effect in this event. */
   onStep(operation: DiskOperation, path: string): void {
-    if (!STEPS.has(operation) || this.#isDue || this.#copiedBytes > COPIED_BYTES_MAX) return;
+    if (!steps.has(operation) || this.#isDue || this.#copiedBytes > COPIED_BYTES_MAX) return;
     if (this.#promised() === undefined) return;
     const directory = directoryOf(path);
     const isSlow = this.#hardware.diskHealth.hasSlowSyncOutside(directory);

@@ -1,5 +1,5 @@
 import { Requester, rootPrincipal, Sender } from '@holdfast/frontend';
-import { quickWriteBytesMax } from '@holdfast/protocol';
+import { QUICK_WRITE_BYTES_MAX } from '@holdfast/protocol';
 import type { Incarnation } from '../cluster/incarnation.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { WALL_START_MS } from '../cluster/machine-clock.ts';
@@ -286,7 +286,7 @@ export class LateWrites implements Scenario {
   #sendHttp({ incarnation, node }: Machine, id: string, action: 'save' | 'logout'): Sent {
     let onClose = (): void => {};
     const isLarge = this.#random.chance(0.3);
-    const data = 'x'.repeat(isLarge ? quickWriteBytesMax + 1 : 1);
+    const data = 'x'.repeat(isLarge ? QUICK_WRITE_BYTES_MAX + 1 : 1);
     const acknowledged = new Promise((resolve) => {
       incarnation?.enter(() => {
         if (node === undefined) return;

@@ -1,9 +1,9 @@
 import { type Principal, rootPrincipal } from '@holdfast/frontend';
 import type { Operation } from '@holdfast/linearizability';
-import { formatToken, incrementCommand, limits, type Scope, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import { formatToken, incrementCommand, limits, type Scope, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
 import { idOf } from '@holdfast/redis/values';
 import type { Machine } from '../cluster/machine.ts';
-import { ROOT_SECRET } from '../cluster/platform.ts';
+import { rootSecret } from '../cluster/platform.ts';
 import { asViolation, Violation } from '../invariants/violation.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import { WorkloadClient } from '../workload/workload-client.ts';
@@ -21,7 +21,7 @@ import { drawHabits, type Shape } from './shape.ts';
 
 type Identity = Pick<CallerPorts, 'principal' | 'token'>;
 
-const root: Identity = { principal: rootPrincipal('http'), token: ROOT_SECRET.toString() };
+const root: Identity = { principal: rootPrincipal('http'), token: rootSecret.toString() };
 const rights: readonly { readonly role: 'app' | 'read'; readonly scope: Scope | undefined }[] = [
   { role: 'app', scope: { prefix: 'a/', db: 0 } },
   { role: 'app', scope: { prefix: 'a/', db: 1 } },
@@ -34,7 +34,7 @@ const listOfAll = { type: 'list', filter: {}, limit: limits.listLimitMax, cursor
 const PATIENCE_WAVES = 6;
 const OPEN_BURSTS_MAX = 3;
 /** A caller gives up within a round trip, within a commit, or during a fault. */
-const GIVE_UP_MS = [2, 10, 1_000];
+const giveUpMs = [2, 10, 1_000];
 const WAVES_MAX = 60;
 /** The share of a run's requests that callers may send ahead of time. */
 const LEAD = 0.15;
@@ -234,7 +234,7 @@ export class Mix implements Scenario {
         left -= 1
       ) {
         const giveUp = random.chance(habits.abandonChance)
-          ? this.#world.scheduler.after(random.between(0, random.pick(GIVE_UP_MS)), () => abandon(own))
+          ? this.#world.scheduler.after(random.between(0, random.pick(giveUpMs)), () => abandon(own))
           : undefined;
         isServed = await own.burst(this.#burstSize(isServed ? sizeMax() : 3), habits);
         giveUp?.cancel();
@@ -316,7 +316,7 @@ export class Mix implements Scenario {
   /** Falls back to the root identity if the token cannot be created. */
   async #createToken(label: string, { role, scope } = this.#random.pick(rights)): Promise<Identity> {
     const name = `${label}-${Math.round(this.#world.scheduler.nowMs)}`;
-    const token = formatToken(name, this.#random.bytes(tokenSecretBytes));
+    const token = formatToken(name, this.#random.bytes(TOKEN_SECRET_BYTES));
     const granted = { name, role, prefix: scope?.prefix || null, db: scope?.db ?? null, validMs: null };
     const created = await this.#administer({ type: 'create-token', ...granted, ...verifierOf(Buffer.from(token)) });
     const principal: Principal = { name, role, scope, address: 'http' };

@@ -7,7 +7,7 @@ import { type SessionOperation, sessionRequests } from './session-requests.ts';
 import type { Form, Shape } from './shape.ts';
 
 /** If any of these thresholds is lowered, a long burst would use up the run's budget of log entries. */
-const BATCH_LIMITS = ['redis.openCommands', 'redis.runUnits', 'redis.runBytes'];
+const batchLimits = ['redis.openCommands', 'redis.runUnits', 'redis.runBytes'];
 
 const named = (pattern: RegExp): RedisCommand[] =>
   redisCommands.filter(({ name, group }) => pattern.test(`${name} ${group}`));
@@ -128,7 +128,7 @@ export function drawShape(random: Random, { workload, companions, thresholds, pr
     pinnedShare: random.pick([0, 0.5, 1]),
     spreadMs: random.pick([0, 0, 3]),
     rounds: random.pick([1, 1, 3]),
-    burstMax: random.pick(BATCH_LIMITS.some((name) => name in thresholds) ? [3, 12, 40] : [12, 200, 400, 400, 400]),
+    burstMax: random.pick(batchLimits.some((name) => name in thresholds) ? [3, 12, 40] : [12, 200, 400, 400, 400]),
     leaveChance: random.pick([0, 0.05, 0.3]),
     abandonChance: random.pick([0, 0.05, 0.2]),
     ...presets[workload],

@@ -7,7 +7,7 @@ import { show } from '../model/compare.ts';
 import { acknowledgedByReply, flushesIn } from '../model/deletions.ts';
 import type { Position } from '../model/history.ts';
 import { type Account, nameOfUnit } from '../model/ledger.ts';
-import { script, type Unit, type Words } from '../model/redis-units.ts';
+import { SCRIPT, type Unit, type Words } from '../model/redis-units.ts';
 import { checkReply, type Watched } from '../model/replies.ts';
 import { isProxy } from '../proxies/proxy-routes.ts';
 import { isRefusal, isUnknownOutcome, type Resp, type RespClient } from '../redis/resp-client.ts';
@@ -28,7 +28,7 @@ const writeNames = new Set(
 const CLOSE_CHANCE = 0.05;
 /** The chance that a burst through a proxy is followed by GETs alone, which the proxy sends as a batch. */
 const GETS_CHANCE = 0.3;
-const sha = createHash('sha1').update(script).digest('hex');
+const SHA = createHash('sha1').update(SCRIPT).digest('hex');
 
 interface Session {
   readonly client: RespClient;
@@ -161,7 +161,7 @@ export class RedisCaller implements Caller {
     // The script declares at most one key, regardless of the keys that it uses.
     const keys = inputs.some(0, 1, () => bytesOf(inputs.key()));
     const args = commands.flatMap((words) => [String(words.length), ...words]);
-    return [[inputs.random.chance(0.2) ? 'eval_ro' : 'eval', script, String(keys.length), ...keys, ...args]];
+    return [[inputs.random.chance(0.2) ? 'eval_ro' : 'eval', SCRIPT, String(keys.length), ...keys, ...args]];
   }
 
   /** Resolves to false if the commands were refused or their outcome is unknown. */
@@ -214,7 +214,7 @@ export class RedisCaller implements Caller {
     const { random } = this.#ports.inputs;
     if (form === 'command') return commands;
     if (form === 'script') {
-      const bySha = ([command = '', , ...rest]: Words): Words => [command.replace('eval', 'evalsha'), sha, ...rest];
+      const bySha = ([command = '', , ...rest]: Words): Words => [command.replace('eval', 'evalsha'), SHA, ...rest];
       return random.chance(0.5) ? commands.map(bySha) : commands;
     }
     // A GET without a key aborts the transaction.

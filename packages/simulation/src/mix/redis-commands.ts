@@ -5,9 +5,9 @@ import { idOf, typeOf } from '@holdfast/redis/values';
 import type { Words } from '../model/redis-units.ts';
 import { bytesOf, type Inputs } from './inputs.ts';
 
-const expiry = 'EX s|PX ms|EXAT at|PXAT atms';
-const trim = 'MAXLEN n|MAXLEN = 12|MINID id|MAXLEN ~ n LIMIT by';
-const zcombine = '2 k k [WEIGHTS n n] [AGGREGATE SUM|AGGREGATE MIN|AGGREGATE MAX]';
+const EXPIRY = 'EX s|PX ms|EXAT at|PXAT atms';
+const TRIM = 'MAXLEN n|MAXLEN = 12|MINID id|MAXLEN ~ n LIMIT by';
+const ZCOMBINE = '2 k k [WEIGHTS n n] [AGGREGATE SUM|AGGREGATE MIN|AGGREGATE MAX]';
 
 /**
  * Argument syntax by command name. Lowercase words are placeholders: see `draws`. Exactly one of the alternatives in
@@ -18,11 +18,11 @@ const syntax: Readonly<Record<string, string>> = {
   'persist ttl pttl expiretime pexpiretime': 'k',
   'mget del unlink exists touch sunion sinter sdiff': 'k [k] [k]',
   'rename renamenx rpoplpush': 'k k',
-  set: `any v [NX|XX|IFEQ v|IFNE v] [GET] [${expiry}|KEEPTTL]`,
-  getex: `k [${expiry}|PERSIST]`,
+  set: `any v [NX|XX|IFEQ v|IFNE v] [GET] [${EXPIRY}|KEEPTTL]`,
+  getex: `k [${EXPIRY}|PERSIST]`,
   'setnx getset append delifeq': 'k v',
   delex: 'k [IFEQ v|IFNE v]',
-  msetex: `(1 any v|2 any v any v) [NX|XX] [${expiry}|KEEPTTL]`,
+  msetex: `(1 any v|2 any v any v) [NX|XX] [${EXPIRY}|KEEPTTL]`,
   setex: 'any s v',
   psetex: 'any ms v',
   'mset msetnx': 'any v [any v]',
@@ -79,12 +79,12 @@ const syntax: Readonly<Record<string, string>> = {
   // Other bounds are defined only if all scores are equal.
   'zrangebylex zlexcount zremrangebylex': 'k - +',
   zrevrangebylex: 'k + - [LIMIT n n]',
-  'zunion zinter': `${zcombine} [WITHSCORES]`,
-  'zunionstore zinterstore': `any ${zcombine}`,
+  'zunion zinter': `${ZCOMBINE} [WITHSCORES]`,
+  'zunionstore zinterstore': `any ${ZCOMBINE}`,
   zdiff: '2 k k [WITHSCORES]',
   zdiffstore: 'any 2 k k',
-  xadd: `k [NOMKSTREAM] [${trim}] (*|*|id|9-*) m v [m v]`,
-  xtrim: `k (${trim})`,
+  xadd: `k [NOMKSTREAM] [${TRIM}] (*|*|id|9-*) m v [m v]`,
+  xtrim: `k (${TRIM})`,
   xlen: 'k',
   xdel: 'k id [id]',
   xrange: 'k (-|id) (+|id) [COUNT n]',

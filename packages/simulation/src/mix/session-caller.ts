@@ -29,7 +29,7 @@ import { beginWindow, type Caller, type CallerPorts } from './caller.ts';
 import { sessionRequests } from './session-requests.ts';
 import type { Shape } from './shape.ts';
 
-const TIMEOUTS_MS = [10, 30, 100, 300, 1_000, 3_000, null];
+const timeoutsMs = [10, 30, 100, 300, 1_000, 3_000, null];
 /** Failures that reveal a session's state, which the model must therefore explain. */
 const verdicts = ['NOT_FOUND', 'CONFLICT', 'USER_LIMIT'];
 /** Writes that can create a session. */
@@ -69,7 +69,7 @@ export class SessionCaller implements Caller {
     this.#ports = ports;
     this.#isHttp = kind !== 'native';
     this.#choosesIds = kind === 'http with IDs';
-    this.#timeoutsMs = TIMEOUTS_MS.slice(ports.inputs.random.below(TIMEOUTS_MS.length));
+    this.#timeoutsMs = timeoutsMs.slice(ports.inputs.random.below(timeoutsMs.length));
   }
 
   leave(): void {

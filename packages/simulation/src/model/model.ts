@@ -19,7 +19,7 @@ import { type Deletion, idsNamedBy, possiblyByUser } from './deletions.ts';
 import { History, isWithin, type Position } from './history.ts';
 import { Account, nameOfCommand, nameOfUnit } from './ledger.ts';
 import { describeKey, keyOfSession, PlainKeyspace } from './plain-keyspace.ts';
-import { isSameReply, respOf, script, service, type Unit, UnitRun, withScriptText } from './redis-units.ts';
+import { isSameReply, respOf, SCRIPT, service, type Unit, UnitRun, withScriptText } from './redis-units.ts';
 import { type Restore, RestoreOracle, type RevisionOf } from './restore-oracle.ts';
 import { type Expected, Write } from './session-writes.ts';
 
@@ -315,7 +315,7 @@ export class Model {
       );
       const [first] = calls;
       const isForeign = commands.some(
-        ([name = '', text]) => (name.startsWith('eval') && text !== script) || name === 'publish',
+        ([name = '', text]) => (name.startsWith('eval') && text !== SCRIPT) || name === 'publish',
       );
       if (first === undefined || version !== 2 || isForeign) return undefined;
       const { requester, database } = first;

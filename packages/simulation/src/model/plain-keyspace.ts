@@ -1,5 +1,5 @@
 /** The keyspace on which the model runs Redis commands. It has no pages, caches, limits, watches or effects. */
-import { type CollectionMember, limits, streamRowOverheadBytes } from '@holdfast/protocol';
+import { type CollectionMember, limits, STREAM_ROW_OVERHEAD_BYTES } from '@holdfast/protocol';
 import {
   encodeSum,
   InlineHash,
@@ -259,7 +259,7 @@ class PlainRows extends PlainList<CollectionMember> {
   get sizeBytes(): number {
     const headerBytes = this.size < 16 ? 1 : 3;
     return this.items.reduce(
-      (sum, row) => sum + row.name.length + row.value.length + streamRowOverheadBytes,
+      (sum, row) => sum + row.name.length + row.value.length + STREAM_ROW_OVERHEAD_BYTES,
       headerBytes,
     );
   }

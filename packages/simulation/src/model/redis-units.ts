@@ -21,7 +21,7 @@ export interface Unit {
  * Runs the length-prefixed commands in its arguments. If the first is GET, it then spins until its time limit is
  * checked.
  */
-export const script = `local replies, at = {}, 1
+export const SCRIPT = `local replies, at = {}, 1
 while at <= #ARGV do
   local length = tonumber(ARGV[at])
   replies[#replies + 1] = redis.pcall(unpack(ARGV, at + 1, at + length))
@@ -29,12 +29,12 @@ while at <= #ARGV do
 end
 for i = 1, ARGV[2] == 'get' and 20000 or 0 do end
 return replies`;
-const scriptSha = createHash('sha1').update(script).digest('hex');
+const SCRIPT_SHA = createHash('sha1').update(SCRIPT).digest('hex');
 
 /** Requests between nodes may name the script by its SHA-1. */
 export function withScriptText(words: Words): Words {
   const [name = '', sha, ...rest] = words;
-  return name.startsWith('evalsha') && sha === scriptSha ? [name.replace('sha', ''), script, ...rest] : words;
+  return name.startsWith('evalsha') && sha === SCRIPT_SHA ? [name.replace('sha', ''), SCRIPT, ...rest] : words;
 }
 
 /** A stub with only the parts of the request service that key commands use. */

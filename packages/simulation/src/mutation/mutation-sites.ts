@@ -9,7 +9,7 @@ export interface MutationSite {
   readonly replacements: readonly string[];
 }
 
-const COMPARISONS: Readonly<Record<string, readonly string[]>> = {
+const comparisons: Readonly<Record<string, readonly string[]>> = {
   '===': ['!=='],
   '!==': ['==='],
   '<': ['<=', '>='],
@@ -18,7 +18,7 @@ const COMPARISONS: Readonly<Record<string, readonly string[]>> = {
   '>=': ['>', '<'],
 };
 
-const COMPOUND: Readonly<Record<string, readonly string[]>> = { '+=': ['-='], '-=': ['+='] };
+const compound: Readonly<Record<string, readonly string[]>> = { '+=': ['-='], '-=': ['+='] };
 
 /**
  * Finds comparisons and assignments, but not declarations or defaults. `x = y` becomes `void y`, which keeps side
@@ -28,7 +28,7 @@ export function findSites(source: string): readonly MutationSite[] {
   const masked = maskSource(source);
   const sites: MutationSite[] = [];
   for (const { 0: original, index } of masked.matchAll(/(?<=\s)[=!<>+\-*/%&|^?]+(?=\s)/g)) {
-    const replacements = COMPARISONS[original] ?? COMPOUND[original];
+    const replacements = comparisons[original] ?? compound[original];
     if (replacements !== undefined) sites.push({ offset: index, original, replacements });
     if (original !== '=') continue;
     const from = startOfTarget(masked, index);

@@ -11,7 +11,7 @@ export interface TestRun {
 
 const root = new URL('../../../../', import.meta.url);
 /** A test that is slow on a busy machine has not failed: only the whole run has a time limit. */
-const MOCHA = ['--no-config', '--bail', '--reporter', 'json', '--timeout', '0'];
+const mochaArguments = ['--no-config', '--bail', '--reporter', 'json', '--timeout', '0'];
 /** A changed loop may ask for ever more memory. */
 const HEAP_MIB_MAX = 1_024;
 
@@ -25,7 +25,7 @@ export function runTests(spec: string, patch: SourcePatch | undefined, timeoutMs
   const mocha = fileURLToPath(new URL('node_modules/mocha/bin/mocha.js', root));
   const loader = new URL('scripts/typescript/register.mjs', root);
   const flags = [`--import=${loader}`, '--conditions=@holdfast/source', `--max-old-space-size=${HEAP_MIB_MAX}`];
-  const child = spawn(process.execPath, [...flags, mocha, ...MOCHA, spec], {
+  const child = spawn(process.execPath, [...flags, mocha, ...mochaArguments, spec], {
     cwd: fileURLToPath(root),
     env: patch === undefined ? process.env : patchedEnvironment(patch),
     stdio: ['ignore', 'pipe', 'ignore'],

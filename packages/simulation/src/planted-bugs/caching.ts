@@ -12,7 +12,7 @@ export const cachingBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/redis/src/tracking/recent-revisions.ts',
-        find: 'Math.max(this.unknownUntil, this.#revisions[crc32(id) % slots] ?? 0) > revision',
+        find: 'Math.max(this.unknownUntil, this.#revisions[crc32(id) % SLOTS] ?? 0) > revision',
         replace: 'this.unknownUntil > revision',
       },
     ],

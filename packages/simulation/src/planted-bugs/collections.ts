@@ -15,8 +15,8 @@ export const collectionBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/collections/tree.ts',
-        find: 'page.insertChild(at + childBytes, pager.add(right));',
-        replace: "page.insertChild(pager.head.kind === 'list' ? at : at + childBytes, pager.add(right));",
+        find: 'page.insertChild(at + CHILD_BYTES, pager.add(right));',
+        replace: "page.insertChild(pager.head.kind === 'list' ? at : at + CHILD_BYTES, pager.add(right));",
       },
     ],
     options,

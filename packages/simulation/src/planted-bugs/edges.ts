@@ -164,7 +164,7 @@ export const edgeBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: clientTable,
-        find: 'this.#spilled.put(idOf(name), client, lastUsedMs + forgottenAfterMs + 1);',
+        find: 'this.#spilled.put(idOf(name), client, lastUsedMs + FORGOTTEN_AFTER_MS + 1);',
         replace: '',
       },
     ],

@@ -39,8 +39,8 @@ export const memoryBugs: readonly PlantedBug[] = [
     setting: [
       {
         file: 'packages/tables/src/memory/address-table.ts',
-        find: 'const segmentBits = 8;',
-        replace: 'const segmentBits = 1;',
+        find: 'const SEGMENT_BITS = 8;',
+        replace: 'const SEGMENT_BITS = 1;',
       },
     ],
     options: quiet,

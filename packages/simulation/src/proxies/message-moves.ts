@@ -16,7 +16,7 @@ const POLL_MS = 20;
 const EARLIER_MS = 1_500;
 /** A message waits for a new subscription for a second at most. */
 const SUBSCRIBING_MS = 900;
-const lossless = 'planned moves lose no message';
+const LOSSLESS = 'planned moves lose no message';
 
 /** The ways to publish a message, keyed by the channel that each uses. */
 const forms: Readonly<Record<string, (message: string) => string[][]>> = {
@@ -159,7 +159,7 @@ class MessageTraffic {
       });
     await until(this.#world, () => problems().length === 0, DELIVERY_MS);
     const [problem] = problems();
-    if (problem !== undefined) throw new Violation(this.mayLose ? 'lost messages are counted' : lossless, problem);
+    if (problem !== undefined) throw new Violation(this.mayLose ? 'lost messages are counted' : LOSSLESS, problem);
   }
 
   async #subscribe(at: ProxyMachine, command: readonly string[]): Promise<void> {
@@ -212,7 +212,7 @@ class MessageTraffic {
         !this.mayLose;
       await until(this.#world, () => hasArrived || !isOwed, DELIVERY_MS);
       if (isOwed && !hasArrived)
-        this.#world.fail(new Violation(lossless, `a ${subscribe} at ${proxy.name} misses ${text}`));
+        this.#world.fail(new Violation(LOSSLESS, `a ${subscribe} at ${proxy.name} misses ${text}`));
       for (const { end } of [subscriber, publisher]) end();
     }
   }

@@ -3,7 +3,7 @@ import { type ProxyPlatform, RedisProxy } from '@holdfast/proxy';
 import { RedisPort } from '@holdfast/redis';
 import { Incarnation } from '../cluster/incarnation.ts';
 import { MachineClock } from '../cluster/machine-clock.ts';
-import { gaugesOf, ROOT_SECRET, soonOf } from '../cluster/platform.ts';
+import { gaugesOf, rootSecret, soonOf } from '../cluster/platform.ts';
 import { asViolation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
 import type { ProxyServer } from './proxy-routes.ts';
@@ -58,7 +58,7 @@ export class ProxyMachine implements ProxyServer {
       nodes: this.#nodes,
       log,
       inheritsListener: acceptQueued !== undefined,
-      localToken: this.isCompromised ? undefined : () => ROOT_SECRET,
+      localToken: this.isCompromised ? undefined : () => rootSecret,
     };
     RedisProxy.start(this.#platformOf(incarnation), settings, RedisPort.unbound).then(
       (proxy) => {

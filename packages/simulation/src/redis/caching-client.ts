@@ -4,13 +4,13 @@ import type { World } from '../world/world.ts';
 import type { Resp, RespClient } from './resp-client.ts';
 import { connectRedis, type RedisServer } from './simulated-socket.ts';
 
-export const cachedPrefix = 'cached:';
+export const CACHED_PREFIX = 'cached:';
 /** No other workload uses this database, so it can be flushed. */
-export const cachedDatabase = '1';
+export const CACHED_DATABASE = '1';
 
-const modes = [[], [], ['OPTIN'], ['OPTOUT'], ['NOLOOP'], ['BCAST', 'PREFIX', cachedPrefix], ['BCAST', 'NOLOOP']];
+const modes = [[], [], ['OPTIN'], ['OPTOUT'], ['NOLOOP'], ['BCAST', 'PREFIX', CACHED_PREFIX], ['BCAST', 'NOLOOP']];
 /** A script that reads a key without declaring it. */
-const script = "return redis.call('get', ARGV[1])";
+const SCRIPT = "return redis.call('get', ARGV[1])";
 
 export interface CacheEntry {
   readonly value: string | null;
@@ -48,7 +48,7 @@ export class CachingClient {
   async start(): Promise<boolean> {
     const commands = [
       ['HELLO', '3'],
-      ['SELECT', cachedDatabase],
+      ['SELECT', CACHED_DATABASE],
       ['CLIENT', 'TRACKING', 'ON', ...this.mode],
     ];
     const replies = await Promise.all(commands.map((command) => this.#client.send(...command)));
@@ -63,7 +63,7 @@ export class CachingClient {
     if (mode === 'behind a write') void client.send('INCR', 'uncached');
     if (this.mode.includes('OPTIN')) void client.send('CLIENT', 'CACHING', 'YES');
     if (mode === 'multi') for (const command of [['MULTI'], ['PTTL', key], ['GET', key]]) void client.send(...command);
-    const last = { multi: ['EXEC'], script: ['EVAL', script, '0', key], mget: ['MGET', 'absent', key] }[mode] ?? [
+    const last = { multi: ['EXEC'], script: ['EVAL', SCRIPT, '0', key], mget: ['MGET', 'absent', key] }[mode] ?? [
       'GET',
       key,
     ];

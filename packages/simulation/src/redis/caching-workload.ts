@@ -4,22 +4,22 @@ import { Violation } from '../invariants/violation.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { CachingClient, cachedDatabase, cachedPrefix } from './caching-client.ts';
+import { CACHED_DATABASE, CACHED_PREFIX, CachingClient } from './caching-client.ts';
 import { ReconnectingClient } from './reconnecting-client.ts';
 import type { RedisTarget } from './simulated-target.ts';
 import { simulatedTarget, withRequester } from './simulated-target.ts';
 
-const readers = 4;
-const writers = 2;
+const READERS = 4;
+const WRITERS = 2;
 /** Each key is contended for this long. Most are then left alone, so that no later write hides a lost invalidation. */
-const generationMs = 400;
-const keysPerGeneration = 4;
-const auditIntervalMs = 200;
+const GENERATION_MS = 400;
+const KEYS_PER_GENERATION = 4;
+const AUDIT_INTERVAL_MS = 200;
 /** The documented bound on staleness is the sum of these two times. */
-const lagMs = 2_750;
-const holdMs = 250;
+const LAG_MS = 2_750;
+const HOLD_MS = 250;
 
-const idOf = (key: string): string => `\u0010${cachedDatabase}:${key}`;
+const idOf = (key: string): string => `\u0010${CACHED_DATABASE}:${key}`;
 
 /** Clients with caches read keys while they change. No cached value may stay stale beyond the bound. */
 export class CachingWorkload implements Scenario {
@@ -40,27 +40,27 @@ export class CachingWorkload implements Scenario {
     const target = simulatedTarget(world, machines, random);
     const connect: RedisTarget['connect'] = () => {
       const client = target.connect();
-      void client.send('SELECT', cachedDatabase);
+      void client.send('SELECT', CACHED_DATABASE);
       return client;
     };
     this.#target = { ...target, connect };
     // A drifting clock runs at half speed at worst.
     const slowdown = faults.has('clock-drift') ? 2 : 1;
     const busyMs = 2 * (stallMsMax + turnMsMax + yieldMsMax);
-    this.#boundMs = slowdown * ((thresholds['redis.changeLagMs'] ?? lagMs) + holdMs) + busyMs;
+    this.#boundMs = slowdown * ((thresholds['redis.changeLagMs'] ?? LAG_MS) + HOLD_MS) + busyMs;
   }
 
   async run(): Promise<void> {
     const auditor = new ReconnectingClient(this.#world, this.#target);
     await Promise.all([
-      ...Array.from({ length: readers }, () => this.#runReader()),
-      ...Array.from({ length: writers }, () => this.#runWriter()),
+      ...Array.from({ length: READERS }, () => this.#runReader()),
+      ...Array.from({ length: WRITERS }, () => this.#runWriter()),
       this.#repeat(
-        () => this.#target.sleep(auditIntervalMs),
+        () => this.#target.sleep(AUDIT_INTERVAL_MS),
         () => this.#audit(auditor),
       ),
       this.#repeat(
-        () => this.#target.sleep(auditIntervalMs),
+        () => this.#target.sleep(AUDIT_INTERVAL_MS),
         async () => this.#check(),
       ),
     ]);
@@ -83,8 +83,8 @@ export class CachingWorkload implements Scenario {
 
   #key(): string {
     const random = this.#random;
-    const generation = Math.floor(this.#target.nowMs() / generationMs) - (random.chance(0.2) ? random.below(8) : 0);
-    return `${cachedPrefix}${generation}:${random.below(keysPerGeneration)}`;
+    const generation = Math.floor(this.#target.nowMs() / GENERATION_MS) - (random.chance(0.2) ? random.below(8) : 0);
+    return `${CACHED_PREFIX}${generation}:${random.below(KEYS_PER_GENERATION)}`;
   }
 
   #runReader(): Promise<void> {

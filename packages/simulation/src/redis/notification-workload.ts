@@ -17,7 +17,7 @@ const KEYSPACE = '__keyspace@0__:';
 const NOTIFIED_WITHIN_MS = 20_000;
 /** Longer than a proxy's request for changes, and shorter than its grace period for tokens. */
 const OUTAGE_MS = 8_000;
-const invariant = 'notifications match changes';
+const INVARIANT = 'notifications match changes';
 
 interface Subscription {
   readonly client: RespClient;
@@ -81,7 +81,7 @@ export class NotificationWorkload implements Scenario {
     for (const subscription of this.#subscriptions) {
       for (let missing = this.#check(subscription); missing !== undefined; missing = this.#check(subscription)) {
         if (this.#target.nowMs() > untilMs)
-          throw new Violation(invariant, `a subscriber at ${subscription.who} never hears of ${missing}`);
+          throw new Violation(INVARIANT, `a subscriber at ${subscription.who} never hears of ${missing}`);
         await this.#target.sleep(100);
       }
       subscription.client.end();
@@ -167,7 +167,7 @@ export class NotificationWorkload implements Scenario {
     for (const notice of notices) {
       const expected = changes[next++]?.notice;
       if (notice !== expected)
-        throw new Violation(invariant, `a subscriber at ${who} hears of ${notice}; expected ${expected}`);
+        throw new Violation(INVARIANT, `a subscriber at ${who} hears of ${notice}; expected ${expected}`);
     }
     if (client.isClosed || client.hasEnded) return undefined;
     const unreported = this.#world.model.events

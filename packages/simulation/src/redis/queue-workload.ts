@@ -8,9 +8,9 @@ import { isUnknownOutcome, type Resp, type RespClient } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
 
-const handovers = 3;
+const HANDOVERS = 3;
 /** The deadline for waking blocked clients, counted from the end of the faults. */
-const wakeWithinMs = 30_000;
+const WAKE_WITHIN_MS = 30_000;
 
 /** Pairs each blocking pop with the push command that makes it return ascending numbers. */
 const forms = [
@@ -52,7 +52,7 @@ export class QueueWorkload implements Scenario {
     const repeat = async (): Promise<void> => {
       for (await this.#target.pause(); !this.#isOver; await this.#target.pause()) await this.#handOver();
     };
-    await Promise.all(Array.from({ length: handovers }, repeat));
+    await Promise.all(Array.from({ length: HANDOVERS }, repeat));
   }
 
   stop(): void {
@@ -161,7 +161,7 @@ export class QueueWorkload implements Scenario {
   }
 
   async #untilWoken<T>(replies: Promise<T>, where: string): Promise<T> {
-    while (this.#target.nowMs() < this.#stoppedAtMs + wakeWithinMs) {
+    while (this.#target.nowMs() < this.#stoppedAtMs + WAKE_WITHIN_MS) {
       const result = await Promise.race([replies, this.#target.sleep(1_000)]);
       if (result !== undefined) return result;
     }

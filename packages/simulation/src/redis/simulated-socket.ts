@@ -4,7 +4,7 @@ import type { RedisPort } from '@holdfast/redis';
 import type { Incarnation } from '../cluster/incarnation.ts';
 import { RespClient } from './resp-client.ts';
 
-const latencyMs = 0.1;
+const LATENCY_MS = 0.1;
 
 /** The machine of a node or of a proxy. */
 export interface RedisServer {
@@ -28,13 +28,13 @@ export function connectRedis(machine: RedisServer): RespClient {
   };
   const send = (text: string): void => {
     inbound += text;
-    incarnation?.after(latencyMs, deliver);
+    incarnation?.after(LATENCY_MS, deliver);
   };
   const end = (): void => {
     deliver();
     if (!client.isClosed) socket.emit('end');
   };
-  const client = new RespClient(send, () => incarnation?.after(latencyMs, end));
+  const client = new RespClient(send, () => incarnation?.after(LATENCY_MS, end));
   const close = (isOrderly: boolean): void => {
     client.onClose(isOrderly);
     incarnation?.after(0, () => socket.emit('close'));

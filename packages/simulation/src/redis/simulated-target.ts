@@ -1,17 +1,17 @@
 import { Requester, rootPrincipal } from '@holdfast/frontend';
 import { RequestError } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
-import { ROOT_SECRET } from '../cluster/platform.ts';
+import { rootSecret } from '../cluster/platform.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import type { RespClient } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
 
 /** All clients send at the start of a period, so that few commands make many races. */
-const periodMsMin = 400;
+const PERIOD_MS_MIN = 400;
 /** Workloads that run together share this many periods. */
-const sharedPeriods = 8;
-const spreadMs = 8;
+const SHARED_PERIODS = 8;
+const SPREAD_MS = 8;
 
 export interface RedisTarget {
   nowMs(): number;
@@ -27,16 +27,18 @@ export function simulatedTarget(
   machines: readonly Machine[],
   random: Random,
 ): RedisTarget {
-  const periodMs = Math.max(periodMsMin, profile.companions.length > 0 ? profile.faultMs / sharedPeriods : 0);
+  const periodMs = Math.max(PERIOD_MS_MIN, profile.companions.length > 0 ? profile.faultMs / SHARED_PERIODS : 0);
   return {
     nowMs: () => scheduler.nowMs,
     sleep: (durationMs) => scheduler.sleep(durationMs),
     pause: () =>
-      scheduler.sleep((random.chance(0.3) ? 0 : periodMs - (scheduler.nowMs % periodMs)) + random.between(0, spreadMs)),
+      scheduler.sleep(
+        (random.chance(0.3) ? 0 : periodMs - (scheduler.nowMs % periodMs)) + random.between(0, SPREAD_MS),
+      ),
     connect() {
       const client = connectRedis(proxies.route(random.pick(machines)));
       // A local client needs no password.
-      if (random.chance(0.3)) void client.send('AUTH', ROOT_SECRET.toString());
+      if (random.chance(0.3)) void client.send('AUTH', rootSecret.toString());
       return client;
     },
   };

@@ -23,7 +23,7 @@ const P99_MS = 100;
 const HAND_OVERS_MAX = 3;
 const HAND_OVER_WINDOW_MS = 300_000;
 /** Requests a second. Writes decide what a seed costs, so there are few where no latency is checked. */
-const RATES = { checked: 16, unchecked: 4 };
+const rates = { checked: 16, unchecked: 4 };
 /** After this time, the nodes have forgotten a member's earlier, lower latency. */
 const SETTLED_MS = 70_000;
 const POLL_MS = 100;
@@ -37,10 +37,10 @@ export const slowPhases: Readonly<
     const { nemesis } = world.random;
     const first = nemesis.chance(0.6) ? leaderOf(target) : followerOf(target);
     const clients = new TimedClients(world, first);
-    const healthy = await clients.run(3_000, RATES.checked);
+    const healthy = await clients.run(3_000, rates.checked);
     await checkRecovery(target, first, clients, healthy);
     if (nemesis.chance(0.5)) {
-      await clients.run(nemesis.between(5_000, nemesis.pick([8_000, 30_000])), RATES.unchecked);
+      await clients.run(nemesis.between(5_000, nemesis.pick([8_000, 30_000])), rates.unchecked);
       const used = installed(target).find(({ address, hostAddress }) =>
         [address, hostAddress].includes(clients.address),
       );
@@ -54,7 +54,7 @@ export const slowPhases: Readonly<
     const { world } = target;
     const { nemesis } = world.random;
     const clients = new TimedClients(world, nemesis.pick(installed(target)));
-    await clients.run(2_000, RATES.unchecked);
+    await clients.run(2_000, rates.unchecked);
     const cases: [Machine[], Slowness][] = [
       [installed(target), throttledDisk(world, nemesis.between(25, 300))],
       [[leaderOf(target)], shortOfCpu(world, nemesis.between(0.6, 0.9), 'busy')],
@@ -63,9 +63,9 @@ export const slowPhases: Readonly<
     for (const [machines, slowness] of cases) {
       const term = termOf(target);
       const ends = machines.map((machine) => slowDown(world, machine, slowness));
-      await clients.run(nemesis.between(6_000, RECOVERY_MS), RATES.unchecked);
+      await clients.run(nemesis.between(6_000, RECOVERY_MS), rates.unchecked);
       for (const end of ends) end();
-      await clients.run(4_000, RATES.unchecked);
+      await clients.run(4_000, rates.unchecked);
       checkTerms(termOf(target) - term, 0, `${slowness.description} on ${machines.map(({ who }) => who)}`);
     }
     if (nemesis.chance(0.3)) await checkDistantLeader(target, clients);
@@ -78,9 +78,9 @@ export const slowPhases: Readonly<
     const { scheduler, random } = world;
     const slowness = random.nemesis.pick(slowHosts(world));
     const clients = new TimedClients(world, followerOf(target));
-    await clients.run(2_000, RATES.unchecked);
+    await clients.run(2_000, rates.unchecked);
     const durationMs = random.nemesis.chance(0.1) ? 1.2 * HAND_OVER_WINDOW_MS : 50_000;
-    const load = clients.run(durationMs, RATES.unchecked / 2);
+    const load = clients.run(durationMs, rates.unchecked / 2);
     let slow = leaderOf(target);
     let end = slowDown(world, slow, slowness);
     const terms: number[] = [];
@@ -119,11 +119,11 @@ async function checkRecovery(
   const fault = `${slowness.description} on the ${isLeader ? 'leader' : 'follower'} ${machine.who}`;
   const term = termOf(target);
   const end = slowDown(world, machine, slowness);
-  const early = clients.run(RECOVERY_MS, RATES.checked / 2);
+  const early = clients.run(RECOVERY_MS, rates.checked / 2);
   await world.scheduler.sleep(RECOVERY_MS);
-  const late = await clients.run(3_000, RATES.checked);
+  const late = await clients.run(3_000, rates.checked);
   // A node that has lost its clients must not seem cured, and get them back.
-  if (nemesis.chance(0.2)) late.push(...(await clients.run(nemesis.between(20_000, 70_000), RATES.unchecked)));
+  if (nemesis.chance(0.2)) late.push(...(await clients.run(nemesis.between(20_000, 70_000), rates.unchecked)));
   await early;
   checkLatency(late, healthy, fault);
   checkTerms(termOf(target) - term, isLeader ? HAND_OVERS_MAX : 0, fault);
@@ -140,7 +140,7 @@ async function checkDistantLeader(target: Target, clients: TimedClients): Promis
   await world.scheduler.sleep(SETTLED_MS);
   await operator.request(leaderOf(target), { type: 'step-down', to: machine.member?.nodeId ?? 0 });
   const term = termOf(target);
-  await clients.run(RECOVERY_MS, RATES.unchecked);
+  await clients.run(RECOVERY_MS, rates.unchecked);
   checkTerms(termOf(target) - term, 0, `${slowness.description} on the leader ${machine.who}`);
   end();
 }

@@ -1,5 +1,5 @@
 /** State other than sessions, which is written before the first fault and must outlast every phase of a run. */
-import { formatToken, type Request, tokenSecretBytes, verifierOf } from '@holdfast/protocol';
+import { formatToken, type Request, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
 import { Violation } from '../invariants/violation.ts';
 import { matches, show } from '../model/compare.ts';
@@ -20,7 +20,7 @@ export async function writeAdminState(world: World, cluster: Cluster): Promise<(
     return (await client.call(request, undefined, requestId).finally(() => client.close())).ok;
   };
   const creation = (name: string): Request => {
-    const verifier = verifierOf(Buffer.from(formatToken(name, random.bytes(tokenSecretBytes))));
+    const verifier = verifierOf(Buffer.from(formatToken(name, random.bytes(TOKEN_SECRET_BYTES))));
     return { type: 'create-token', name, role: 'read', ...scope, validMs: null, ...verifier };
   };
   const revoked = creation('revoked');

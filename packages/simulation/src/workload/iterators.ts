@@ -12,12 +12,12 @@ import type { World } from '../world/world.ts';
 import { ClientProcess, outcomeOf } from './native-client.ts';
 import type { Scenario } from './scenario.ts';
 
-const prefix = 'iterated:';
-const user = 'iris';
+const PREFIX = 'iterated:';
+const USER = 'iris';
 const KEYS = 12;
 /** The deadline for watches to catch up, counted after the faults have ended. */
 const DELIVERY_MS = 20_000;
-const invariant = 'iterations omit nothing';
+const INVARIANT = 'iterations omit nothing';
 
 /** Calls that span many requests, so that faults and other writes come between their steps: watches, scans and bulk deletions. */
 export class Iterators implements Scenario {
@@ -44,7 +44,7 @@ export class Iterators implements Scenario {
     // A node that admits only one or two watches would never get to the others.
     const hasWatches = !('replica.waitingWatchesMax' in this.#world.profile.thresholds);
     // Watches last until the final checks. A violation fails the run as an unhandled rejection.
-    for (const filter of [{}, this.#random.pick([{ prefix }, { user }, { user: 'ann' }])])
+    for (const filter of [{}, this.#random.pick([{ prefix: PREFIX }, { user: USER }, { user: 'ann' }])])
       if (hasWatches) void repeat((client) => this.#watch(client, filter));
     await Promise.all([
       repeat((client) => Promise.all(Array.from({ length: KEYS / 2 }, () => outcomeOf(this.#store(client))))),
@@ -73,7 +73,7 @@ export class Iterators implements Scenario {
   }
 
   #store(client: NativeClient): Promise<unknown> {
-    return client.store(`${prefix}${this.#random.below(KEYS)}`, { at: this.#target.nowMs() }, { user });
+    return client.store(`${PREFIX}${this.#random.below(KEYS)}`, { at: this.#target.nowMs() }, { user: USER });
   }
 
   /** Consumes a watch, sometimes slowly, and sometimes reopens it from the cursor of the last event. */
@@ -106,7 +106,7 @@ export class Iterators implements Scenario {
   }
 
   async #list(client: NativeClient): Promise<void> {
-    const filter = this.#random.pick([{ prefix }, { user }]);
+    const filter = this.#random.pick([{ prefix: PREFIX }, { user: USER }]);
     const endWindow = beginWindow(this.#world);
     const items: ListItem[] = [];
     for await (const item of client.listAll(filter, { pageSize: 2 })) {
@@ -118,10 +118,16 @@ export class Iterators implements Scenario {
 
   /** Another client keeps saving the sessions meanwhile, which must not keep them alive. */
   async #delete(client: NativeClient): Promise<void> {
-    const filter = this.#random.pick([{ prefix }, { prefix }, { user }, { user, prefix }, null]);
+    const filter = this.#random.pick([
+      { prefix: PREFIX },
+      { prefix: PREFIX },
+      { user: USER },
+      { user: USER, prefix: PREFIX },
+      null,
+    ]);
     const endWindow = beginWindow(this.#world);
-    await (filter === null ? client.deleteByUser(user) : client.deleteMatching(filter));
-    this.#checkNoneOmitted(`a deletion of ${show(filter ?? user)}`, [], endWindow());
+    await (filter === null ? client.deleteByUser(USER) : client.deleteMatching(filter));
+    this.#checkNoneOmitted(`a deletion of ${show(filter ?? USER)}`, [], endWindow());
   }
 
   /** A cursor is often passed to another node or proxy. */
@@ -135,7 +141,7 @@ export class Iterators implements Scenario {
       if (this.#isOver) return;
       if (this.#random.chance(0.2)) redis = new ReconnectingClient(this.#world, this.#target);
       const outcome = await redis.send(
-        isKeys ? ['KEYS', `${prefix}*`] : ['SCAN', cursor ?? '0', 'MATCH', `${prefix}*`, 'COUNT', count],
+        isKeys ? ['KEYS', `${PREFIX}*`] : ['SCAN', cursor ?? '0', 'MATCH', `${PREFIX}*`, 'COUNT', count],
       );
       if (typeof outcome !== 'string' && Array.isArray(outcome.reply)) {
         cursor = isKeys ? '0' : String(outcome.reply[0]);
@@ -153,9 +159,9 @@ export class Iterators implements Scenario {
     const [before, after] = [model.history.at(from), model.history.at(to)];
     counts.iterations += 1;
     for (const id of before.ids()) {
-      const created = id.startsWith(prefix) ? before.get(id)?.createdRevision : undefined;
+      const created = id.startsWith(PREFIX) ? before.get(id)?.createdRevision : undefined;
       if (created !== undefined && created === after.get(id)?.createdRevision && !found.includes(id))
-        throw new Violation(invariant, `${call} omits ${id}`);
+        throw new Violation(INVARIANT, `${call} omits ${id}`);
     }
   }
 }

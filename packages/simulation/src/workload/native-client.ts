@@ -6,7 +6,7 @@ import { type Host, TransportError } from '@holdfast/transport';
 import { Incarnation } from '../cluster/incarnation.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { WALL_START_MS } from '../cluster/machine-clock.ts';
-import { ROOT_SECRET } from '../cluster/platform.ts';
+import { rootSecret } from '../cluster/platform.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
@@ -50,7 +50,7 @@ export class ClientProcess {
   constructor(
     world: World,
     machines: readonly Machine[],
-    token: Uint8Array | string = ROOT_SECRET,
+    token: Uint8Array | string = rootSecret,
     inFlightMax = 1_024,
     isPinned = machines.length === 1,
   ) {

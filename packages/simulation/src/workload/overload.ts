@@ -13,11 +13,11 @@ import { ClientProcess } from './native-client.ts';
 import type { Scenario } from './scenario.ts';
 import { WorkloadClient } from './workload-client.ts';
 
-const prefix = 'overload:';
-const invariant = 'refused requests have no effect';
-const writesPerWave = 80;
-const redisConnections = 3;
-const slowScript = "for i = 1, 20000 do end return redis.call('incr', KEYS[1])";
+const PREFIX = 'overload:';
+const INVARIANT = 'refused requests have no effect';
+const WRITES_PER_WAVE = 80;
+const REDIS_CONNECTIONS = 3;
+const SLOW_SCRIPT = "for i = 1, 20000 do end return redis.call('incr', KEYS[1])";
 
 /** The increments of one connection. */
 interface Counter {
@@ -45,7 +45,7 @@ export class Overload implements Scenario {
     this.#machines = machines;
     this.#random = random;
     this.#target = simulatedTarget(world, machines, random);
-    this.#prefix = `${prefix}${Math.floor(world.scheduler.nowMs)}:`;
+    this.#prefix = `${PREFIX}${Math.floor(world.scheduler.nowMs)}:`;
   }
 
   async run(): Promise<void> {
@@ -57,7 +57,7 @@ export class Overload implements Scenario {
         this.#nativeWave(random.chance(0.5) ? machines : this.#machines, inFlightMax);
       const redis = (): Promise<void>[] => {
         const target = simulatedTarget(this.#world, machines, random);
-        return Array.from({ length: redisConnections }, () => this.#redisWave(target));
+        return Array.from({ length: REDIS_CONNECTIONS }, () => this.#redisWave(target));
       };
       await Promise.all(random.chance(0.6) ? [native(random.pick([1, 2, 8])), native(1_024)] : redis());
       await this.#world.scheduler.sleep(random.between(0, 1_000));
@@ -71,7 +71,7 @@ export class Overload implements Scenario {
   async readAll(): Promise<void> {
     const found = await this.#listSessions();
     for (const [id, reason] of this.#refused) {
-      if (found.has(id)) throw new Violation(invariant, `${id} exists, but its write was refused: ${reason}`);
+      if (found.has(id)) throw new Violation(INVARIANT, `${id} exists, but its write was refused: ${reason}`);
     }
     for (const id of this.#stored) {
       if (!found.has(id)) throw new Violation('acknowledged writes last', `${id} was stored, and does not exist`);
@@ -80,7 +80,7 @@ export class Overload implements Scenario {
     for (const { key, acknowledged, unknown } of this.#counters) {
       const value = Number(await redis.read('GET', key));
       if (value >= acknowledged && value <= acknowledged + unknown) continue;
-      throw new Violation(invariant, `${key} is ${value} after ${acknowledged} increments and ${unknown} unknown ones`);
+      throw new Violation(INVARIANT, `${key} is ${value} after ${acknowledged} increments and ${unknown} unknown ones`);
     }
   }
 
@@ -105,7 +105,7 @@ export class Overload implements Scenario {
     const intervalMs = this.#random.pick([1, 2, 4]);
     const sent: Promise<void>[] = [];
     let failure: { readonly error: unknown } | undefined;
-    while (sent.length < writesPerWave && !this.#isOver) {
+    while (sent.length < WRITES_PER_WAVE && !this.#isOver) {
       counts.operations += 1;
       sent.push(
         send().catch((error) => {
@@ -121,7 +121,7 @@ export class Overload implements Scenario {
   async #nativeWave(machines: readonly Machine[], inFlightMax: number): Promise<void> {
     const client = new ClientProcess(this.#world, machines, undefined, inFlightMax);
     const timeoutMs = this.#random.pick([30, 100, 100, 300, 1_000]);
-    await client.call({ type: 'get', id: prefix, stale: false }, 1_000);
+    await client.call({ type: 'get', id: PREFIX, stale: false }, 1_000);
     await this.#wave(async () => {
       const id = `${this.#prefix}${this.#writes++}`;
       const outcome = await client.call(storeCommand(id, encodeValue(0), {}), timeoutMs);
@@ -138,7 +138,7 @@ export class Overload implements Scenario {
     const counter = { key: `${this.#prefix}counter:${this.#counters.length}`, acknowledged: 0, unknown: 0 };
     this.#counters.push(counter);
     const connection = target.connect();
-    const command = this.#random.chance(0.15) ? ['EVAL', slowScript, '1', counter.key] : ['INCR', counter.key];
+    const command = this.#random.chance(0.15) ? ['EVAL', SLOW_SCRIPT, '1', counter.key] : ['INCR', counter.key];
     await this.#wave(async () => this.#check(counter, await connection.send(...command)));
   }
 
@@ -146,7 +146,7 @@ export class Overload implements Scenario {
     if (reply instanceof Error && isRefusal(reply)) return;
     if (typeof reply !== 'number') counter.unknown += 1;
     else if (reply !== ++counter.acknowledged) {
-      throw new Violation(invariant, `increment ${counter.acknowledged} of ${counter.key} returned ${reply}`);
+      throw new Violation(INVARIANT, `increment ${counter.acknowledged} of ${counter.key} returned ${reply}`);
     }
   }
 }

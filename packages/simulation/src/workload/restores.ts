@@ -23,7 +23,7 @@ const PAUSE_MS_MAX = 150;
 /** A command that is still running this long after the faults have ended is killed. It may wait for an abandoned restore. */
 const FINISH_MS = 10_000;
 /** If these thresholds are lowered, the cluster may abandon a backup or restore that is merely slow. */
-const IMPATIENT = ['sessions.restoreIdleMs', 'sessions.restoreAbandonedMs', 'replica.backupIdleMs'];
+const impatient = ['sessions.restoreIdleMs', 'sessions.restoreAbandonedMs', 'replica.backupIdleMs'];
 const RECORD_BOUND = 'sessions.missedDeletionBytes';
 
 export class RestoreWorkload implements Scenario {
@@ -112,7 +112,7 @@ export class RestoreWorkload implements Scenario {
     trace.line('operator', () => `restores ${parts.length} links: ${JSON.stringify({ ...restore, ...point })}`);
 
     // Otherwise an abandoned restore would block all others until the run ends.
-    const mayDie = IMPATIENT.slice(0, 2).some((name) => name in profile.thresholds);
+    const mayDie = impatient.slice(0, 2).some((name) => name in profile.thresholds);
     const command = this.#start(this.#machines, mayDie && random.chance(0.3));
     const onRegistered = (): void => {
       restore.registration ??= model.history.position;
@@ -208,7 +208,7 @@ export class RestoreWorkload implements Scenario {
     if (isRetryable(failure) || ['OUTCOME_UNKNOWN', 'BACKUP_GAP'].includes(failure.code)) return true;
     if (failure.code === 'CORRUPT' || failure.code === 'INTERNAL') return false;
     if (message.includes('cannot record them all')) return RECORD_BOUND in profile.thresholds;
-    const isImpatient = IMPATIENT.some((name) => name in profile.thresholds) || isTimeInDoubt;
+    const isImpatient = impatient.some((name) => name in profile.thresholds) || isTimeInDoubt;
     // A recovery skips past the revision that an unfinished restore has reserved.
     if (/restore is not open|has dropped this restore/.test(message))
       return isImpatient || counts.losslessRecoveries > 0;

@@ -1,6 +1,6 @@
 import { isRequestError } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
-import { ROOT_SECRET } from '../cluster/platform.ts';
+import { rootSecret } from '../cluster/platform.ts';
 import { Violation } from '../invariants/violation.ts';
 import { connectRedis } from '../redis/simulated-socket.ts';
 import { withRequester } from '../redis/simulated-target.ts';
@@ -27,13 +27,13 @@ export async function rotateRootSecret({ scheduler }: World, machine: Machine, r
       throw error;
     }
   };
-  if (!(await inProcess(() => serving.setRootSecrets(ROOT_SECRET, Buffer.from(secret))))) return;
+  if (!(await inProcess(() => serving.setRootSecrets(rootSecret, Buffer.from(secret))))) return;
   const client = connectRedis(machine);
   const reply = await client.send('AUTH', secret);
   if (machine.incarnation === incarnation && reply instanceof Error && reply.message.startsWith('WRONGPASS'))
     throw new Violation('valid tokens are accepted', `${machine.who} refuses its next root secret`);
   const withdraw = (): Promise<void> => {
-    serving.setRootSecrets(ROOT_SECRET);
+    serving.setRootSecrets(rootSecret);
     return incarnation.sleep(CLOSED_WITHIN_MS);
   };
   if (!(await inProcess(withdraw)) || reply !== 'OK') return;

@@ -4,8 +4,8 @@ import {
   formatToken,
   incrementCommand,
   isTokenExpired,
+  TOKEN_SECRET_BYTES,
   type TokenInfo,
-  tokenSecretBytes,
   verifierOf,
 } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
@@ -113,7 +113,7 @@ export class TokenWorkload implements Scenario {
     const { scheduler, counts } = this.#world;
     const random = this.#random;
     while (this.#isIssuingPaused && !this.#isOver) await scheduler.sleep(RETRY_MS);
-    const text = formatToken(name, random.bytes(tokenSecretBytes));
+    const text = formatToken(name, random.bytes(TOKEN_SECRET_BYTES));
     const validMs = random.chance(0.25) ? 500 + random.below(USE_MS_MAX) : null;
     const rights = { name, role: 'app', prefix: `${name}/`, db: null, validMs } as const;
     const created = await admin.submit({ type: 'create-token', ...rights, ...verifierOf(Buffer.from(text)) });
@@ -260,7 +260,7 @@ export class TokenWorkload implements Scenario {
   async #tryWrongPasswords(name: string, proxy: ProxyServer): Promise<void> {
     const attempt = async (): Promise<void> => {
       const client = connectRedis(proxy);
-      const reply = await client.send('AUTH', formatToken(name, this.#random.bytes(tokenSecretBytes)));
+      const reply = await client.send('AUTH', formatToken(name, this.#random.bytes(TOKEN_SECRET_BYTES)));
       client.end();
       if (reply === 'OK') throw new Violation('wrong passwords are refused', `${proxy.who} accepts one for ${name}`);
     };

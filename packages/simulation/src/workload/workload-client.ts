@@ -12,7 +12,7 @@ import type { Machine } from '../cluster/machine.ts';
 import type { World } from '../world/world.ts';
 import { ClientProcess, type Outcome } from './native-client.ts';
 
-const TIMEOUTS_MS = [10, 100, 300, 1_000, 1_000, 3_000];
+const timeoutsMs = [10, 100, 300, 1_000, 1_000, 3_000];
 /** How often a write with an unknown outcome is repeated by its request ID. */
 const REPEATS_MAX = 2;
 const PAUSE_MS_MAX = 150;
@@ -111,6 +111,6 @@ export class WorkloadClient {
     const restartChance = RESTART_CHANCE / (this.#world.profile.faults.has('drain') ? 10 : 1);
     if (this.#machines.length > 1 && this.#process?.isIdle && random.clients.chance(restartChance)) this.close();
     this.#process ??= new ClientProcess(this.#world, this.#machines);
-    return this.#process.call(request, random.clients.pick(TIMEOUTS_MS), requestId);
+    return this.#process.call(request, random.clients.pick(timeoutsMs), requestId);
   }
 }

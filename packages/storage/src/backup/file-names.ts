@@ -1,10 +1,10 @@
 /** File names in a backup directory. Each full or incremental part has a numbered data file and manifest. */
 import { damaged } from './manifest.ts';
 
-const MANIFEST_NAME = /^\d{4,}\.manifest$/;
+const manifestNamePattern = /^\d{4,}\.manifest$/;
 const partNamePattern = /^(\d{4,})\.(data|data\.partial|manifest|manifest\.new)$/;
 /** The lock held by the process that adds a part. */
-const LOCK_NAME = /^lock$/;
+const lockNamePattern = /^lock$/;
 
 /** Files that belong to no complete part. */
 export interface RemainingFiles {
@@ -24,7 +24,7 @@ export function dataName(number: number): string {
 
 /** The manifest names, sorted by part number. */
 export function manifestsOf(names: readonly string[]): readonly string[] {
-  return names.filter((name) => MANIFEST_NAME.test(name)).sort((a, b) => numberOf(a) - numberOf(b));
+  return names.filter((name) => manifestNamePattern.test(name)).sort((a, b) => numberOf(a) - numberOf(b));
 }
 
 /**
@@ -34,7 +34,7 @@ export function manifestsOf(names: readonly string[]): readonly string[] {
 export function remainingFiles(directory: string, names: readonly string[], parts: number): RemainingFiles {
   const named = new Set<string>();
   for (let number = 1; number <= parts; number += 1) named.add(manifestName(number)).add(dataName(number));
-  const rest = names.filter((name) => !named.has(name) && !LOCK_NAME.test(name)).sort();
+  const rest = names.filter((name) => !named.has(name) && !lockNamePattern.test(name)).sort();
   const later = rest.find((name) => numberOf(name) > parts + 1);
   if (later !== undefined) {
     throw damaged(`${directory}/${manifestName(parts + 1)}`, `the file is missing, but the later file ${later} exists`);

@@ -7,7 +7,7 @@ import type { Keyring } from '../envelope/keyring.ts';
 import { StorageError } from '../errors.ts';
 
 const FORMAT_VERSION = 1;
-const HEAD = /^holdfast backup (\d{1,6}) ([0-9a-f]{64}) ([0-9a-f]{32}|-)$/;
+const headPattern = /^holdfast backup (\d{1,6}) ([0-9a-f]{64}) ([0-9a-f]{32}|-)$/;
 export const MANIFEST_BYTES_MAX = 65_536;
 
 const backupKinds = ['full', 'incremental'] as const;
@@ -51,7 +51,7 @@ export interface ReadManifest {
 }
 
 const encoder = new TextEncoder();
-const NOTHING: readonly Uint8Array[] = [];
+const nothing: readonly Uint8Array[] = [];
 
 export function encodeManifest(
   part: BackupPart,
@@ -68,7 +68,7 @@ export function encodeManifest(
 export function decodeManifest(bytes: Uint8Array, keyring: Keyring | undefined, file: string): ReadManifest {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
   const end = text.indexOf('\n');
-  const head = HEAD.exec(text.slice(0, Math.max(end, 0)));
+  const head = headPattern.exec(text.slice(0, Math.max(end, 0)));
   const json = Buffer.from(text.slice(end + 1), 'latin1').toString('utf8');
   if (head === null) throw damaged(file, 'invalid manifest header');
   const version = Number(head[1]);
@@ -100,7 +100,7 @@ function authTagOf(
   }
   if (keyring === undefined) throw new StorageError({ code: 'KEY_MISSING', file, keyId, givenKeyIds: [] });
   const cipher = keyring.key(keyId, file).sealer(Buffer.from(salt, 'hex'), `backup manifest of ${clusterId}`);
-  const [tag = new Uint8Array(0)] = cipher.seal(0, encoder.encode(json), NOTHING);
+  const [tag = new Uint8Array(0)] = cipher.seal(0, encoder.encode(json), nothing);
   return Buffer.from(tag).toString('hex');
 }
 

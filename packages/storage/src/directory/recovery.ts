@@ -15,7 +15,7 @@ import { readWholeFile, replaceWholeFile } from './whole-file.ts';
 
 const JOURNAL = 'recovery.json';
 const DAMAGED_HINT = 'nothing was deleted: the old files are in this directory, or in its before-recovery directory';
-const DATA = [
+const data = [
   'log',
   'engine',
   'engine.damaged',
@@ -81,7 +81,7 @@ async function archive(disk: Disk, directory: string, target: string): Promise<v
 
 async function moveData(disk: Disk, from: string, to: string): Promise<void> {
   const present = await disk.list(from);
-  for (const name of DATA) if (present.includes(name)) await disk.rename(`${from}/${name}`, `${to}/${name}`);
+  for (const name of data) if (present.includes(name)) await disk.rename(`${from}/${name}`, `${to}/${name}`);
   await disk.syncDirectory(to);
   if (present.length > 0) await disk.syncDirectory(from);
 }

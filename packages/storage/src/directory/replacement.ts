@@ -17,7 +17,7 @@ import { readWholeFile, replaceWholeFile } from './whole-file.ts';
 const FILE = 'replacement.json';
 const START_OVER_HINT = 'move the data directory aside, then start with an empty one and --join';
 /** The files to move aside. `node.json` is copied instead, so that the directory always has an identity. */
-const DATA = [
+const data = [
   'log',
   'engine',
   'engine.damaged',
@@ -83,7 +83,7 @@ export async function completeReplacement(
     const old = await readWholeFile(disk, `${directory}/${NODE_FILE}`);
     if (old !== undefined) await replaceWholeFile(disk, target, NODE_FILE, [old]);
     const there = new Set(await disk.list(directory));
-    for (const name of DATA) if (there.has(name)) await disk.rename(`${directory}/${name}`, `${target}/${name}`);
+    for (const name of data) if (there.has(name)) await disk.rename(`${directory}/${name}`, `${target}/${name}`);
     await disk.syncDirectory(target);
     await disk.syncDirectory(directory);
     await writeNodeRecord(disk, directory, granted);

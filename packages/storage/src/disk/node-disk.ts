@@ -12,13 +12,13 @@ import { makeDirectories } from './make-directories.ts';
  */
 const COPY_SIZE_BYTES_MAX = 65_536;
 /** The unit of preallocation, small enough not to delay a concurrent fsync of the log. */
-const ZEROS = new Uint8Array(1_048_576);
+const zeros = new Uint8Array(1_048_576);
 
 /** The errors with which Windows refuses to open or sync a directory. NTFS journals directory changes anyway. */
-const NO_DIRECTORY_SYNC = ['EPERM', 'EISDIR', 'EACCES', 'EINVAL'];
+const noDirectorySync = ['EPERM', 'EISDIR', 'EACCES', 'EINVAL'];
 /** The errors of a rename on Windows while another program, such as a virus scanner, briefly has the file open. */
-const HELD_BY_OTHERS = ['EPERM', 'EACCES', 'EBUSY'];
-const RENAME_PAUSES_MS = [10, 20, 50, 100, 200, 500, 1_000];
+const heldByOthers = ['EPERM', 'EACCES', 'EBUSY'];
+const renamePausesMs = [10, 20, 50, 100, 200, 500, 1_000];
 const DESCRIPTOR_PAUSE_MS = 50;
 /** After this long, a file that cannot be opened is treated as on a full disk. */
 const DESCRIPTOR_WAIT_MS = 60_000;
@@ -84,12 +84,12 @@ export class NodeDisk implements Disk {
 
   async rename(from: string, to: string): Promise<void> {
     const { platform, rename: move } = this.#system;
-    const pausesMs = platform === 'win32' ? [...RENAME_PAUSES_MS] : [];
+    const pausesMs = platform === 'win32' ? [...renamePausesMs] : [];
     for (;;) {
       try {
         return await move(from, to);
       } catch (error) {
-        const pauseMs = HELD_BY_OTHERS.includes(errnoOf(error)) ? pausesMs.shift() : undefined;
+        const pauseMs = heldByOthers.includes(errnoOf(error)) ? pausesMs.shift() : undefined;
         if (pauseMs === undefined) throw error;
         await new Promise((resolve) => setTimeout(resolve, pauseMs));
       }
@@ -115,7 +115,7 @@ export class NodeDisk implements Disk {
         await handle.close();
       }
     } catch (error) {
-      if (platform !== 'win32' || !NO_DIRECTORY_SYNC.includes(errnoOf(error))) throw error;
+      if (platform !== 'win32' || !noDirectorySync.includes(errnoOf(error))) throw error;
     }
   }
 }
@@ -215,9 +215,9 @@ class NodeFile implements DiskFile {
 
   async allocate(sizeBytes: number): Promise<void> {
     for (let at = 0; at < sizeBytes; ) {
-      const length = Math.min(ZEROS.length, sizeBytes - at);
+      const length = Math.min(zeros.length, sizeBytes - at);
       at += await new Promise<number>((resolve, reject) => {
-        fs.write(this.#open(), ZEROS, 0, length, at, (error, written) =>
+        fs.write(this.#open(), zeros, 0, length, at, (error, written) =>
           error === null ? resolve(this.#progress(written)) : reject(error),
         );
       });

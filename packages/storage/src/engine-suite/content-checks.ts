@@ -7,7 +7,7 @@ import {
   del,
   type EngineCheck,
   type EngineUnderTest,
-  EVERYTHING,
+  everything,
   put,
   randomNumbers,
   text,
@@ -60,7 +60,7 @@ async function ordersKeys(engine: Engine): Promise<void> {
   const shuffled = [3, 8, 0, 5, 1, 7, 2, 6, 4].map((position) => Uint8Array.from(keys[position] ?? []));
   await engine.write(shuffled.map((key): EngineWrite => ({ type: 'put', key, value: key })));
   const snapshot = engine.snapshot();
-  const found = await snapshot.read(EVERYTHING);
+  const found = await snapshot.read(everything);
   await snapshot.release();
   assert.deepEqual(
     found.map(({ key }) => [...key]),
@@ -136,7 +136,7 @@ async function readsPages(engine: Engine): Promise<void> {
   let from: Uint8Array = new Uint8Array(0);
   let count = 0;
   for (;;) {
-    const page = await snapshot.read({ ...EVERYTHING, from, limit: 700, sizeBytesMax: 20_000 });
+    const page = await snapshot.read({ ...everything, from, limit: 700, sizeBytesMax: 20_000 });
     for (const { key } of page) assert.equal(text(key), keyOf(count++));
     const last = page.at(-1);
     if (last === undefined) break;

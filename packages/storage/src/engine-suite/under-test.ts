@@ -18,7 +18,7 @@ export interface EngineCheck {
 
 export type Contents = readonly (readonly [key: string, value: string])[];
 
-export const EVERYTHING = {
+export const everything = {
   from: new Uint8Array(0),
   to: new Uint8Array(32).fill(0xff),
   limit: 100_000,
@@ -56,7 +56,7 @@ export async function withEngine<T>(
 }
 
 export async function contentsOf(snapshot: EngineSnapshot): Promise<Contents> {
-  const pairs = await snapshot.read(EVERYTHING);
+  const pairs = await snapshot.read(everything);
   return pairs.map(({ key, value }) => [text(key), text(value)] as const);
 }
 

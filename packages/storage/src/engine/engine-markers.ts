@@ -1,6 +1,6 @@
 import { getCounter, setCounter, viewOf } from '../bytes/bytes.ts';
 import { unwrapValue, wrapValue } from './engine-values.ts';
-import { type LevelDatabase, VIEWS } from './level-port.ts';
+import { type LevelDatabase, views } from './level-port.ts';
 
 /**
  * Detects lost batches. Batches are not synced, so after a power cut LevelDB may lose one and keep a later one. Each
@@ -9,15 +9,15 @@ import { type LevelDatabase, VIEWS } from './level-port.ts';
  */
 
 /** Keys from here on belong to the engine itself. */
-export const RESERVED_FROM = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
+export const reservedFrom = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
 /**
  * LevelDB has no flush call. But before it compacts a range, it writes its memtable to table files and syncs them, the
  * manifest and the directory. Compacting the empty range at this key does only that.
  */
-export const BEYOND_ALL_KEYS = new Uint8Array(64).fill(0xff);
-const CHECKPOINT_KEY = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 1);
+export const beyondAllKeys = new Uint8Array(64).fill(0xff);
+const checkpointKey = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 1);
 const MARKER_PREFIX_BYTES = 5;
-const MARKERS_FROM = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 2);
+const markersFrom = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 2);
 /** The record that holds the encryption key table (key-table.ts). */
 export const keyTableKey = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 3);
 const FORMAT_VERSION = 1;
@@ -32,7 +32,7 @@ export interface MarkerState {
 /** A marker's key. The sequence is big-endian, so that markers sort numerically. */
 export function markerKey(sequence: number): Uint8Array {
   const key = new Uint8Array(MARKER_PREFIX_BYTES + 8);
-  key.set(MARKERS_FROM);
+  key.set(markersFrom);
   const view = viewOf(key);
   view.setUint32(MARKER_PREFIX_BYTES, Math.floor(sequence / 2 ** 32));
   view.setUint32(MARKER_PREFIX_BYTES + 4, sequence >>> 0);
@@ -41,7 +41,7 @@ export function markerKey(sequence: number): Uint8Array {
 
 /** The number of the batch that wrote a marker. Undefined for other keys. */
 export function batchOf(key: Uint8Array): number | undefined {
-  const isMarker = key.length === MARKER_PREFIX_BYTES + 8 && MARKERS_FROM.every((byte, i) => key[i] === byte);
+  const isMarker = key.length === MARKER_PREFIX_BYTES + 8 && markersFrom.every((byte, i) => key[i] === byte);
   return isMarker ? sequenceOf(key) : undefined;
 }
 
@@ -60,8 +60,8 @@ export async function writeCheckpoint(database: LevelDatabase, from: number, seq
   setCounter(viewOf(value), 0, sequence);
   viewOf(value).setUint32(8, FORMAT_VERSION, true);
   const batch = database.batch();
-  batch.put(CHECKPOINT_KEY, wrapValue(CHECKPOINT_KEY, value), VIEWS);
-  for (let marker = from; marker < sequence; marker += 1) batch.del(markerKey(marker), VIEWS);
+  batch.put(checkpointKey, wrapValue(checkpointKey, value), views);
+  for (let marker = from; marker < sequence; marker += 1) batch.del(markerKey(marker), views);
   await batch.write({ sync: true });
 }
 
@@ -69,7 +69,7 @@ export async function writeCheckpoint(database: LevelDatabase, from: number, seq
 export async function readMarkers(database: LevelDatabase): Promise<MarkerState | string | undefined> {
   let checkpoint: number | undefined;
   const sequences: number[] = [];
-  for await (const [key, stored] of pairs(database, RESERVED_FROM)) {
+  for await (const [key, stored] of pairs(database, reservedFrom)) {
     const value = unwrapValue(key, stored);
     if (value === undefined) return 'checksum mismatch in a marker';
     if (key[MARKER_PREFIX_BYTES - 1] === keyTableKey[MARKER_PREFIX_BYTES - 1]) continue;
@@ -96,7 +96,7 @@ export async function readMarkers(database: LevelDatabase): Promise<MarkerState 
 }
 
 async function* pairs(database: LevelDatabase, from: Uint8Array): AsyncGenerator<readonly [Uint8Array, Uint8Array]> {
-  const iterator = database.iterator({ gte: from, ...VIEWS });
+  const iterator = database.iterator({ gte: from, ...views });
   try {
     for (;;) {
       const found = await iterator.nextv(1_000);

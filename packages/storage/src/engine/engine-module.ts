@@ -31,8 +31,8 @@ export interface CreateEngineOptions {
   readonly valueEncoding: 'view';
 }
 
-const OPTIONS: CreateEngineOptions = { createIfMissing: true, keyEncoding: 'view', valueEncoding: 'view' };
-const METHODS = ['open', 'close', 'get', 'getSync', 'batch', 'iterator', 'snapshot', 'clear'] as const;
+const options: CreateEngineOptions = { createIfMissing: true, keyEncoding: 'view', valueEncoding: 'view' };
+const methods = ['open', 'close', 'get', 'getSync', 'batch', 'iterator', 'snapshot', 'clear'] as const;
 
 /** Makes a path absolute. A package name is returned unchanged. */
 export function engineModuleName(backend: string): string {
@@ -58,7 +58,7 @@ export async function loadEngineModule(backend: string): Promise<(location: stri
   if (/^class\b/.test(Function.prototype.toString.call(create))) {
     throw refused(backend, 'exports a class; it must export a factory function createEngine(location, options)');
   }
-  return async (location) => checkedDatabase(backend, await create(location, OPTIONS));
+  return async (location) => checkedDatabase(backend, await create(location, options));
 }
 
 function specifierOf(name: string): string {
@@ -81,7 +81,7 @@ function checkedDatabase(backend: string, candidate: unknown): LevelDatabase {
   const database = candidate as LevelDatabase;
   if (database.supports.getSync !== true) throw refuse('cannot read synchronously (supports.getSync)');
   if (database.supports.explicitSnapshots !== true) throw refuse('has no snapshots (supports.explicitSnapshots)');
-  const missing = METHODS.find((method) => typeof database[method] !== 'function');
+  const missing = methods.find((method) => typeof database[method] !== 'function');
   if (missing !== undefined) throw refuse(`has no method ${missing}`);
   return database;
 }

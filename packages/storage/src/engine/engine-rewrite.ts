@@ -1,6 +1,6 @@
 import type { EnginePair, EngineWrite } from './engine.ts';
-import { RESERVED_FROM } from './engine-markers.ts';
-import { type LevelDatabase, VIEWS } from './level-port.ts';
+import { reservedFrom } from './engine-markers.ts';
+import { type LevelDatabase, views } from './level-port.ts';
 
 const SLICE_VALUES = 96;
 const SLICE_BYTES = 393_216;
@@ -26,9 +26,9 @@ export async function rewriteAll(ports: RewritePorts): Promise<void> {
   let values = 0;
   for (let slices = 1; ; slices += 1) {
     const keys = (await exclusively(() => rewriteSlice(ports, last))) ?? [];
-    const end = keys.at(-1) ?? RESERVED_FROM;
+    const end = keys.at(-1) ?? reservedFrom;
     if (keys.length === 0 || slices % SLICES_PER_COMPACTION === 0) {
-      await exclusively(async () => database.compactRange?.(compactedTo, end, VIEWS));
+      await exclusively(async () => database.compactRange?.(compactedTo, end, views));
       compactedTo = end;
     }
     if (keys.length === 0) return;
@@ -43,11 +43,11 @@ export async function rewriteAll(ports: RewritePorts): Promise<void> {
 async function rewriteSlice(ports: RewritePorts, after: Uint8Array | undefined): Promise<Uint8Array[]> {
   const iterator = ports.database.iterator({
     ...(after === undefined ? { gte: new Uint8Array(0) } : { gt: after }),
-    lt: RESERVED_FROM,
+    lt: reservedFrom,
     limit: SLICE_VALUES,
     highWaterMarkBytes: SLICE_BYTES,
     fillCache: false,
-    ...VIEWS,
+    ...views,
   });
   const found = await iterator
     .nextv(SLICE_VALUES)

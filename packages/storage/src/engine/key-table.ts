@@ -5,12 +5,12 @@ import { KEY_ID_BYTES, type Keyring, keyIdOf, type MasterKey, SALT_BYTES } from 
 import { StorageError } from '../errors.ts';
 import { keyTableKey } from './engine-markers.ts';
 import { unwrapValue, wrapValue } from './engine-values.ts';
-import { type LevelDatabase, VIEWS } from './level-port.ts';
+import { type LevelDatabase, views } from './level-port.ts';
 
 const FORMAT_VERSION = 1;
 const NAME_KEY_BYTES = 32;
 const NAME_KEY_PURPOSE = 'engine names';
-const NOTHING = new Uint8Array(0);
+const nothing = new Uint8Array(0);
 
 /** The period from one start or key rotation to the next. Its records are encrypted with their own derived key. */
 export interface Epoch {
@@ -73,7 +73,7 @@ export class KeyTable {
     keyring: Keyring | undefined,
     isNew: boolean,
   ): Promise<KeyTable | undefined> {
-    const stored = database.getSync(keyTableKey, VIEWS);
+    const stored = database.getSync(keyTableKey, views);
     if (stored === undefined) {
       if (keyring === undefined) return undefined;
       if (!isNew)
@@ -140,7 +140,7 @@ export class KeyTable {
   async #save(epochs: readonly StoredEpoch[]): Promise<void> {
     const batch = this.#database.batch();
     const keyTable = encodeKeyTable({ nameKey: this.#nameKey, epochs }, this.#keyring.newest);
-    batch.put(keyTableKey, wrapValue(keyTableKey, keyTable), VIEWS);
+    batch.put(keyTableKey, wrapValue(keyTableKey, keyTable), views);
     await batch.write({ sync: true });
     // Third-party engine modules may ignore `sync`.
     await this.#database.flush?.();
@@ -162,7 +162,7 @@ function nextEpoch(epochs: readonly StoredEpoch[], keyring: Keyring): StoredEpoc
 /** Wraps the name key with a fresh salt each time, so that nonce 0 is never reused under one key. */
 function encodeKeyTable({ nameKey, epochs }: Contents, key: MasterKey): Uint8Array {
   const salt = new Uint8Array(randomBytes(SALT_BYTES));
-  const wrapped = Buffer.concat(key.sealer(salt, NAME_KEY_PURPOSE).seal(0, NOTHING, [nameKey]));
+  const wrapped = Buffer.concat(key.sealer(salt, NAME_KEY_PURPOSE).seal(0, nothing, [nameKey]));
   const writer = new ByteWriter();
   writer.uint32(FORMAT_VERSION).block(key.idBytes).block(salt).block(wrapped).uint32(epochs.length);
   for (const epoch of epochs) {
@@ -195,7 +195,7 @@ function decodeKeyTable(
     if (keyring === undefined) {
       throw new StorageError({ code: 'KEY_MISSING', file: directory, keyId, givenKeyIds: [] });
     }
-    const nameKey = keyring.key(keyId, directory).sealer(salt, NAME_KEY_PURPOSE).open(0, NOTHING, wrapped);
+    const nameKey = keyring.key(keyId, directory).sealer(salt, NAME_KEY_PURPOSE).open(0, nothing, wrapped);
     if (nameKey === undefined) throw damaged('the encryption key table failed authentication');
     const epochs = Array.from({ length: reader.uint32() }, () => {
       return { number: reader.uint32(), keyId: keyIdOf(reader.block()) ?? '', salt: reader.block().slice() };

@@ -1,14 +1,14 @@
 import type { StorageError } from '../errors.ts';
 import { isBlockKey } from './block-keys.ts';
 import type { Engine, EnginePair, EngineRange, EngineSnapshot, EngineWrite } from './engine.ts';
-import { BEYOND_ALL_KEYS, markerKey, RESERVED_FROM, readMarkers, writeCheckpoint } from './engine-markers.ts';
+import { beyondAllKeys, markerKey, readMarkers, reservedFrom, writeCheckpoint } from './engine-markers.ts';
 import { openRecords } from './engine-records.ts';
 import { rewriteAll } from './engine-rewrite.ts';
 import { wrapValue } from './engine-values.ts';
 import type { KeyTable } from './key-table.ts';
 import { damaged, failed, translate, translateWrite } from './level-failures.ts';
 import { checkedMarkers, type LevelEngineOptions, openDatabase } from './level-opening.ts';
-import { type LevelDatabase, type LevelSnapshot, VIEWS } from './level-port.ts';
+import { type LevelDatabase, type LevelSnapshot, views } from './level-port.ts';
 import type { RecordFormat } from './record-format.ts';
 import { ValuePacker } from './value-packer.ts';
 
@@ -124,7 +124,7 @@ export class LevelEngine implements Engine {
   clear(): Promise<void> {
     return this.#inOrder(async () => {
       try {
-        if (this.#options.discard === undefined) await this.#database.clear(VIEWS);
+        if (this.#options.discard === undefined) await this.#database.clear(views);
         else {
           await this.#database.close();
           await this.#options.discard();
@@ -181,7 +181,7 @@ export class LevelEngine implements Engine {
       stats.batches = this.#sequence;
       stats.batchesCheckpointed = this.#checkpoint;
     }
-    const sizeBytes = await database.approximateSize?.(new Uint8Array(1), BEYOND_ALL_KEYS, VIEWS);
+    const sizeBytes = await database.approximateSize?.(new Uint8Array(1), beyondAllKeys, views);
     if (sizeBytes !== undefined) stats.tableSizeBytes = sizeBytes;
     const memory = database.getProperty?.('leveldb.approximate-memory-usage');
     if (memory !== undefined && memory !== '') stats.memoryBytes = Number(memory);
@@ -249,7 +249,7 @@ export class LevelEngine implements Engine {
   /** The database remembers a failed flush, and reports it at the following synced write. */
   async #flush(database: LevelDatabase): Promise<void> {
     if (database.flush !== undefined) await database.flush();
-    else await database.compactRange?.(BEYOND_ALL_KEYS, BEYOND_ALL_KEYS, VIEWS);
+    else await database.compactRange?.(beyondAllKeys, beyondAllKeys, views);
   }
 
   async #read(
@@ -266,12 +266,12 @@ export class LevelEngine implements Engine {
       const behind = after === undefined ? undefined : this.#records.storedKey(after);
       const iterator = database.iterator({
         ...(behind === undefined || compare(behind, first) < 0 ? { gte: first } : { gt: behind }),
-        lt: compare(last, RESERVED_FROM) < 0 ? last : RESERVED_FROM,
+        lt: compare(last, reservedFrom) < 0 ? last : reservedFrom,
         limit,
         snapshot,
         fillCache: false,
         highWaterMarkBytes: Math.min(sizeBytesMax, READ_AHEAD_BYTES_MAX),
-        ...VIEWS,
+        ...views,
       });
       try {
         while (pairs.length < limit) {
@@ -298,7 +298,7 @@ export class LevelEngine implements Engine {
     const storedKey = this.#records.storedKey(key);
     let stored: Uint8Array | undefined;
     try {
-      stored = await database.get(storedKey, { ...VIEWS, snapshot });
+      stored = await database.get(storedKey, { ...views, snapshot });
     } catch (error) {
       throw this.#translate(error);
     }

@@ -63,4 +63,4 @@ export interface LevelSnapshot {
   close(): Promise<void>;
 }
 
-export const VIEWS: LevelEncoding = { keyEncoding: 'view', valueEncoding: 'view' };
+export const views: LevelEncoding = { keyEncoding: 'view', valueEncoding: 'view' };

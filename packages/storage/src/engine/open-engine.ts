@@ -7,7 +7,7 @@ import type { Engine } from './engine.ts';
 import { discardEngine, finishDiscard } from './engine-directory.ts';
 import { loadEngineModule } from './engine-module.ts';
 import { LevelEngine } from './level-engine.ts';
-import { type LevelDatabase, VIEWS } from './level-port.ts';
+import { type LevelDatabase, views } from './level-port.ts';
 import { DiskDatabase } from './leveldb/disk-database.ts';
 import type { EngineSealing } from './record-format.ts';
 
@@ -32,7 +32,7 @@ export interface EngineOptions {
 export async function openEngine(options: EngineOptions): Promise<Engine> {
   const { backend, directory, compression, sealing, yieldTurn = setImmediate } = options;
   if (backend === 'memory') {
-    const open = () => opened(new MemoryLevel({ storeEncoding: 'view', ...VIEWS }));
+    const open = () => opened(new MemoryLevel({ storeEncoding: 'view', ...views }));
     const records = { compression: noCompression, sealing: undefined };
     const nothing = { existed: false, encoding: undefined, discard: undefined, records, yieldTurn };
     return LevelEngine.open({ kind: 'memory', directory, open, ...nothing });
@@ -53,7 +53,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   const create = await loadEngineModule(backend);
   const existed = existsSync(directory) && readdirSync(directory).length > 0;
   const open = async () => opened(await create(directory));
-  return LevelEngine.open({ ...common, kind: 'external', open, existed, encoding: VIEWS });
+  return LevelEngine.open({ ...common, kind: 'external', open, existed, encoding: views });
 }
 
 /** Checks that the backend can be loaded, before any files are created. @throws {StorageError} `NOT_SUPPORTED` */

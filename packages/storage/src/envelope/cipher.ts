@@ -5,7 +5,7 @@ import { plainView, setCounter, viewOf } from '../bytes/bytes.ts';
 export const TAG_BYTES = 16;
 const ALGORITHM = 'aes-256-gcm';
 const NONCE_BYTES = 12;
-const NOTHING = new Uint8Array(0);
+const nothing = new Uint8Array(0);
 
 /**
  * Encrypts and decrypts with one key. The nonce is a counter (48 bits suffice for any file), which the caller must
@@ -38,7 +38,7 @@ export class Cipher {
     const decipher = createDecipheriv(ALGORITHM, this.#key, nonceOf(number), { authTagLength: TAG_BYTES });
     decipher.setAAD(aad);
     decipher.setAuthTag(encrypted.subarray(end));
-    const plaintext = end === 0 ? NOTHING : plainView(decipher.update(encrypted.subarray(0, end)));
+    const plaintext = end === 0 ? nothing : plainView(decipher.update(encrypted.subarray(0, end)));
     try {
       decipher.final();
     } catch {

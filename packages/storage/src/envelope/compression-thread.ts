@@ -18,7 +18,7 @@ export interface CompressionJob {
 }
 
 /** The worker's code is inline, so that bundles need no separate file. */
-const source = `
+const SOURCE = `
 const { parentPort } = process.getBuiltinModule('node:worker_threads');
 const zlib = process.getBuiltinModule('node:zlib');
 parentPort.on('message', ({ method, options, input, output, ends }) => {
@@ -67,7 +67,7 @@ export class CompressionThread {
 
   #start(): Worker | undefined {
     try {
-      this.#worker = new Worker(source, { eval: true, execArgv: [], resourceLimits: { maxYoungGenerationSizeMb: 1 } });
+      this.#worker = new Worker(SOURCE, { eval: true, execArgv: [], resourceLimits: { maxYoungGenerationSizeMb: 1 } });
     } catch {
       this.#hasFailed = true;
       return undefined;

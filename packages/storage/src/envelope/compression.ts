@@ -31,7 +31,7 @@ export const codecs: readonly Codec[] = ['none', 'deflate', 'brotli'];
 /** The header byte has format 1 in its high four bits, and the codec in the low four. */
 const FORMAT = 0x10;
 const HEAD_BYTES = 1;
-const PLAIN_HEAD = Uint8Array.of(FORMAT);
+const plainHead = Uint8Array.of(FORMAT);
 /** A compressed payload's header adds the uncompressed size, as a u32. */
 const COMPRESSED_HEAD_BYTES = 5;
 /** Larger payloads are stored as they are: reading them would block the event loop for too long. */
@@ -46,7 +46,7 @@ const BROTLI_QUALITY = 1;
 
 /** Adds the header, and compresses the payload if that makes it smaller. An uncompressed payload is not copied. */
 export function pack(payload: Uint8Array, compression: Compression): Uint8Array[] {
-  if (!isCompressible(payload, compression)) return [PLAIN_HEAD, payload];
+  if (!isCompressible(payload, compression)) return [plainHead, payload];
   const { codec } = compression;
   if (codec === 'deflate') return smallerOf(payload, codec, deflateRawSync(payload, deflateOptions(payload)));
   return smallerOf(payload, codec, brotliCompressSync(payload, brotliOptions(payload)));
@@ -85,7 +85,7 @@ function suitsThreadPool(codec: Codec | undefined, sizeBytes: number): boolean {
 }
 
 export function smallerOf(payload: Uint8Array, codec: Codec, compressed: Uint8Array): Uint8Array[] {
-  if (compressed.length + COMPRESSED_HEAD_BYTES >= payload.length + HEAD_BYTES) return [PLAIN_HEAD, payload];
+  if (compressed.length + COMPRESSED_HEAD_BYTES >= payload.length + HEAD_BYTES) return [plainHead, payload];
   const head = new Uint8Array(COMPRESSED_HEAD_BYTES);
   head[0] = FORMAT | codecs.indexOf(codec);
   viewOf(head).setUint32(HEAD_BYTES, payload.length, true);

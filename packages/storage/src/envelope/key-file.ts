@@ -13,7 +13,7 @@ export { checkSecretFile } from './secret-file.ts';
  * ignored. `(umask 077; openssl rand -hex 32 > keys)` creates one.
  */
 
-const KEY_LINE = new RegExp(`^[0-9a-fA-F]{${2 * MASTER_KEY_BYTES}}$`);
+const keyLinePattern = new RegExp(`^[0-9a-fA-F]{${2 * MASTER_KEY_BYTES}}$`);
 const COMMENT = '# Holdfast keys, 64 hexadecimal digits per line. The last key encrypts; all keys decrypt.\n';
 /** A larger file would hold over a thousand keys, so it is probably the wrong file. */
 const FILE_BYTES_MAX = 65_536;
@@ -114,7 +114,7 @@ function parseKeys(file: string, text: string): MasterKey[] {
   for (const [number, line] of text.split('\n').entries()) {
     const content = line.trim();
     if (content === '' || content.startsWith('#')) continue;
-    if (!KEY_LINE.test(content)) {
+    if (!keyLinePattern.test(content)) {
       const hint = 'each key must be 64 hexadecimal digits on its own line';
       throw unusable(file, `line ${number + 1} is not a valid key`, hint);
     }

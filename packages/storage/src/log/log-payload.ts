@@ -39,17 +39,17 @@ export interface EntryHead {
   readonly checksum: number;
 }
 
-const ENTRY_TYPES: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
+const entryTypes: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
 const APPEND_FIXED_BYTES = 48;
 const ENTRY_HEAD_BYTES = 20;
 const FLAG_SNAPSHOT = 1;
 
 /** Number of an entry type on disk. */
 export function entryTypeCode(type: EntryType): number {
-  return ENTRY_TYPES.indexOf(type);
+  return entryTypes.indexOf(type);
 }
 export function entryTypeOf(code: number): EntryType {
-  const type = ENTRY_TYPES[code];
+  const type = entryTypes[code];
   if (type === undefined) throw new RangeError(`entry type ${code} is unknown`);
   return type;
 }

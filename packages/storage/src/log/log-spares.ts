@@ -1,7 +1,7 @@
 import type { Disk, DiskFile } from '../disk/disk.ts';
 import { errnoOf, isNoSpace, StorageError } from '../errors.ts';
 
-const SPARE_NAME = /^spare-(\d+)$/;
+const spareNamePattern = /^spare-(\d+)$/;
 
 export interface Spare {
   readonly path: string;
@@ -40,7 +40,7 @@ export class SpareSegments {
   /** Reuses the complete spares of an earlier run, and removes incomplete ones. */
   async adopt(names: readonly string[]): Promise<void> {
     for (const name of names) {
-      const number = SPARE_NAME.exec(name)?.[1];
+      const number = spareNamePattern.exec(name)?.[1];
       if (number === undefined) continue;
       this.#number = Math.max(this.#number, Number(number));
       const path = `${this.#directory}/${name}`;

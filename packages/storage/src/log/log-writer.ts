@@ -14,7 +14,7 @@ import { SegmentCipher } from './segment-cipher.ts';
 
 /** Limits one write, and so how long it blocks the event loop. Further records go into the next write. */
 const WRITE_SIZE_BYTES_MAX = 8 * 1_048_576;
-const PADDING = new Uint8Array(8);
+const zeroPadding = new Uint8Array(8);
 
 /** One queued log write, encoded except for its header. */
 export interface LogWork {
@@ -287,7 +287,7 @@ export class LogWriter {
       parts.push(work.record, ...this.#complete(active, work, work.record, end));
       const size = this.#sizeOf(work);
       const padding = size - work.record.length - work.dataBytes - this.#tagBytes;
-      if (padding > 0) parts.push(PADDING.subarray(0, padding));
+      if (padding > 0) parts.push(zeroPadding.subarray(0, padding));
       end += size;
     }
     if (parts.length === 0) return false;

@@ -14,7 +14,7 @@ import { type LogWork, LogWriter, type WrittenState } from './log-writer.ts';
 
 /** A segment created at startup is small, so that preallocation does not delay the start. Spares have the full size. */
 const FIRST_SEGMENT_BYTES = 1_048_576;
-const EMPTY = new Uint8Array(0);
+const empty = new Uint8Array(0);
 
 /**
  * One node's Raft log, term and vote on disk (docs/reference/files-on-disk.md). Snapshots come from the state machine
@@ -92,7 +92,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     await disk.makeDirectory(directory);
     if (await Log.exists(disk, directory)) throw new StorageError({ code: 'LOG_EXISTS', directory });
     const position = { index: base.index, term: base.term };
-    const written = { hardState, last: position, checkpoint: { ...position, conf: base.conf, data: EMPTY } };
+    const written = { hardState, last: position, checkpoint: { ...position, conf: base.conf, data: empty } };
     const from = { segments: [], index: new EntryIndex(position), sequence: 0 };
     return Log.#start(disk, options, written, from);
   }
@@ -244,7 +244,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
       this.#index.push(entry.term, entryTypeCode(entry.type), entry.data.length, sum);
       this.#tail.push(entry);
     }
-    const checkpoint = snapshot === undefined ? undefined : { ...previous, conf: snapshot.conf, data: EMPTY };
+    const checkpoint = snapshot === undefined ? undefined : { ...previous, conf: snapshot.conf, data: empty };
     this.#writer.enqueue({
       record: encoded?.record,
       kind: recordKinds.append,

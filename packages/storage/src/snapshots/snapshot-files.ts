@@ -5,11 +5,11 @@ import { StorageError } from '../errors.ts';
 import type { SnapshotEnvelope } from './chunk-codec.ts';
 import { readSnapshot, readSnapshotHeader, SnapshotWriter } from './snapshot-file.ts';
 
-const SNAPSHOT_NAME = /^(\d{16})-(\d{16})\.snapshot$/;
-const TEMPORARY_NAME = /\.partial$/;
+const snapshotNamePattern = /^(\d{16})-(\d{16})\.snapshot$/;
+const temporaryNamePattern = /\.partial$/;
 
 /** No compression or encryption. */
-const PLAIN: SnapshotEnvelope = {
+const plain: SnapshotEnvelope = {
   compression: noCompression,
   keyring: undefined,
   randomBytes: () => new Uint8Array(0),
@@ -47,14 +47,14 @@ export class SnapshotFiles {
     disk: Disk,
     directory: string,
     clusterId: string,
-    envelope: SnapshotEnvelope = PLAIN,
+    envelope: SnapshotEnvelope = plain,
   ): Promise<SnapshotFiles> {
     const files = new SnapshotFiles(disk, directory, clusterId, envelope);
     await disk.makeDirectory(directory);
     for (const name of await disk.list(directory)) {
       const path = `${directory}/${name}`;
-      if (TEMPORARY_NAME.test(name)) await disk.remove(path);
-      if (!SNAPSHOT_NAME.test(name)) continue;
+      if (temporaryNamePattern.test(name)) await disk.remove(path);
+      if (!snapshotNamePattern.test(name)) continue;
       try {
         const { meta, keyDerivation } = await readSnapshotHeader(disk, path, clusterId, envelope);
         if (nameOf(meta) !== name) throw damagedName(path);

@@ -23,11 +23,11 @@ const defaultOptions: BlockOptions = {
   mergeWidth: 16,
 };
 /** Enough for the blocks between an expiry scan and the commands that delete what it found. */
-const cachedBlocksMax = 1_024;
+const CACHED_BLOCKS_MAX = 1_024;
 /** The fixed cost of an engine operation, which limits the number of deletions in a batch. */
-const operationBytes = 256;
+const OPERATION_BYTES = 256;
 /** The sender waits for a batch of this size, whose write would otherwise take up the sender's next rest. */
-const largeBatchBytes = 3 * 1_048_576;
+const LARGE_BATCH_BYTES = 3 * 1_048_576;
 
 export interface Block {
   readonly number: number;
@@ -91,7 +91,7 @@ export class BlockIo {
   }
 
   readCached(number: number): Block {
-    const slot = number % cachedBlocksMax;
+    const slot = number % CACHED_BLOCKS_MAX;
     const cached = this.#cache.get(slot);
     if (cached?.number === number) return cached;
     const block = this.read(number);
@@ -113,7 +113,7 @@ export class BlockIo {
   /** Writes that are added without a `send` between them are atomic. */
   add(write: EngineWrite): void {
     this.#filling.writes.push(write);
-    this.#filling.sizeBytes += operationBytes + (write.type === 'put' ? write.value.length : 0);
+    this.#filling.sizeBytes += OPERATION_BYTES + (write.type === 'put' ? write.value.length : 0);
   }
 
   /** Waits for the previous batch and starts to write the current one. After a failure every call fails. */
@@ -131,7 +131,7 @@ export class BlockIo {
     });
     // The next `send` or `drain` reports the failure.
     this.#written.catch(() => {});
-    if (batch.sizeBytes >= largeBatchBytes) await this.#written;
+    if (batch.sizeBytes >= LARGE_BATCH_BYTES) await this.#written;
   }
 
   async drain(): Promise<void> {

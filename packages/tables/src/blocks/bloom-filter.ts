@@ -1,15 +1,15 @@
 import { finish } from '../murmur3.ts';
 
 /** Gives 0.5% false positives. Three probes are too few for that size, but suit a filter that was halved twice (15%). */
-const bitsPerKey = 16;
-const probes = 3;
+const BITS_PER_KEY = 16;
+const PROBES = 3;
 
 /** A Bloom filter of key hashes. Its size is a power of two, so that it can be halved without the keys. */
 export class BloomFilter {
   #bits: Uint8Array;
 
   constructor(keys: number) {
-    this.#bits = new Uint8Array(2 ** Math.ceil(Math.log2(Math.max(1, (keys * bitsPerKey) / 8))));
+    this.#bits = new Uint8Array(2 ** Math.ceil(Math.log2(Math.max(1, (keys * BITS_PER_KEY) / 8))));
   }
 
   get sizeBytes(): number {
@@ -19,7 +19,7 @@ export class BloomFilter {
   add(hash: number): void {
     const bits = this.#bits;
     const step = finish(hash) | 1;
-    for (let i = 0, bit = hash | 0; i < probes; i += 1, bit = (bit + step) | 0) {
+    for (let i = 0, bit = hash | 0; i < PROBES; i += 1, bit = (bit + step) | 0) {
       const at = (bit >>> 3) & (bits.length - 1);
       bits[at] = (bits[at] as number) | (1 << (bit & 7));
     }
@@ -28,7 +28,7 @@ export class BloomFilter {
   mayHave(hash: number): boolean {
     const bits = this.#bits;
     const step = finish(hash) | 1;
-    for (let i = 0, bit = hash | 0; i < probes; i += 1, bit = (bit + step) | 0) {
+    for (let i = 0, bit = hash | 0; i < PROBES; i += 1, bit = (bit + step) | 0) {
       if (((bits[(bit >>> 3) & (bits.length - 1)] as number) & (1 << (bit & 7))) === 0) return false;
     }
     return true;

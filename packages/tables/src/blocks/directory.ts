@@ -8,15 +8,15 @@
  *     fences    the beginning of each block's first key
  */
 import { ByteBuffer, firstWhere, invariant, Threshold, viewOf } from '@holdfast/base';
-import { never } from '../memory/expiry-bounds.ts';
+import { NEVER } from '../memory/expiry-bounds.ts';
 import { compareRanges, type Row, type RowFormat } from './row.ts';
 
-export const ordinalBits = 14;
-export const ordinalMask = (1 << ordinalBits) - 1;
-const rowsMax = new Threshold('sessions.segmentRows', ordinalMask + 1, [2, 8]);
+export const ORDINAL_BITS = 14;
+export const ORDINAL_MASK = (1 << ORDINAL_BITS) - 1;
+const rowsMax = new Threshold('sessions.segmentRows', ORDINAL_MASK + 1, [2, 8]);
 const postingsMax = new Threshold('sessions.segmentPostings', 49_152, [1, 4]);
-export const fenceBytesMax = 64;
-const headerBytes = 16;
+export const FENCE_BYTES_MAX = 64;
+const HEADER_BYTES = 16;
 export const entryBytes = { plain: 8, expiring: 16, block: 8, posting: 4 } as const;
 
 export class Directory {
@@ -39,7 +39,7 @@ export class Directory {
     this.blocks = view.getUint32(4);
     this.#postings = view.getUint32(8);
     this.#rowBytes = view.getUint32(12);
-    this.#blocksAt = headerBytes + this.rows * this.#rowBytes;
+    this.#blocksAt = HEADER_BYTES + this.rows * this.#rowBytes;
     this.#postingsAt = this.#blocksAt + this.blocks * entryBytes.block;
     this.#fencesAt = this.#postingsAt + this.#postings * entryBytes.posting;
     if (this.#fenceAt(this.blocks) !== bytes.length) throw new RangeError('a directory has the wrong length');
@@ -49,12 +49,12 @@ export class Directory {
   }
 
   hashOf(ordinal: number): number {
-    return this.#view.getUint32(headerBytes + ordinal * this.#rowBytes);
+    return this.#view.getUint32(HEADER_BYTES + ordinal * this.#rowBytes);
   }
 
   /** The total size of the rows before this one. */
   offsetOf(ordinal: number): number {
-    return ordinal === 0 ? 0 : this.#view.getUint32(headerBytes + (ordinal - 1) * this.#rowBytes + 4);
+    return ordinal === 0 ? 0 : this.#view.getUint32(HEADER_BYTES + (ordinal - 1) * this.#rowBytes + 4);
   }
 
   sizeOf(ordinal: number): number {
@@ -62,13 +62,13 @@ export class Directory {
   }
 
   expiryOf(ordinal: number): number {
-    if (this.#rowBytes === entryBytes.plain) return never;
-    return this.#view.getFloat64(headerBytes + ordinal * this.#rowBytes + 8);
+    if (this.#rowBytes === entryBytes.plain) return NEVER;
+    return this.#view.getFloat64(HEADER_BYTES + ordinal * this.#rowBytes + 8);
   }
 
   /** Changes only the copy in memory. */
   clearExpiry(ordinal: number): void {
-    this.#view.setFloat64(headerBytes + ordinal * this.#rowBytes + 8, never);
+    this.#view.setFloat64(HEADER_BYTES + ordinal * this.#rowBytes + 8, NEVER);
   }
 
   firstOrdinalOf(block: number): number {
@@ -92,18 +92,18 @@ export class Directory {
       this.#fenceAt(block + 1),
       key,
       0,
-      Math.min(key.length, fenceBytesMax),
+      Math.min(key.length, FENCE_BYTES_MAX),
     );
-    return order === 0 && key.length >= fenceBytesMax ? undefined : order;
+    return order === 0 && key.length >= FENCE_BYTES_MAX ? undefined : order;
   }
 
   /** The first ordinal at or after `from` that may have this label, or `rows` if there is none. */
   nextWith(labelHash: number, from: number): number {
-    const label = labelHash >>> ordinalBits;
+    const label = labelHash >>> ORDINAL_BITS;
     const postingAt = (i: number) => this.#view.getUint32(this.#postingsAt + i * entryBytes.posting);
-    const wanted = label * (ordinalMask + 1) + from;
+    const wanted = label * (ORDINAL_MASK + 1) + from;
     const i = firstWhere(0, this.#postings, (at) => postingAt(at) >= wanted);
-    return i < this.#postings && postingAt(i) >>> ordinalBits === label ? postingAt(i) & ordinalMask : this.rows;
+    return i < this.#postings && postingAt(i) >>> ORDINAL_BITS === label ? postingAt(i) & ORDINAL_MASK : this.rows;
   }
 
   #fenceAt(block: number): number {
@@ -121,7 +121,7 @@ export class DirectoryBuilder {
   readonly #fences = new ByteBuffer();
   readonly #postings: number[] = [];
   readonly #addLabel = (labelHash: number): void => {
-    this.#postings.push((labelHash & ~ordinalMask) | this.rows);
+    this.#postings.push((labelHash & ~ORDINAL_MASK) | this.rows);
   };
 
   constructor(format: RowFormat) {
@@ -133,7 +133,7 @@ export class DirectoryBuilder {
   }
 
   beginBlock({ bytes, keyAt, valueAt }: Row): void {
-    this.#fences.append(bytes, keyAt, Math.min(valueAt, keyAt + fenceBytesMax));
+    this.#fences.append(bytes, keyAt, Math.min(valueAt, keyAt + FENCE_BYTES_MAX));
     this.#blocks.uint32(this.rows);
     this.#blocks.uint32(this.#fences.length);
   }
@@ -141,7 +141,7 @@ export class DirectoryBuilder {
   add({ hash, view, valueAt }: Row, sizeBytes: number): void {
     const { expiryOf, labelsOf } = this.#format;
     this.sizeBytes += sizeBytes;
-    invariant(this.rows <= ordinalMask && this.sizeBytes <= 0xffff_ffff, 'ordinals and offsets fit their fields');
+    invariant(this.rows <= ORDINAL_MASK && this.sizeBytes <= 0xffff_ffff, 'ordinals and offsets fit their fields');
     this.#rows.uint32(hash);
     this.#rows.uint32(this.sizeBytes);
     if (expiryOf !== undefined) this.#rows.float64(expiryOf(view, valueAt));

@@ -2,7 +2,7 @@
 
 const kinds = { root: 16, block: 32, bitmap: 33 } as const;
 /** The prefix of every key: two bytes and its kind. */
-export const keyPrefixBytes = 3;
+export const KEY_PREFIX_BYTES = 3;
 
 export const rootKey = newKey(kinds.root);
 
@@ -19,13 +19,13 @@ export function bitmapKey(firstBlock: number): Uint8Array {
 
 export function numberedKey(kind: number, number: number, numberBytes: number): Uint8Array {
   const key = newKey(kind, numberBytes);
-  for (let at = key.length - 1, rest = number; at >= keyPrefixBytes; at -= 1, rest = Math.floor(rest / 256))
+  for (let at = key.length - 1, rest = number; at >= KEY_PREFIX_BYTES; at -= 1, rest = Math.floor(rest / 256))
     key[at] = rest;
   return key;
 }
 
 export function newKey(kind: number, restBytes = 0): Uint8Array {
-  const key = new Uint8Array(keyPrefixBytes + restBytes);
+  const key = new Uint8Array(KEY_PREFIX_BYTES + restBytes);
   key[0] = 0xff;
   key[1] = 0xff;
   key[2] = kind;

@@ -12,7 +12,7 @@ import { Run, type RunSet } from './run-set.ts';
 import { isSet, type Segment } from './segment.ts';
 
 /** Format 1 was the machine state alone, with one engine row for each session. */
-const rootFormat = 2;
+const ROOT_FORMAT = 2;
 const packLimits = { depthMax: 5, itemsMax: 10_000_000 };
 
 export interface EncodedState {
@@ -33,7 +33,7 @@ export function readRoot(engine: Engine): Root | undefined {
   if (value === undefined) return undefined;
   const fields = new Fields(decodeArray(value, 'the root record', packLimits), 'the root record');
   const format = fields.integer('format');
-  if (format !== rootFormat) {
+  if (format !== ROOT_FORMAT) {
     throw new RequestError({ code: 'UPGRADE_REQUIRED', problem: `the state has unknown format ${format}` });
   }
   const state = { version: fields.integer('machine version'), bytes: fields.bytes('state') };
@@ -95,7 +95,12 @@ export class Manifest {
     }
     const obsolete = this.#obsolete.flatMap(({ firstBlock, lastBlock }) => [firstBlock, lastBlock]);
     const layout = sets.map(({ runs }) => runs.map((run) => run.segments.map((one) => [one.lastBlock, one.liveRows])));
-    const value = encodeArray([rootFormat, state.version, state.bytes, encodeArray([io.nextNumber, obsolete, layout])]);
+    const value = encodeArray([
+      ROOT_FORMAT,
+      state.version,
+      state.bytes,
+      encodeArray([io.nextNumber, obsolete, layout]),
+    ]);
     io.add({ type: 'put', key: rootKey, value });
     await this.#deleteObsolete();
   }

@@ -1,16 +1,16 @@
 import { invariant } from '@holdfast/base';
 import { AddressTable } from '../memory/address-table.ts';
-import { endOfGroup } from '../memory/expiry-bounds.ts';
+import { END_OF_GROUP } from '../memory/expiry-bounds.ts';
 import type { Pacer } from '../pacer.ts';
 import type { Block, BlockIo } from './block-io.ts';
-import { type Directory, ordinalBits, ordinalMask } from './directory.ts';
+import { type Directory, ORDINAL_BITS, ORDINAL_MASK } from './directory.ts';
 import { noKey, Row, type RowFormat } from './row.ts';
 import { findInRuns, type RunView } from './run-cursor.ts';
 import { Segment } from './segment.ts';
 
-const slotsMax = 2 ** (32 - ordinalBits);
+const SLOTS_MAX = 2 ** (32 - ORDINAL_BITS);
 /** Each hash collision costs a read. After this many, a lookup searches the runs by key instead. */
-const collisionsMax = 2;
+const COLLISIONS_MAX = 2;
 
 /** Segments with ascending, disjoint key ranges. */
 export class Run {
@@ -78,7 +78,7 @@ export class RunSet {
     this.#wantedTo = to;
     this.#collisions = 0;
     if (this.#index.find(hash) === 0) return undefined;
-    if (this.#collisions < collisionsMax) return this.#found;
+    if (this.#collisions < COLLISIONS_MAX) return this.#found;
     const runs = this.runs.map((run) => run.view);
     return findInRuns(runs, hash % this.format.partitions, hash, key.subarray(from, to));
   }
@@ -120,7 +120,7 @@ export class RunSet {
   async removeExpired(timeMs: number, pacer: Pacer): Promise<void> {
     for (const segment of this.segments) {
       for (const ordinal of segment.due(() => timeMs)) {
-        if (ordinal !== endOfGroup) this.#remove(segment.directory.hashOf(ordinal), segment.locationOf(ordinal));
+        if (ordinal !== END_OF_GROUP) this.#remove(segment.directory.hashOf(ordinal), segment.locationOf(ordinal));
         if (pacer.spend(1)) await pacer.pause();
       }
     }
@@ -128,7 +128,7 @@ export class RunSet {
 
   addSegment(run: Run, firstBlock: number, directory: Directory): Segment {
     const slot = this.#freeSlots.pop() ?? this.#segments.length;
-    invariant(slot < slotsMax, 'a location fits into 32 bits');
+    invariant(slot < SLOTS_MAX, 'a location fits into 32 bits');
     const segment = new Segment(this.io, this.format.partitions, slot, firstBlock, directory);
     this.#segments[slot] = segment;
     if (!this.runs.includes(run)) this.runs.push(run);
@@ -146,7 +146,7 @@ export class RunSet {
       return;
     }
     this.#index.replace(hash, source, segment.locationOf(ordinal));
-    this.segmentOf(source).setLive(source & ordinalMask, false);
+    this.segmentOf(source).setLive(source & ORDINAL_MASK, false);
   }
 
   /** Must follow the last `activate` of a segment, once its directory is stored. */
@@ -178,16 +178,16 @@ export class RunSet {
   #remove(hash: number, location: number): void {
     this.indexVersion += 1;
     this.#index.remove(hash, location);
-    this.segmentOf(location).setLive(location & ordinalMask, false);
+    this.segmentOf(location).setLive(location & ORDINAL_MASK, false);
   }
 
   #endsSearch(location: number): boolean {
     const segment = this.segmentOf(location);
-    const ordinal = location & ordinalMask;
+    const ordinal = location & ORDINAL_MASK;
     this.#found = segment.point(new Row(), this.#read(segment, segment.directory.blockOf(ordinal)), ordinal);
     if (this.#found.compareKey(this.#wantedKey, this.#wantedFrom, this.#wantedTo) === 0) return true;
     this.#collisions += 1;
-    return this.#collisions === collisionsMax;
+    return this.#collisions === COLLISIONS_MAX;
   }
 
   #read(segment: Segment, offset: number): Block {
@@ -202,7 +202,7 @@ export class RunSet {
   }
 
   protected segmentOf(location: number): Segment {
-    const segment = this.#segments[location >>> ordinalBits];
+    const segment = this.#segments[location >>> ORDINAL_BITS];
     invariant(segment !== undefined, 'the index refers to existing segments');
     return segment;
   }

@@ -3,7 +3,7 @@ import type { Pacer } from '../pacer.ts';
 import { Directory, DirectoryBuilder } from './directory.ts';
 import { Row } from './row.ts';
 import { Run, type RunSet } from './run-set.ts';
-import { keyLengthBytes } from './segment.ts';
+import { KEY_LENGTH_BYTES } from './segment.ts';
 
 /** Writes sorted rows as segments of one run. Only one writer may be active, because a segment's blocks are consecutive. */
 export class RunWriter {
@@ -35,7 +35,7 @@ export class RunWriter {
     const { bytes, keyAt, valueAt } = row;
     this.#checkOrder(row);
     this.#run ??= this.#runEndingBefore(row) ?? new Run();
-    const sizeBytes = keyLengthBytes + valueAt - keyAt + to - from;
+    const sizeBytes = KEY_LENGTH_BYTES + valueAt - keyAt + to - from;
     if (block.length + sizeBytes > io.options.blockBytes) this.#endBlock();
     if (block.length === 0) this.#directory.beginBlock(row);
     invariant(valueAt - keyAt <= 0xffff, 'the length of a key fits into 16 bits');

@@ -1,12 +1,12 @@
 import { firstWhere, invariant } from '@holdfast/base';
-import { ExpiryBounds, never } from '../memory/expiry-bounds.ts';
+import { ExpiryBounds, NEVER } from '../memory/expiry-bounds.ts';
 import { hashIdAt } from '../murmur3.ts';
 import type { Block, BlockIo } from './block-io.ts';
-import { type Directory, ordinalMask } from './directory.ts';
+import { type Directory, ORDINAL_MASK } from './directory.ts';
 import { Row } from './row.ts';
 
 /** A row in a block is a u16 key length, the key and the value. */
-export const keyLengthBytes = 2;
+export const KEY_LENGTH_BYTES = 2;
 
 /** A segment with the rows that were live at one point in time. */
 export interface SegmentView {
@@ -66,7 +66,7 @@ export class Segment {
   }
 
   locationOf(ordinal: number): number {
-    return this.slot * (ordinalMask + 1) + ordinal;
+    return this.slot * (ORDINAL_MASK + 1) + ordinal;
   }
 
   partitionOf(ordinal: number): number {
@@ -94,7 +94,7 @@ export class Segment {
   due(nowMs: () => number): Generator<number> {
     const { directory } = this;
     return this.bounds.scan(nowMs, (ordinal) =>
-      ordinal < directory.rows && isSet(this.live, ordinal) ? directory.expiryOf(ordinal) : never,
+      ordinal < directory.rows && isSet(this.live, ordinal) ? directory.expiryOf(ordinal) : NEVER,
     );
   }
 
@@ -133,7 +133,7 @@ export class Segment {
     const start = directory.offsetOf(ordinal) - base;
     row.bytes = bytes;
     row.view = view;
-    row.keyAt = start + keyLengthBytes;
+    row.keyAt = start + KEY_LENGTH_BYTES;
     row.valueAt = row.keyAt + view.getUint16(start);
     row.end = directory.offsetOf(ordinal + 1) - base;
     row.hash = directory.hashOf(ordinal);

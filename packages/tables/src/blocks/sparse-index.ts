@@ -2,13 +2,13 @@ import { firstWhere } from '@holdfast/base';
 import { hashIdAt, mix } from '../murmur3.ts';
 import type { BlockIo } from './block-io.ts';
 import { BloomFilter } from './bloom-filter.ts';
-import { type Directory, fenceBytesMax } from './directory.ts';
+import { type Directory, FENCE_BYTES_MAX } from './directory.ts';
 import { compareRanges, Row } from './row.ts';
 import { findInRuns } from './run-cursor.ts';
-import { isSet, keyLengthBytes, type Segment } from './segment.ts';
+import { isSet, KEY_LENGTH_BYTES, type Segment } from './segment.ts';
 
 /** The memory of a string in an array, besides its characters. */
-const stringBytes = 28;
+const STRING_BYTES = 28;
 
 /** A key with one character for each byte. Such strings sort like the keys, and take less memory than arrays. */
 export function sortKeyOf(key: Uint8Array): string {
@@ -91,8 +91,8 @@ export class SparseIndex {
     let found: Row | undefined;
     let layoutHash = 0;
     let at = 0;
-    for (let ordinal = this.#firstOrdinals[block] as number; at + keyLengthBytes <= bytes.length; ordinal += 1) {
-      const keyAt = at + keyLengthBytes;
+    for (let ordinal = this.#firstOrdinals[block] as number; at + KEY_LENGTH_BYTES <= bytes.length; ordinal += 1) {
+      const keyAt = at + KEY_LENGTH_BYTES;
       const valueAt = keyAt + view.getUint16(at);
       const end = valueAt + this.#valueBytes;
       if (end > bytes.length) break;
@@ -119,19 +119,19 @@ export class SparseIndex {
 
   #readFirstKey(block: number): string {
     const { number, bytes, view } = this.#io.readCached(this.#segment.firstBlock + block);
-    const end = keyLengthBytes + (bytes.length < keyLengthBytes ? 0 : view.getUint16(0));
-    if (end > bytes.length || hashIdAt(view, keyLengthBytes, end) !== this.#firstHashes[block]) {
+    const end = KEY_LENGTH_BYTES + (bytes.length < KEY_LENGTH_BYTES ? 0 : view.getUint16(0));
+    if (end > bytes.length || hashIdAt(view, KEY_LENGTH_BYTES, end) !== this.#firstHashes[block]) {
       throw this.#io.engine.reportDamage(`block ${number} does not match its directory`);
     }
-    return sortKeyOf(bytes.subarray(keyLengthBytes, end));
+    return sortKeyOf(bytes.subarray(KEY_LENGTH_BYTES, end));
   }
 
   #measureFences(): number {
-    return this.#fences.slice(1).reduce((sum, fence) => sum + stringBytes + fence.length, 0);
+    return this.#fences.slice(1).reduce((sum, fence) => sum + STRING_BYTES + fence.length, 0);
   }
 }
 
 /** Whether a fence may have been cut before the byte that orders it and the key. */
 function isTooShort(fence: string, sortKey: string): boolean {
-  return fence.length === fenceBytesMax && sortKey.startsWith(fence);
+  return fence.length === FENCE_BYTES_MAX && sortKey.startsWith(fence);
 }

@@ -1,25 +1,25 @@
 import { firstWhere, Threshold } from '@holdfast/base';
-import { never } from '../memory/expiry-bounds.ts';
+import { NEVER } from '../memory/expiry-bounds.ts';
 import type { Pacer } from '../pacer.ts';
 import type { BlockIo } from './block-io.ts';
-import { type Directory, ordinalMask } from './directory.ts';
+import { type Directory, ORDINAL_MASK } from './directory.ts';
 import type { Row, RowFormat } from './row.ts';
 import { type Run, RunSet } from './run-set.ts';
-import { isSet, keyLengthBytes, type Segment } from './segment.ts';
+import { isSet, KEY_LENGTH_BYTES, type Segment } from './segment.ts';
 import { SparseIndex, sortKeyOf } from './sparse-index.ts';
 
-/** The memory budget of all indexes. It grows in proportion if the session cache exceeds `baseCacheBytes`. */
+/** The memory budget of all indexes. It grows in proportion if the session cache exceeds `BASE_CACHE_BYTES`. */
 const indexBytesMax = new Threshold('sessions.sparseIndexBytes', 8 * 1_048_576, [0, 16]);
-const baseCacheBytes = 64 * 1_048_576;
+const BASE_CACHE_BYTES = 64 * 1_048_576;
 /** Removing expired rows reads the directory, so it waits until this share of a segment has expired, or for this long. */
-const sweptShare = 1 / 8;
+const SWEPT_SHARE = 1 / 8;
 const sweepDelayMs = new Threshold('sessions.segmentSweepDelayMs', 3_600_000, [0, 500]);
 /** A lookup searches every run, so runs are merged sooner than those with a hash index. */
-const mergeWidthMax = 4;
+const MERGE_WIDTH_MAX = 4;
 /** The memory of a segment's objects, and of each block in its index. */
 const overheadBytes = { segment: 1_536, block: 10 } as const;
 
-/** When the first live row of a segment expires, and when `sweptShare` of them have. */
+/** When the first live row of a segment expires, and when `SWEPT_SHARE` of them have. */
 type Expiries = readonly [firstMs: number, shareMs: number];
 
 export interface SparseOptions {
@@ -47,7 +47,7 @@ export class SparseRunSet extends RunSet {
   }
 
   override get mergeWidth(): number {
-    return Math.min(mergeWidthMax, super.mergeWidth);
+    return Math.min(MERGE_WIDTH_MAX, super.mergeWidth);
   }
 
   /** An estimate: the indexes, and the few KiB that each segment takes outside their budget. */
@@ -79,7 +79,7 @@ export class SparseRunSet extends RunSet {
     const { readBytes } = this.io;
     const row = this.find(hash, bytes, keyAt, valueAt);
     pacer.spend(this.runs.length / 8, this.io.readBytes - readBytes);
-    if (row !== undefined) this.#remove(row.location, keyLengthBytes + row.end - row.keyAt);
+    if (row !== undefined) this.#remove(row.location, KEY_LENGTH_BYTES + row.end - row.keyAt);
   }
 
   override async removeExpired(timeMs: number, pacer: Pacer): Promise<void> {
@@ -101,7 +101,7 @@ export class SparseRunSet extends RunSet {
     const index = new SparseIndex(this.io, segment, directory, this.#options.valueBytes);
     this.#indexes[segment.slot] = index;
     this.#indexBytes += index.sizeBytes;
-    const scale = Math.max(1, this.#options.cacheBytes / baseCacheBytes);
+    const scale = Math.max(1, this.#options.cacheBytes / BASE_CACHE_BYTES);
     while (indexBytesMax.isExceededBy(this.#indexBytes / scale)) this.#shrinkIndexes();
     return segment;
   }
@@ -143,7 +143,7 @@ export class SparseRunSet extends RunSet {
   }
 
   #remove(location: number, sizeBytes: number): void {
-    this.segmentOf(location).setLive(location & ordinalMask, false, sizeBytes);
+    this.segmentOf(location).setLive(location & ORDINAL_MASK, false, sizeBytes);
   }
 
   #indexOf({ slot }: Segment): SparseIndex {
@@ -157,5 +157,5 @@ function expiriesOf({ live, liveRows }: Segment, directory: Directory): Expiries
     if (isSet(live, ordinal)) times[count++] = directory.expiryOf(ordinal);
   }
   times.sort();
-  return [times[0] ?? never, times[Math.floor(liveRows * sweptShare)] ?? never];
+  return [times[0] ?? NEVER, times[Math.floor(liveRows * SWEPT_SHARE)] ?? NEVER];
 }

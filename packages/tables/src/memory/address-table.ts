@@ -1,10 +1,10 @@
 import type { Address } from './heap.ts';
 
 /** The top bits of a hash select a segment. Segments grow independently, so that no rehash takes long. */
-const segmentBits = 8;
-const segmentShift = 32 - segmentBits;
-const slotsMin = 8;
-const segments = 1 << segmentBits;
+const SEGMENT_BITS = 8;
+const SEGMENT_SHIFT = 32 - SEGMENT_BITS;
+const SLOTS_MIN = 8;
+const SEGMENTS = 1 << SEGMENT_BITS;
 /** Shared by all unused segments, and never written. */
 const noSlots = new Uint32Array(2);
 
@@ -13,8 +13,8 @@ export class AddressTable {
   size = 0;
   readonly #isWanted: (address: Address) => boolean;
   /** For each segment, pairs of hash and address. Address 0 marks an empty slot. */
-  readonly #slots = Array.from({ length: segments }, (): Uint32Array => noSlots);
-  readonly #counts = new Uint32Array(segments);
+  readonly #slots = Array.from({ length: SEGMENTS }, (): Uint32Array => noSlots);
+  readonly #counts = new Uint32Array(SEGMENTS);
 
   /** @param isWanted whether an address with a matching hash holds the key that `find` is looking for */
   constructor(isWanted: (address: Address) => boolean) {
@@ -71,7 +71,7 @@ export class AddressTable {
 
   add(hash: number, address: Address): void {
     const slots = this.#slotsOf(hash);
-    if (this.#count(hash, 1) * 8 > slots.length * 3) this.#slots[hash >>> segmentShift] = grown(slots);
+    if (this.#count(hash, 1) * 8 > slots.length * 3) this.#slots[hash >>> SEGMENT_SHIFT] = grown(slots);
     insert(this.#slotsOf(hash), hash, address);
   }
 
@@ -98,12 +98,12 @@ export class AddressTable {
 
   /** Visits up to `steps` slots in a cycle, and stops early if `visit` returns false. @returns the next call's `from` */
   walk(from: number, steps: number, visit: (address: Address) => boolean): number {
-    let segment = from >>> segmentShift;
-    let at = from & ((1 << segmentShift) - 1);
+    let segment = from >>> SEGMENT_SHIFT;
+    let at = from & ((1 << SEGMENT_SHIFT) - 1);
     for (let left = steps; left > 0; left -= 1) {
       const slots = this.#slots[segment] as Uint32Array;
       if (slots === noSlots || 2 * at >= slots.length) {
-        segment = (segment + 1) & (segments - 1);
+        segment = (segment + 1) & (SEGMENTS - 1);
         at = 0;
         continue;
       }
@@ -111,17 +111,17 @@ export class AddressTable {
       at += 1;
       if (address !== 0 && !visit(address)) break;
     }
-    return ((segment << segmentShift) | at) >>> 0;
+    return ((segment << SEGMENT_SHIFT) | at) >>> 0;
   }
 
   #slotsOf(hash: number): Uint32Array {
-    return this.#slots[hash >>> segmentShift] as Uint32Array;
+    return this.#slots[hash >>> SEGMENT_SHIFT] as Uint32Array;
   }
 
   /** Returns the new number of addresses in the segment. */
   #count(hash: number, change: number): number {
-    const count = (this.#counts[hash >>> segmentShift] as number) + change;
-    this.#counts[hash >>> segmentShift] = count;
+    const count = (this.#counts[hash >>> SEGMENT_SHIFT] as number) + change;
+    this.#counts[hash >>> SEGMENT_SHIFT] = count;
     this.size += change;
     return count;
   }
@@ -151,7 +151,7 @@ function insert(slots: Uint32Array, hash: number, address: Address): void {
 }
 
 function grown(slots: Uint32Array): Uint32Array {
-  const larger = new Uint32Array(2 * Math.max(slotsMin, slots.length));
+  const larger = new Uint32Array(2 * Math.max(SLOTS_MIN, slots.length));
   for (let at = 0; at < slots.length; at += 2) {
     const address = slots[at + 1] as number;
     if (address !== 0) insert(larger, slots[at] as number, address);

@@ -15,8 +15,8 @@ import { AddressTable } from './address-table.ts';
 import { type Address, Heap, type Slab } from './heap.ts';
 
 const at = { hash: 0, position: 4, epoch: 8, valueBytes: 16, keyBytes: 20, marks: 22 } as const;
-const headBytes = 24;
-const cacheLineBytes = 64;
+const HEAD_BYTES = 24;
+const CACHE_LINE_BYTES = 64;
 
 /** The flag bits of an entry. */
 export const marks = {
@@ -46,16 +46,16 @@ export interface View {
 }
 
 /** The work of one `freeMemory` call: a fixed amount, plus some steps for each new entry. */
-const freedPerTurn = 2_048;
-const clockStepsPerTurn = 256;
+const FREED_PER_TURN = 2_048;
+const CLOCK_STEPS_PER_TURN = 256;
 const STEPS_PER_ENTRY = 8;
 /** A large entry may have to displace many small ones. */
-const bytesPerStep = 64;
+const BYTES_PER_STEP = 64;
 /** Beyond this excess and a 64th of the budget, even recently used entries are evicted: peak memory is never returned. */
-const excessBytesMin = 1_048_576;
-const movesPerTurn = 64;
+const EXCESS_BYTES_MIN = 1_048_576;
+const MOVES_PER_TURN = 64;
 /** Defragmentation starts when the slabs' free space exceeds both this size and a quarter of their total. */
-const spareBytes = 32 * 1_048_576;
+const SPARE_BYTES = 32 * 1_048_576;
 
 export interface EntriesOptions {
   /** The budget above which unchanged entries are evicted. */
@@ -113,7 +113,7 @@ export class Entries {
     const length = this.#wantedBytes;
     if (this.keyBytesOf(address) !== length) return false;
     const { view } = this.heap.slabOf(address);
-    const start = this.heap.offsetOf(address) + headBytes;
+    const start = this.heap.offsetOf(address) + HEAD_BYTES;
     const key = this.#wantedKey;
     const from = this.#wantedFrom;
     let i = 0;
@@ -134,7 +134,7 @@ export class Entries {
       if (address === 0) continue;
       const { view, slotBytes } = this.heap.slabOf(address);
       const start = this.heap.offsetOf(address);
-      const step = Math.min(cacheLineBytes, slotBytes >> 2);
+      const step = Math.min(CACHE_LINE_BYTES, slotBytes >> 2);
       const first = view.getUint8(start) + view.getUint8(start + step);
       hashes[i] = first + view.getUint8(start + 2 * step) + view.getUint8(start + 3 * step);
     }
@@ -143,7 +143,7 @@ export class Entries {
   /** Allocates an entry without adding it to the hash table. The caller writes its value. */
   make(hash: number, key: Uint8Array, keyBytes: number, valueBytes: number, keyFrom = 0): Address {
     invariant(keyBytes <= 0xffff, 'a key length fits into 16 bits');
-    const address = this.heap.allocate(headBytes + keyBytes + valueBytes);
+    const address = this.heap.allocate(HEAD_BYTES + keyBytes + valueBytes);
     const { bytes, view } = this.heap.slabOf(address);
     const start = this.heap.offsetOf(address);
     view.setUint32(start + at.hash, hash);
@@ -152,9 +152,9 @@ export class Entries {
     view.setUint16(start + at.keyBytes, keyBytes);
     view.setUint16(start + at.marks, marks.used << 8);
     const sizeBytes = this.sizeOf(address);
-    this.#stepsOwed += Math.max(STEPS_PER_ENTRY, Math.floor(sizeBytes / bytesPerStep));
+    this.#stepsOwed += Math.max(STEPS_PER_ENTRY, Math.floor(sizeBytes / BYTES_PER_STEP));
     this.#currentBytes += sizeBytes;
-    copyBytes(key, keyFrom, keyFrom + keyBytes, bytes, start + headBytes);
+    copyBytes(key, keyFrom, keyFrom + keyBytes, bytes, start + HEAD_BYTES);
     return address;
   }
 
@@ -162,7 +162,7 @@ export class Entries {
   resize(address: Address, valueBytes: number): boolean {
     if (valueBytes === this.valueBytesOf(address)) return true;
     const { view, slotBytes } = this.heap.slabOf(address);
-    const sizeBytes = headBytes + this.keyBytesOf(address) + valueBytes;
+    const sizeBytes = HEAD_BYTES + this.keyBytesOf(address) + valueBytes;
     if (sizeBytes > slotBytes || 2 * sizeBytes < slotBytes) return false;
     view.setUint32(this.heap.offsetOf(address) + at.valueBytes, valueBytes);
     return true;
@@ -264,7 +264,7 @@ export class Entries {
 
   /** Where the value begins in its slab. */
   valueAt(address: Address): number {
-    return this.heap.offsetOf(address) + headBytes + this.keyBytesOf(address);
+    return this.heap.offsetOf(address) + HEAD_BYTES + this.keyBytesOf(address);
   }
 
   valueBytesOf(address: Address): number {
@@ -277,7 +277,7 @@ export class Entries {
 
   /** Not a copy: valid until the next `freeMemory`. */
   keyOf(address: Address): Uint8Array {
-    const start = this.heap.offsetOf(address) + headBytes;
+    const start = this.heap.offsetOf(address) + HEAD_BYTES;
     return this.heap.slabOf(address).bytes.subarray(start, start + this.keyBytesOf(address));
   }
 
@@ -287,7 +287,7 @@ export class Entries {
     const start = this.heap.offsetOf(address);
     const ownBytes = view.getUint16(start + at.keyBytes);
     for (let i = 0, end = Math.min(ownBytes, key.length); i < end; i += 1) {
-      const difference = (bytes[start + headBytes + i] as number) - (key[i] as number);
+      const difference = (bytes[start + HEAD_BYTES + i] as number) - (key[i] as number);
       if (difference !== 0) return difference;
     }
     return ownBytes - key.length;
@@ -296,7 +296,7 @@ export class Entries {
   /** Four bytes of the key as a big-endian number, padded with zeros past its end. */
   keyWordOf(address: Address, from: number): number {
     const { bytes } = this.heap.slabOf(address);
-    const start = this.heap.offsetOf(address) + headBytes;
+    const start = this.heap.offsetOf(address) + HEAD_BYTES;
     const length = this.keyBytesOf(address);
     let word = 0;
     for (let i = from; i < from + 4; i += 1) word = word * 256 + (i < length ? (bytes[start + i] as number) : 0);
@@ -321,17 +321,17 @@ export class Entries {
   freeMemory(extraSteps = 0): void {
     if (this.heap.usedBytes === 0) return;
     this.#stepsOwed += extraSteps;
-    this.#freeRetired(freedPerTurn + this.#stepsOwed);
+    this.#freeRetired(FREED_PER_TURN + this.#stepsOwed);
     if (this.#excessBytes() > 0 && this.#currentBytes > this.#options.changedBytes()) {
-      const steps = clockStepsPerTurn + this.#stepsOwed;
+      const steps = CLOCK_STEPS_PER_TURN + this.#stepsOwed;
       this.#clockHand = this.#table.walk(this.#clockHand, steps, (address) => this.#evictStep(address));
     }
     this.#stepsOwed = 0;
     const freeBytes = this.heap.heldBytes - this.heap.usedBytes;
-    if (this.#toMove.length === 0 && freeBytes > spareBytes && freeBytes * 4 > this.heap.heldBytes) {
+    if (this.#toMove.length === 0 && freeBytes > SPARE_BYTES && freeBytes * 4 > this.heap.heldBytes) {
       this.#toMove = [...(this.heap.closeSparse() ?? [])];
     }
-    for (const address of this.#toMove.splice(-movesPerTurn)) this.#move(address);
+    for (const address of this.#toMove.splice(-MOVES_PER_TURN)) this.#move(address);
   }
 
   /** Frees up to `count` retired entries that no view can see. */
@@ -357,7 +357,7 @@ export class Entries {
   #evictStep(address: Address): boolean {
     if (this.hasMark(address, marks.changed)) return true;
     const excessBytes = this.#excessBytes();
-    const isNearBudget = excessBytes < Math.max(excessBytesMin, this.memoryBytes / 64);
+    const isNearBudget = excessBytes < Math.max(EXCESS_BYTES_MIN, this.memoryBytes / 64);
     if (isNearBudget && this.hasMark(address, marks.used)) this.mark(address, marks.used, false);
     else this.remove(address);
     return this.#excessBytes() > 0;
@@ -367,7 +367,7 @@ export class Entries {
   #move(from: Address): void {
     if (!this.heap.isClosing(from)) return;
     if (!this.isCurrent(from)) return;
-    const size = headBytes + this.keyBytesOf(from) + this.valueBytesOf(from);
+    const size = HEAD_BYTES + this.keyBytesOf(from) + this.valueBytesOf(from);
     const to = this.heap.allocate(this.sizeOf(from));
     const start = this.heap.offsetOf(from);
     const target = this.heap.slabOf(to);

@@ -7,7 +7,7 @@
  */
 
 import { invariant, Threshold, viewOf } from '@holdfast/base';
-import { SlabBuffers, slabBytesMax } from './slab-buffers.ts';
+import { SLAB_BYTES_MAX, SlabBuffers } from './slab-buffers.ts';
 
 /** A slab number and a slot within that slab, packed into 32 bits. 0 is the null address. */
 export type Address = number;
@@ -37,20 +37,20 @@ interface OwnedSlab extends Slab {
 }
 
 /** The first slab of a size class is small, and each further one is twice as large, up to a maximum. */
-const slabBytesMin = 4_096;
-const slotBits = 12;
-const slotMask = (1 << slotBits) - 1;
-const slotBytesMin = slabBytesMax >> slotBits;
+const SLAB_BYTES_MIN = 4_096;
+const SLOT_BITS = 12;
+const SLOT_MASK = (1 << SLOT_BITS) - 1;
+const SLOT_BYTES_MIN = SLAB_BYTES_MAX >> SLOT_BITS;
 /** Larger allocations get a slab of their own. */
 const sharedBytesMax = new Threshold('sessions.sharedSlabEntryBytes', 32_768, [128, 2_048]);
-const none = -1;
+const NONE = -1;
 /** A slab is emptied only if its size class has over two slabs' worth of free slots, and it is over a quarter free. */
-const spareSlabs = 2;
-const sparseFrom = 0.25;
+const SPARE_SLABS = 2;
+const SPARSE_FROM = 0.25;
 
 /** Rounds up to a size class. Classes are 16 bytes apart, and above 1 KiB at most an eighth, which bounds the waste. */
 function slotBytesFor(sizeBytes: number): number {
-  if (sizeBytes <= 1_024) return Math.max(slotBytesMin, (sizeBytes + 15) & ~15);
+  if (sizeBytes <= 1_024) return Math.max(SLOT_BYTES_MIN, (sizeBytes + 15) & ~15);
   const step = 1 << (28 - Math.clz32(sizeBytes - 1));
   return Math.ceil(sizeBytes / step) * step;
 }
@@ -110,18 +110,18 @@ export class Heap {
     const number = isShared ? this.#slabWithFreeSlot(slotBytes) : this.#addSlab(slotBytes, 1);
     const slab = this.#slabs[number] as OwnedSlab;
     let slot = slab.firstFree;
-    if (slot === none) slot = slab.untouched++;
+    if (slot === NONE) slot = slab.untouched++;
     else slab.firstFree = slab.view.getInt32(slot * slotBytes);
     invariant(slot >= 0 && slot < slab.slots, 'an allocated slot lies within its slab');
     slab.used += 1;
     this.#usedBytes += slotBytes;
-    return number * (slotMask + 1) + slot;
+    return number * (SLOT_MASK + 1) + slot;
   }
 
   free(address: Address): void {
-    const number = address >>> slotBits;
+    const number = address >>> SLOT_BITS;
     const slab = this.#slabs[number];
-    const slot = address & slotMask;
+    const slot = address & SLOT_MASK;
     invariant(
       slab !== undefined && slab.used > 0 && slot < slab.untouched && slot !== slab.firstFree,
       'a freed slot is in use',
@@ -150,12 +150,12 @@ export class Heap {
   }
 
   slabOf(address: Address): Slab {
-    return this.#slabs[address >>> slotBits] as OwnedSlab;
+    return this.#slabs[address >>> SLOT_BITS] as OwnedSlab;
   }
 
   /** The byte offset of an allocation in its slab. */
   offsetOf(address: Address): number {
-    return (address & slotMask) * (this.#slabs[address >>> slotBits] as OwnedSlab).slotBytes;
+    return (address & SLOT_MASK) * (this.#slabs[address >>> SLOT_BITS] as OwnedSlab).slotBytes;
   }
 
   /**
@@ -166,8 +166,8 @@ export class Heap {
   closeSparse(): readonly Address[] | undefined {
     for (const { open } of this.#sizeClasses.values()) {
       let free = 0;
-      let sparsest = none;
-      let emptiness = sparseFrom;
+      let sparsest = NONE;
+      let emptiness = SPARSE_FROM;
       for (const number of open) {
         const { used, slots } = this.#slabs[number] as OwnedSlab;
         free += (slots - used) / slots;
@@ -176,24 +176,24 @@ export class Heap {
         sparsest = number;
       }
       const slab = this.#slabs[sparsest];
-      if (slab === undefined || free <= spareSlabs) continue;
+      if (slab === undefined || free <= SPARE_SLABS) continue;
       slab.isClosing = true;
       slab.isOpen = false;
       open.splice(open.indexOf(sparsest), 1);
-      return Array.from({ length: slab.untouched }, (_, slot) => sparsest * (slotMask + 1) + slot);
+      return Array.from({ length: slab.untouched }, (_, slot) => sparsest * (SLOT_MASK + 1) + slot);
     }
     return undefined;
   }
 
   /** Whether the slab of this address is still being emptied. */
   isClosing(address: Address): boolean {
-    return this.#slabs[address >>> slotBits]?.isClosing === true;
+    return this.#slabs[address >>> SLOT_BITS]?.isClosing === true;
   }
 
   #slabWithFreeSlot(slotBytes: number): number {
     let sizeClass = this.#sizeClasses.get(slotBytes);
     if (sizeClass === undefined) {
-      sizeClass = { open: [], slabBytes: Math.max(slabBytesMin, 4 * slotBytes) };
+      sizeClass = { open: [], slabBytes: Math.max(SLAB_BYTES_MIN, 4 * slotBytes) };
       this.#sizeClasses.set(slotBytes, sizeClass);
     }
     const { open } = sizeClass;
@@ -206,7 +206,7 @@ export class Heap {
       open.pop();
     }
     const number = this.#addSlab(slotBytes, Math.floor(sizeClass.slabBytes / slotBytes), sizeClass.slabBytes);
-    sizeClass.slabBytes = Math.min(2 * sizeClass.slabBytes, slabBytesMax);
+    sizeClass.slabBytes = Math.min(2 * sizeClass.slabBytes, SLAB_BYTES_MAX);
     open.push(number);
     return number;
   }
@@ -220,14 +220,14 @@ export class Heap {
       slots,
       open: this.#sizeClasses.get(slotBytes)?.open ?? [],
       used: 0,
-      firstFree: none,
+      firstFree: NONE,
       untouched: 0,
       isOpen: slots > 1,
       isClosing: false,
       isRetired: false,
     };
     const number = this.#freeNumbers.pop() ?? this.#slabs.length;
-    invariant(number < 2 ** (32 - slotBits), 'an address fits into 32 bits');
+    invariant(number < 2 ** (32 - SLOT_BITS), 'an address fits into 32 bits');
     this.#slabs[number] = slab;
     this.#heldBytes += bytes.length;
     return number;

@@ -7,9 +7,9 @@ import { query, write } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
 import { checkScope } from './tokens.ts';
 
-export const quotasMax = 256;
+export const QUOTAS_MAX = 256;
 /** A key counts as at least this many bytes. That covers its metadata, and regenerating a session adds nothing. */
-export const quotaKeyBytesMin = 256;
+export const QUOTA_KEY_BYTES_MIN = 256;
 
 /** A null limit means unlimited. */
 export interface QuotaLimits extends Scope {

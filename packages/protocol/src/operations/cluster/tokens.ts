@@ -22,14 +22,14 @@ import { sinceVersion } from '../../machine-versions.ts';
 import { query, write } from '../definition.ts';
 
 export const tokenRoles = ['monitor', 'read', 'app', 'admin'] as const;
-export const tokensMax = 256;
+export const TOKENS_MAX = 256;
 
 /** Principals that are not tokens, and the default user of Redis. */
 const reservedNames = ['root', 'local', 'default'];
-const prefixBytesMax = 128;
-const databaseMax = 15;
-const keyBytes = 32;
-const validMsMax = 3_650 * 86_400_000;
+const PREFIX_BYTES_MAX = 128;
+const DATABASE_MAX = 15;
+const KEY_BYTES = 32;
+const VALID_MS_MAX = 3_650 * 86_400_000;
 
 interface TokenRights {
   readonly name: string;
@@ -78,11 +78,11 @@ export const createToken = write({
     const { name, validMs, storedKey, serverKey } = command;
     checkName(name);
     checkRights(command);
-    if (validMs !== null && (validMs < 1 || validMs > validMsMax)) {
+    if (validMs !== null && (validMs < 1 || validMs > VALID_MS_MAX)) {
       throw invalid(`a token cannot expire after ${validMs} ms`, 'specify at most 3650d, or omit the expiry');
     }
-    if (storedKey.length !== keyBytes || serverKey.length !== keyBytes) {
-      throw invalid(`the keys of the verifier are not ${keyBytes} bytes long`, 'use holdfast token create');
+    if (storedKey.length !== KEY_BYTES || serverKey.length !== KEY_BYTES) {
+      throw invalid(`the keys of the verifier are not ${KEY_BYTES} bytes long`, 'use holdfast token create');
     }
   },
   answer: response<TokenInfo>(info),
@@ -138,9 +138,9 @@ function checkRights({ role, prefix, db }: TokenRights): void {
 }
 
 export function checkScope(prefix: string | null, db: number | null): void {
-  if (db !== null && (db < 0 || db > databaseMax))
-    throw invalid(`there is no database ${db}`, `use a database from 0 to ${databaseMax}`);
+  if (db !== null && (db < 0 || db > DATABASE_MAX))
+    throw invalid(`there is no database ${db}`, `use a database from 0 to ${DATABASE_MAX}`);
   if (prefix === null) return;
-  checkText(prefix, 'the prefix', prefixBytesMax);
+  checkText(prefix, 'the prefix', PREFIX_BYTES_MAX);
   if (/\p{Cc}/u.test(prefix)) throw invalid('the prefix contains a control character', 'use printable characters');
 }

@@ -64,7 +64,7 @@ export type ProxyWrite =
   | RedisFlushCommand;
 
 const effectsCodec = response<EffectsResult>({ outcome: choice('applied', 'retry'), output: bytesOrNull });
-const since = sinceVersion.proxies;
+const SINCE = sinceVersion.proxies;
 
 export function storesOf({ items }: RedisSetCommand): ReturnType<typeof storeCommand>[] {
   return items.map(({ id, data, ttlMs }) => storeCommand(id, data, ttlMs === null ? {} : { ttlMs }));
@@ -74,7 +74,7 @@ export const proxyWrites = [
   write({
     type: 'redis-write',
     code: 40,
-    since,
+    since: SINCE,
     grows: true,
     // Read access suffices here, since the leader executes some reads too. Each command is authorized separately.
     access: 'read',
@@ -85,7 +85,7 @@ export const proxyWrites = [
   write({
     type: 'redis-set',
     code: 41,
-    since,
+    since: SINCE,
     grows: true,
     access: 'write',
     keys: 'named',
@@ -103,7 +103,7 @@ export const proxyWrites = [
   write({
     type: 'redis-expire',
     code: 42,
-    since,
+    since: SINCE,
     grows: false,
     access: 'write',
     keys: 'named',
@@ -115,7 +115,7 @@ export const proxyWrites = [
   write({
     type: 'redis-flush',
     code: 43,
-    since,
+    since: SINCE,
     grows: false,
     access: 'write',
     keys: 'named',
@@ -127,7 +127,7 @@ export const proxyWrites = [
   write({
     type: 'redis-begin-flush',
     code: 44,
-    since,
+    since: SINCE,
     grows: false,
     access: 'write',
     keys: 'none',

@@ -10,20 +10,20 @@ export interface AccessCommand {
   readonly accesses: AccessRows;
 }
 
-const format = 1;
-const headBytes = 3;
+const FORMAT = 1;
+const HEAD_BYTES = 3;
 
 export function encodeAccessBody({ accesses }: AccessCommand): Uint8Array {
-  const body = pooledBytes(headBytes + accesses.end);
-  body[0] = format;
+  const body = pooledBytes(HEAD_BYTES + accesses.end);
+  body[0] = FORMAT;
   setUint16(body, 1, accesses.length);
-  body.set(accesses.bytes.subarray(0, accesses.end), headBytes);
+  body.set(accesses.bytes.subarray(0, accesses.end), HEAD_BYTES);
   return body;
 }
 
 /** @throws {RequestError} VALIDATION */
 export function decodeAccessBody(body: Uint8Array, what: string): AccessCommand {
-  if (body.length < headBytes) throw malformed(what, 'it ends too early');
-  if (body[0] !== format) throw malformed(what, `its format is ${body[0]}`);
-  return { type: 'access', accesses: AccessRows.read(body.subarray(headBytes), uint16At(body, 1)) };
+  if (body.length < HEAD_BYTES) throw malformed(what, 'it ends too early');
+  if (body[0] !== FORMAT) throw malformed(what, `its format is ${body[0]}`);
+  return { type: 'access', accesses: AccessRows.read(body.subarray(HEAD_BYTES), uint16At(body, 1)) };
 }

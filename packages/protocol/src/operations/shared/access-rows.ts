@@ -15,7 +15,7 @@ export type AccessRow = number;
 
 /** Offsets within a row: the u16 length of the ID, three f64 values, then the ID. */
 const at = { idBytes: 0, createdRevision: 2, count: 10, lastAccessedAt: 18, id: 26 } as const;
-const what = 'the access command';
+const WHAT = 'the access command';
 
 /**
  * Accesses in their log encoding. A busy node counts tens of thousands of reads a second, and every node applies them,
@@ -52,7 +52,7 @@ export class AccessRows {
       rows.#check(row);
       row = rows.after(row);
     }
-    if (row !== rows.end) throw malformed(what, 'it goes on behind its end');
+    if (row !== rows.end) throw malformed(WHAT, 'it goes on behind its end');
     return rows;
   }
 
@@ -66,7 +66,7 @@ export class AccessRows {
   }
 
   id(row: AccessRow): string {
-    return readText(this.bytes, row + at.id, this.after(row), what);
+    return readText(this.bytes, row + at.id, this.after(row), WHAT);
   }
 
   /** Decodes the id only if it is not ASCII. */
@@ -133,7 +133,7 @@ export class AccessRows {
   }
 
   #check(row: AccessRow): void {
-    if (row + at.id > this.end || this.after(row) > this.end) throw malformed(what, 'it ends too early');
+    if (row + at.id > this.end || this.after(row) > this.end) throw malformed(WHAT, 'it ends too early');
     if (!this.#isAscii(row + at.id, this.after(row))) this.id(row);
     checkWhole(this.createdRevision(row), 'createdRevision');
     checkWhole(this.count(row), 'count');
@@ -158,5 +158,5 @@ export class AccessRows {
 }
 
 function checkWhole(value: number, name: string): void {
-  if (!Number.isSafeInteger(value)) throw malformed(what, `${name} is not a whole number`);
+  if (!Number.isSafeInteger(value)) throw malformed(WHAT, `${name} is not a whole number`);
 }

@@ -13,11 +13,11 @@ export interface BackupStatus {
 }
 
 /** After this long without progress, another node takes the next backup. A single response may take 2 minutes. */
-export const stalledMs = 300_000;
+export const STALLED_MS = 300_000;
 
 /** Whether a running backup has stopped making progress, for example on a hung disk. */
 export function isStalled(backup: BackupStatus | null, nowMs: number): boolean {
-  return backup !== null && backup.runningMs !== null && nowMs - backup.runningMs >= stalledMs;
+  return backup !== null && backup.runningMs !== null && nowMs - backup.runningMs >= STALLED_MS;
 }
 
 export const backupStatus: Part<BackupStatus> = members({

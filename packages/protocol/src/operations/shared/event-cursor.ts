@@ -9,7 +9,7 @@ export interface EventCursor {
 }
 
 /** A recovery from a lost quorum raises the revision by at least this much. */
-export const recoveryRevisionGap = 2 ** 40;
+export const RECOVERY_REVISION_GAP = 2 ** 40;
 
 export function isBefore(left: EventCursor, right: EventCursor): boolean {
   return left.revision < right.revision || (left.revision === right.revision && left.order < right.order);

@@ -11,11 +11,11 @@ import type { Codec } from '../../bytes/parts.ts';
 import { type LabelledLayout, readLabelled, writeLabelled } from './labelled-body.ts';
 import type { Session, SessionMetadata } from './session.ts';
 
-const numbersAt = 7;
+const NUMBERS_AT = 7;
 const flags = { expires: 1, ttl: 2, user: 4, lifetime: 8 } as const;
 const layout: LabelledLayout = { format: 1, headBytes: 71, flagsMax: 15, userFlag: flags.user };
 /** A scratch buffer for the head's numbers, which saves creating a DataView for each body. */
-const numberBytes = new Uint8Array(layout.headBytes - numbersAt);
+const numberBytes = new Uint8Array(layout.headBytes - NUMBERS_AT);
 const numbers = new DataView(numberBytes.buffer);
 const noData = new Uint8Array(0);
 
@@ -36,7 +36,7 @@ function decodeMetadataBody(bytes: Uint8Array, what: string): SessionMetadata {
 /** `data` is a view on `bytes`. @throws {RequestError} VALIDATION */
 function decodeSessionBody(bytes: Uint8Array, what: string): Session {
   const { set, id, user, tags, data } = readLabelled(layout, bytes, what);
-  const number = (position: number, name: string) => readInteger(bytes, numbersAt + 8 * position, name, what);
+  const number = (position: number, name: string) => readInteger(bytes, NUMBERS_AT + 8 * position, name, what);
   const metadata: SessionMetadata = {
     createdAt: number(0, 'createdAt'),
     lastAccessedAt: number(1, 'lastAccessedAt'),
@@ -67,6 +67,6 @@ function encodeSessionBody({ id, data, metadata }: Session): Uint8Array {
   numbers.setFloat64(40, metadata.accessCount);
   numbers.setFloat64(48, metadata.revision);
   numbers.setFloat64(56, lifetimeMs ?? 0);
-  body.set(numberBytes, numbersAt);
+  body.set(numberBytes, NUMBERS_AT);
   return body;
 }

@@ -33,7 +33,7 @@ export interface StoreCommand {
 
 const flags = { ifAbsent: 1, keepTtl: 2, ttl: 4, user: 8, ifRevision: 16, lifetime: 32, dropOldest: 64 } as const;
 const layout: LabelledLayout = { format: 1, headBytes: 33, flagsMax: 127, userFlag: flags.user };
-const what = 'the store command';
+const WHAT = 'the store command';
 
 /** @throws {RequestError} TOO_LARGE if an ID, user or tag overflows its length field */
 export function encodeStoreBody(command: StoreCommand): Uint8Array {
@@ -55,20 +55,20 @@ export function encodeStoreBody(command: StoreCommand): Uint8Array {
 
 /** `data` is a view on `body`. @throws {RequestError} VALIDATION */
 export function decodeStoreBody(body: Uint8Array): StoreCommand {
-  const { set, id, user, tags, data } = readLabelled(layout, body, what);
+  const { set, id, user, tags, data } = readLabelled(layout, body, WHAT);
   const sessions = uint16At(body, 31);
   const whenFull = (set & flags.dropOldest) === 0 ? 'reject' : 'drop-oldest';
   return {
     type: 'store',
     id,
     data,
-    ttlMs: (set & flags.ttl) === 0 ? null : readInteger(body, 7, 'ttlMs', what),
-    lifetimeMs: (set & flags.lifetime) === 0 ? null : readInteger(body, 23, 'lifetimeMs', what),
+    ttlMs: (set & flags.ttl) === 0 ? null : readInteger(body, 7, 'ttlMs', WHAT),
+    lifetimeMs: (set & flags.lifetime) === 0 ? null : readInteger(body, 23, 'lifetimeMs', WHAT),
     user,
     tags,
     userLimit: sessions === 0 ? null : { sessions, whenFull },
     ifAbsent: (set & flags.ifAbsent) !== 0,
-    ifRevision: (set & flags.ifRevision) === 0 ? null : readInteger(body, 15, 'ifRevision', what),
+    ifRevision: (set & flags.ifRevision) === 0 ? null : readInteger(body, 15, 'ifRevision', WHAT),
     keepTtl: (set & flags.keepTtl) !== 0,
   };
 }

@@ -7,7 +7,7 @@ import { type Reply, ReplyError } from '../../protocol/reply.ts';
 import { type BlockingPop, Call, type KeyCommand, writesKey, writesMembers } from '../call.ts';
 import { countedKeys } from '../key-positions.ts';
 import { parseLongDouble } from '../long-double.ts';
-import { integerMax } from '../numbers-in-text.ts';
+import { INTEGER_MAX } from '../numbers-in-text.ts';
 import { isSecondOf, multiPopOptions } from './arguments.ts';
 import { ends, lmove, lmpop, rpoplpush } from './lists.ts';
 import { extremes, zmpop } from './sorted-sets.ts';
@@ -20,7 +20,7 @@ const multiPops = { list: { run: lmpop, ends }, zset: { run: zmpop, ends: extrem
 function timeoutMsAt(call: Call, at: number): number {
   const seconds = parseLongDouble(call.bytes(at));
   if (seconds === undefined) throw new ReplyError('ERR timeout is not a float or out of range');
-  if (seconds === 'infinite' || 1_000n * seconds.numerator > integerMax * seconds.denominator) {
+  if (seconds === 'infinite' || 1_000n * seconds.numerator > INTEGER_MAX * seconds.denominator) {
     throw new ReplyError('ERR timeout is out of range');
   }
   const timeoutMs = Math.ceil(Number((1_000_000_000n * seconds.numerator) / seconds.denominator) / 1_000_000);

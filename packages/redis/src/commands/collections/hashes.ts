@@ -4,7 +4,7 @@ import { MapReply, ok, PairsReply, type Reply, ReplyError } from '../../protocol
 import type { HashEntry } from '../../values/collections.ts';
 import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, wrongArity } from '../call.ts';
 import { parseLongDouble, sumText } from '../long-double.ts';
-import { integerMax, integerMin, notFloat, requireInteger } from '../numbers-in-text.ts';
+import { INTEGER_MAX, INTEGER_MIN, NOT_FLOAT, requireInteger } from '../numbers-in-text.ts';
 import { memberScan } from './member-scan.ts';
 import { sample, sampleOptions } from './sampling.ts';
 import { workOf } from './work-limit.ts';
@@ -71,14 +71,14 @@ function hincrby(keyspace: Keyspace, call: Call): Reply {
   const hash = keyspace.hashAt(call.key);
   const before = requireInteger(hash.get(call.bytes(2)) ?? zero, 'ERR hash value is not an integer');
   const after = before + by;
-  if (after > integerMax || after < integerMin) throw new ReplyError('ERR increment or decrement would overflow');
+  if (after > INTEGER_MAX || after < INTEGER_MIN) throw new ReplyError('ERR increment or decrement would overflow');
   hash.setSum(call.bytes(2), Buffer.from(String(after)));
   return after;
 }
 
 function hincrbyfloat(keyspace: Keyspace, call: Call): Reply {
   const by = parseLongDouble(call.bytes(3));
-  if (by === undefined) throw new ReplyError(notFloat);
+  if (by === undefined) throw new ReplyError(NOT_FLOAT);
   if (by === 'infinite') throw new ReplyError('ERR value is NaN or Infinity');
   const hash = keyspace.hashAt(call.key);
   const before = parseLongDouble(hash.get(call.bytes(2)) ?? zero);

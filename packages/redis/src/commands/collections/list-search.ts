@@ -3,11 +3,11 @@ import type { Keyspace } from '../../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { ListValue } from '../../values/collections.ts';
 import { type Call, type KeyCommand, readsMembers, writesMembers } from '../call.ts';
-import { syntaxError } from '../expiry-options.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { integerAtLeast, isSecondOf, limitRange, signedCount } from './arguments.ts';
 import { type WorkLimit, workOf } from './work-limit.ts';
 
-const zeroRank =
+const ZERO_RANK =
   "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list";
 
 /** A limit of 0 means unlimited. */
@@ -38,8 +38,8 @@ function lpos(keyspace: Keyspace, call: Call): Reply {
     if (option === 'RANK') rank = Number(signedCount(call, at + 1));
     else if (option === 'COUNT') count = integerAtLeast(call, at + 1, 0, "ERR COUNT can't be negative");
     else if (option === 'MAXLEN') comparisonsMax = integerAtLeast(call, at + 1, 0, "ERR MAXLEN can't be negative");
-    else throw new ReplyError(syntaxError);
-    if (rank === 0) throw new ReplyError(zeroRank);
+    else throw new ReplyError(SYNTAX_ERROR);
+    if (rank === 0) throw new ReplyError(ZERO_RANK);
   }
   const skipped = Math.abs(rank) - 1;
   const search = { matchesMax: count === 0 ? 0 : skipped + (count ?? 1), comparisonsMax, isReverse: rank < 0 };

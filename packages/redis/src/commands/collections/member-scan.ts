@@ -9,10 +9,10 @@ import { optionsIn } from '../scan.ts';
 import { type Item, sizeOf, workOf } from './work-limit.ts';
 
 /** COUNT is a hint. A reply ends at these bounds, so that a scan stays within the work limit. */
-const countMax = 10_000;
-const replyBytesMax = 4 * 1_048_576;
+const COUNT_MAX = 10_000;
+const REPLY_BYTES_MAX = 4 * 1_048_576;
 /** Members are fetched a few at a time, because each may have 8 MiB. */
-const batchSize = 7;
+const BATCH_SIZE = 7;
 
 interface Scannable<T> {
   readonly size: number;
@@ -33,17 +33,17 @@ export function memberScan<T extends Item>(
     const work = workOf(keyspace, call);
     const spend = (steps: number): void => work.step(steps);
     const found: Reply[] = [];
-    let [left, sizeBytes] = [Math.min(count, countMax), 0];
+    let [left, sizeBytes] = [Math.min(count, COUNT_MAX), 0];
     do {
-      const page = collection.scan(cursor, Math.min(left, batchSize));
+      const page = collection.scan(cursor, Math.min(left, BATCH_SIZE));
       for (const item of page.items) {
         const replies = repliesOf(work.visit(item));
         sizeBytes += sizeOf(item);
         if (pattern === everything.pattern || matches(pattern, replies[0], spend)) found.push(...replies);
       }
-      left -= Math.max(page.items.length, batchSize);
+      left -= Math.max(page.items.length, BATCH_SIZE);
       cursor = page.cursor;
-    } while (cursor !== 0 && left > 0 && sizeBytes < replyBytesMax);
+    } while (cursor !== 0 && left > 0 && sizeBytes < REPLY_BYTES_MAX);
     return [String(cursor), found];
   };
 }

@@ -2,8 +2,8 @@
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { ReplyError } from '../../protocol/reply.ts';
 import type { Call } from '../call.ts';
-import { syntaxError } from '../expiry-options.ts';
-import { integerMax } from '../numbers-in-text.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
+import { INTEGER_MAX } from '../numbers-in-text.ts';
 import { signedCount } from './arguments.ts';
 import { type Item, workOf } from './work-limit.ts';
 
@@ -18,8 +18,8 @@ export function sampleOptions(call: Call, option: string): { count: number | und
   if (call.args.length === 2) return { count: undefined, hasOption: false };
   const count = signedCount(call, 2);
   const hasOption = call.args.length === 4 && call.word(3) === option;
-  if (call.args.length > 3 && !hasOption) throw new ReplyError(syntaxError);
-  if (hasOption && 2n * (count < 0n ? -count : count) > integerMax) throw new ReplyError('ERR value is out of range');
+  if (call.args.length > 3 && !hasOption) throw new ReplyError(SYNTAX_ERROR);
+  if (hasOption && 2n * (count < 0n ? -count : count) > INTEGER_MAX) throw new ReplyError('ERR value is out of range');
   return { count: Number(count), hasOption };
 }
 

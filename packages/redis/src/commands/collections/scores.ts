@@ -4,10 +4,10 @@ import { parseDouble } from '../../protocol/doubles.ts';
 import { DoubleReply, PairsReply, type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { ScoredMember, SortedSetValue } from '../../values/collections.ts';
 import type { Call } from '../call.ts';
-import { notFloat } from '../numbers-in-text.ts';
+import { NOT_FLOAT } from '../numbers-in-text.ts';
 import { workOf } from './work-limit.ts';
 
-export function scoreIn(bytes: Buffer, message = notFloat): number {
+export function scoreIn(bytes: Buffer, message = NOT_FLOAT): number {
   const score = parseDouble(bytes);
   if (score === undefined) throw new ReplyError(message);
   return score;

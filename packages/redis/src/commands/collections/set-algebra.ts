@@ -2,10 +2,10 @@
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { type Reply, ReplyError, SetReply } from '../../protocol/reply.ts';
 import { type Call, type KeyCommand, readsMembers, writesMembers } from '../call.ts';
-import { syntaxError } from '../expiry-options.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { countedKeys } from '../key-positions.ts';
 import { type Combine, difference, intersection, setOperand, union } from './algebra.ts';
-import { badKeyCount, integerAtLeast, negativeLimit } from './arguments.ts';
+import { BAD_KEY_COUNT, integerAtLeast, NEGATIVE_LIMIT } from './arguments.ts';
 import { workOf } from './work-limit.ts';
 
 function combined(keyspace: Keyspace, call: Call, combine: Combine, ids: readonly string[], limit = 0): Buffer[] {
@@ -31,12 +31,12 @@ function storing(combine: Combine): KeyCommand['run'] {
 }
 
 function sintercard(keyspace: Keyspace, call: Call): Reply {
-  const optionsAt = 2 + integerAtLeast(call, 1, 1, badKeyCount);
+  const optionsAt = 2 + integerAtLeast(call, 1, 1, BAD_KEY_COUNT);
   if (optionsAt > call.args.length) throw new ReplyError("ERR Number of keys can't be greater than number of args");
   let limit = 0;
   for (let at = optionsAt; at < call.args.length; at += 2) {
-    if (call.word(at) !== 'LIMIT' || at + 1 === call.args.length) throw new ReplyError(syntaxError);
-    limit = integerAtLeast(call, at + 1, 0, negativeLimit);
+    if (call.word(at) !== 'LIMIT' || at + 1 === call.args.length) throw new ReplyError(SYNTAX_ERROR);
+    limit = integerAtLeast(call, at + 1, 0, NEGATIVE_LIMIT);
   }
   return combined(keyspace, call, intersection, call.keys, limit).length;
 }

@@ -1,7 +1,7 @@
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { type Reply, ReplyError, SetReply } from '../../protocol/reply.ts';
 import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, writesMembers } from '../call.ts';
-import { syntaxError } from '../expiry-options.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { popCount, signedCount } from './arguments.ts';
 import { memberScan } from './member-scan.ts';
 import { sample } from './sampling.ts';
@@ -40,7 +40,7 @@ function smembers(keyspace: Keyspace, call: Call): Reply {
 }
 
 function srandmember(keyspace: Keyspace, call: Call): Reply {
-  if (call.args.length > 3) throw new ReplyError(syntaxError);
+  if (call.args.length > 3) throw new ReplyError(SYNTAX_ERROR);
   const count = call.args.length === 3 ? Number(signedCount(call, 2)) : undefined;
   const chosen = sample(keyspace, call, keyspace.setAt(call.key), count);
   return count === undefined ? (chosen[0] ?? null) : chosen;

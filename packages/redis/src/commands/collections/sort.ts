@@ -1,11 +1,11 @@
 /** SORT and SORT_RO. ALPHA compares bytes, as Redis does in the C locale. */
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { parseDoubleLeniently } from '../../protocol/doubles.ts';
-import { keyBytesMax } from '../../protocol/limits.ts';
+import { KEY_BYTES_MAX } from '../../protocol/limits.ts';
 import { type Reply, ReplyError } from '../../protocol/reply.ts';
 import { idOf } from '../../values/ids.ts';
 import { type Call, type KeyCommand, readsMembers, writesMembers } from '../call.ts';
-import { syntaxError } from '../expiry-options.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { requireKeys } from '../permissions.ts';
 import { limitRange } from './arguments.ts';
 import { readRange } from './ranges.ts';
@@ -49,7 +49,7 @@ function destinationOf(args: readonly Buffer[]): number[] {
 function parseOptions(keyspace: Keyspace, call: Call): SortOptions {
   const options: SortOptions = { ...defaults, gets: [] };
   for (const [name, at] of optionsIn(call.args)) {
-    if (name === '' || (name === 'STORE' && call.isRead)) throw new ReplyError(syntaxError);
+    if (name === '' || (name === 'STORE' && call.isRead)) throw new ReplyError(SYNTAX_ERROR);
     if (name === 'ASC' || name === 'DESC') options.isDescending = name === 'DESC';
     else if (name === 'ALPHA') options.isAlpha = true;
     else if (name === 'GET') options.gets.push(lookupOf(keyspace, call, call.bytes(at)));
@@ -75,7 +75,7 @@ function lookupOf(keyspace: Keyspace, call: Call, pattern: Buffer): Lookup {
   const suffix = pattern.subarray(starAt + 1, field.length > 0 ? arrowAt : pattern.length);
   return (element) => {
     work.step(pattern.length + element.length);
-    if (prefix.length + element.length + suffix.length > keyBytesMax) return work.visit(null);
+    if (prefix.length + element.length + suffix.length > KEY_BYTES_MAX) return work.visit(null);
     const id = idOf(call.database, Buffer.concat([prefix, element, suffix]));
     requireKeys(call.requester, call.command.name, [id]);
     if (keyspace.typeOf(id) !== (field.length > 0 ? 'hash' : 'string')) return work.visit(null);

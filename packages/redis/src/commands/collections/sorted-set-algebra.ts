@@ -2,7 +2,7 @@
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { ReplyError } from '../../protocol/reply.ts';
 import { type Call, type KeyCommand, readsMembers, writesMembers } from '../call.ts';
-import { syntaxError } from '../expiry-options.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { countedKeys } from '../key-positions.ts';
 import {
   type Combine,
@@ -15,7 +15,7 @@ import {
   sum,
   union,
 } from './algebra.ts';
-import { integerAtLeast, negativeLimit } from './arguments.ts';
+import { integerAtLeast, NEGATIVE_LIMIT } from './arguments.ts';
 import { membersReply, scoreIn, storeSortedSet } from './scores.ts';
 import { workOf } from './work-limit.ts';
 
@@ -38,14 +38,14 @@ function optionsOf(
   for (let at = countAt + 1 + keyCount; at < call.args.length; ) {
     const option = call.word(at++);
     const end = at + (option === 'WEIGHTS' ? keyCount : option === 'WITHSCORES' ? 0 : 1);
-    if (!permitted.includes(option) || end > call.args.length) throw new ReplyError(syntaxError);
+    if (!permitted.includes(option) || end > call.args.length) throw new ReplyError(SYNTAX_ERROR);
     if (option === 'WITHSCORES') options.withScores = true;
-    else if (option === 'LIMIT') options.limit = integerAtLeast(call, at, 0, negativeLimit);
+    else if (option === 'LIMIT') options.limit = integerAtLeast(call, at, 0, NEGATIVE_LIMIT);
     else if (option === 'WEIGHTS') {
       options.weights = call.args.slice(at, end).map((weight) => scoreIn(weight, 'ERR weight value is not a float'));
     } else {
       const aggregate = aggregates.get(call.word(at));
-      if (aggregate === undefined) throw new ReplyError(syntaxError);
+      if (aggregate === undefined) throw new ReplyError(SYNTAX_ERROR);
       options.aggregate = aggregate;
     }
     at = end;
@@ -62,7 +62,7 @@ function define(name: string, combine: Combine, output: Output, permitted: reado
   const run: KeyCommand['run'] = (keyspace, call) => {
     const keyCount = call.number(countAt);
     if (keyCount < 1) throw new ReplyError(`ERR at least 1 input key is needed for '${name}' command`);
-    if (countAt + keyCount >= call.args.length) throw new ReplyError(syntaxError);
+    if (countAt + keyCount >= call.args.length) throw new ReplyError(SYNTAX_ERROR);
     const work = workOf(keyspace, call);
     const operands = work.map(call.keys.slice(-keyCount), (id) => {
       work.open(keyspace, id);

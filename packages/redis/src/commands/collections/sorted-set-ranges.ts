@@ -4,7 +4,7 @@ import { parseDoubleLeniently } from '../../protocol/doubles.ts';
 import { type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { ScoredMember, SortedSetValue } from '../../values/collections.ts';
 import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, writesMembers } from '../call.ts';
-import { syntaxError } from '../expiry-options.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { limitRange, type RankRange, rangeOfIndexes } from './arguments.ts';
 import { readRange } from './ranges.ts';
 import { membersReply, storeSortedSet } from './scores.ts';
@@ -61,16 +61,16 @@ function optionsOf(call: Call, kind?: RangeKind, isReverse = false): RangeOption
     else if (word === 'LIMIT' && at + 2 < call.args.length) {
       options.offset = call.number(++at);
       options.count = call.number(++at);
-    } else if (kind !== undefined) throw new ReplyError(syntaxError);
+    } else if (kind !== undefined) throw new ReplyError(SYNTAX_ERROR);
     else if (word === 'REV' && !options.isReverse) options.isReverse = true;
     else if ((word === 'BYSCORE' || word === 'BYLEX') && options.kind === 'BYRANK') options.kind = word;
-    else throw new ReplyError(syntaxError);
+    else throw new ReplyError(SYNTAX_ERROR);
   }
   if (options.kind === 'BYRANK' && options.count !== -1) {
-    throw new ReplyError(`${syntaxError}, LIMIT is only supported in combination with either BYSCORE or BYLEX`);
+    throw new ReplyError(`${SYNTAX_ERROR}, LIMIT is only supported in combination with either BYSCORE or BYLEX`);
   }
   if (options.kind === 'BYLEX' && options.withScores) {
-    throw new ReplyError(`${syntaxError}, WITHSCORES not supported in combination with BYLEX`);
+    throw new ReplyError(`${SYNTAX_ERROR}, WITHSCORES not supported in combination with BYLEX`);
   }
   return options;
 }

@@ -4,7 +4,7 @@ import { formatDouble } from '../../protocol/doubles.ts';
 import { nullList, type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { ScoredMember } from '../../values/collections.ts';
 import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, writesMembers, wrongArity } from '../call.ts';
-import { syntaxError } from '../expiry-options.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { countedKeys } from '../key-positions.ts';
 import { multiPopOptions, popCount } from './arguments.ts';
 import { memberScan } from './member-scan.ts';
@@ -21,7 +21,7 @@ function parseAdd(work: WorkLimit, call: Call): { flags: ReadonlySet<string>; it
   let at = 2;
   while (addFlags.has(call.word(at))) flags.add(call.word(at++));
   const left = call.args.length - at;
-  if (left === 0 || left % 2 === 1) throw new ReplyError(syntaxError);
+  if (left === 0 || left % 2 === 1) throw new ReplyError(SYNTAX_ERROR);
   if (flags.has('NX') && flags.has('XX')) {
     throw new ReplyError('ERR XX and NX options at the same time are not compatible');
   }
@@ -74,7 +74,7 @@ function ranking(isReverse: boolean): KeyCommand['run'] {
   return (keyspace, call) => {
     if (call.args.length > 4) throw wrongArity(call.command.name);
     const withScore = call.args.length === 4;
-    if (withScore && call.word(3) !== 'WITHSCORE') throw new ReplyError(syntaxError);
+    if (withScore && call.word(3) !== 'WITHSCORE') throw new ReplyError(SYNTAX_ERROR);
     const set = keyspace.sortedSetAt(call.key);
     const below = set.rank(call.bytes(2));
     if (below === undefined) return withScore ? nullList : null;

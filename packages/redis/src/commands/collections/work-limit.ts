@@ -2,22 +2,22 @@
 import type { Clock } from '@holdfast/base';
 import { Abort, WorkTimeExceeded } from '../../execution/interruptions.ts';
 import type { Keyspace } from '../../execution/keyspace.ts';
-import { requestStall, stallTicksMax } from '../../execution/stalls.ts';
+import { requestStall, STALL_TICKS_MAX } from '../../execution/stalls.ts';
 import type { HashEntry, ScoredMember } from '../../values/collections.ts';
 import type { Call } from '../call.ts';
 
 export type Item = Uint8Array | HashEntry | ScoredMember;
 
 /** The read limits of one command. */
-const visitedMembersMax = 250_000;
-const visitedBytesMax = 64 * 1_048_576;
+const VISITED_MEMBERS_MAX = 250_000;
+const VISITED_BYTES_MAX = 64 * 1_048_576;
 /** The time limit in Raft ticks. An election starts after 10 ticks at the earliest, and heartbeats are 2 ticks apart. */
-const ticksMax = 6;
-const tickMsMin = 50;
+const TICKS_MAX = 6;
+const TICK_MS_MIN = 50;
 /** The clock is read after this many steps. Each KiB counts as a further step. */
-const stepsPerCheck = 128;
-const largeSteps = 4_096;
-const advice = 'and nothing was written: use smaller ranges or batches, or HSCAN, SSCAN or ZSCAN';
+const STEPS_PER_CHECK = 128;
+const LARGE_STEPS = 4_096;
+const ADVICE = 'and nothing was written: use smaller ranges or batches, or HSCAN, SSCAN or ZSCAN';
 
 export class WorkLimit {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
@@ -35,7 +35,7 @@ export class WorkLimit {
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, tickMs: number, requestStall: () => boolean) {
     this.#clock = clock;
-    this.#tickMs = Math.max(tickMs, tickMsMin);
+    this.#tickMs = Math.max(tickMs, TICK_MS_MIN);
     this.#requestStall = requestStall;
   }
 
@@ -53,12 +53,12 @@ export class WorkLimit {
 
   /** Whether the current command has done enough work to require a pause afterwards. */
   get isLarge(): boolean {
-    return this.#steps >= largeSteps;
+    return this.#steps >= LARGE_STEPS;
   }
 
   /** Refuses at once if that many more members would exceed the limit. */
   expect(members: number): void {
-    if (this.#members + members > visitedMembersMax) throw pastReadLimit(`${visitedMembersMax} members`);
+    if (this.#members + members > VISITED_MEMBERS_MAX) throw pastReadLimit(`${VISITED_MEMBERS_MAX} members`);
   }
 
   /** Counts a member that was read. Null stands for a lookup that found nothing. */
@@ -67,7 +67,7 @@ export class WorkLimit {
     this.expect(1);
     this.#members += 1;
     this.#sizeBytes += sizeBytes;
-    if (this.#sizeBytes > visitedBytesMax) throw pastReadLimit(`${visitedBytesMax} bytes of members`);
+    if (this.#sizeBytes > VISITED_BYTES_MAX) throw pastReadLimit(`${VISITED_BYTES_MAX} bytes of members`);
     this.step(sizeBytes);
     return item;
   }
@@ -82,7 +82,7 @@ export class WorkLimit {
   /** Enforces the time limit during other work, such as lookups, comparisons and writes. */
   step(sizeBytes = 0): void {
     this.#steps += 1 + (sizeBytes >>> 10);
-    if (this.#steps - this.#checkedSteps < stepsPerCheck) return;
+    if (this.#steps - this.#checkedSteps < STEPS_PER_CHECK) return;
     this.#checkedSteps = this.#steps;
     const nowMs = this.#clock.monotonicMs();
     const gapMs = nowMs - (this.#lastMs ?? nowMs);
@@ -93,9 +93,9 @@ export class WorkLimit {
     const workedMs = this.#elapsedMs - this.#longestGapMs;
     if (workedMs < this.#tickMs) return;
     this.#mayStall ??= this.#requestStall();
-    const limitMs = this.#tickMs * (this.#mayStall ? stallTicksMax : ticksMax);
+    const limitMs = this.#tickMs * (this.#mayStall ? STALL_TICKS_MAX : TICKS_MAX);
     if (workedMs > limitMs)
-      throw new WorkTimeExceeded(`ERR work on many keys or large collections ran longer than ${limitMs} ms, ${advice}`);
+      throw new WorkTimeExceeded(`ERR work on many keys or large collections ran longer than ${limitMs} ms, ${ADVICE}`);
   }
 
   /** Charges in advance for decoding a hash or set that is stored as one value, which cannot be interrupted. */
@@ -141,5 +141,5 @@ export function sizeOf(item: Item): number {
 }
 
 function pastReadLimit(limit: string): Abort {
-  return new Abort(`ERR a command may read at most ${limit}, ${advice}`);
+  return new Abort(`ERR a command may read at most ${limit}, ${ADVICE}`);
 }

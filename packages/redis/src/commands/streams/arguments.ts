@@ -1,5 +1,5 @@
 /** The keys, IDs and replies that stream commands have in common. */
-import { formatStreamId, type StreamId, type StreamRow, streamIdMax } from '@holdfast/protocol';
+import { formatStreamId, STREAM_ID_MAX, type StreamId, type StreamRow } from '@holdfast/protocol';
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../../protocol/reply.ts';
 import { ConsumerGroup } from '../../values/consumer-group.ts';
@@ -8,8 +8,8 @@ import { type Call, fitsArity, type KeyCommand, wrongArity } from '../call.ts';
 import { workOf } from '../collections/work-limit.ts';
 import { helpFor } from '../help.ts';
 
-export const sequenceMax = 2n ** 64n - 1n;
-const idBytesMax = 127;
+export const SEQUENCE_MAX = 2n ** 64n - 1n;
+const ID_BYTES_MAX = 127;
 const idPattern = /^[\t-\r ]*\+?(\d+)(?:-[\t-\r ]*\+?(\d+))?$/;
 
 /** @throws {ReplyError} WRONGTYPE */
@@ -42,15 +42,15 @@ export function wallTimeMs({ view }: Keyspace): number {
 
 /** Reads an ID or a symbol such as `$`. Overlong text is truncated, but stays too long to be valid. */
 export function idText(call: Call, at: number): string {
-  return call.bytes(at).toString('latin1', 0, idBytesMax + 2);
+  return call.bytes(at).toString('latin1', 0, ID_BYTES_MAX + 2);
 }
 
 /** @param sequence the default for an ID that has only milliseconds */
 export function idIn(text: string, sequence = 0n): StreamId | undefined {
-  const match = text.length > idBytesMax ? null : idPattern.exec(text);
+  const match = text.length > ID_BYTES_MAX ? null : idPattern.exec(text);
   if (match === null) return undefined;
   const [high, low] = [BigInt(match[1] ?? 0), BigInt(match[2] ?? sequence)];
-  return high > sequenceMax || low > sequenceMax ? undefined : (high << 64n) | low;
+  return high > SEQUENCE_MAX || low > SEQUENCE_MAX ? undefined : (high << 64n) | low;
 }
 
 export function requireId(text: string, sequence = 0n): StreamId {
@@ -70,16 +70,16 @@ export function idsFrom(keyspace: Keyspace, call: Call, from: number): StreamId[
 
 /** Parses an ID, `-` or `+`. */
 export function idOrExtreme(text: string, sequence = 0n): StreamId {
-  return text === '-' ? 0n : text === '+' ? streamIdMax : requireId(text, sequence);
+  return text === '-' ? 0n : text === '+' ? STREAM_ID_MAX : requireId(text, sequence);
 }
 
 /** The first or last ID of an interval. A leading `(` excludes the given one. */
 export function boundAt(call: Call, at: number, side: 'start' | 'end'): StreamId {
   const text = idText(call, at);
-  const sequence = side === 'start' ? 0n : sequenceMax;
+  const sequence = side === 'start' ? 0n : SEQUENCE_MAX;
   if (!text.startsWith('(')) return idOrExtreme(text, sequence);
   const id = requireId(text.slice(1), sequence) + (side === 'start' ? 1n : -1n);
-  if (id < 0n || id > streamIdMax) throw new ReplyError(`ERR invalid ${side} ID for the interval`);
+  if (id < 0n || id > STREAM_ID_MAX) throw new ReplyError(`ERR invalid ${side} ID for the interval`);
   return id;
 }
 

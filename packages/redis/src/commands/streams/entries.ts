@@ -1,10 +1,10 @@
 /** Commands that add, list and remove the entries of a stream. */
-import { formatStreamId, type StreamId, streamIdMax } from '@holdfast/protocol';
+import { formatStreamId, STREAM_ID_MAX, type StreamId } from '@holdfast/protocol';
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { nullList, ok, type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { Stream } from '../../values/stream.ts';
 import { type Call, type KeyCommand, readsKey, readsMembers, writesKey, writesMembers, wrongArity } from '../call.ts';
-import { syntaxError } from '../expiry-options.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
 import {
   boundAt,
   entryReply,
@@ -14,13 +14,13 @@ import {
   idText,
   openStream,
   requireId,
-  sequenceMax,
+  SEQUENCE_MAX,
   wallTimeMs,
 } from './arguments.ts';
 
 /** `~` trims in batches, so that most additions remove nothing. A batch of large entries is shorter. */
 export const trimBatch = { entries: 100, bytes: 65_536 };
-const defaultTrimLimit = 10_000;
+const DEFAULT_TRIM_LIMIT = 10_000;
 
 interface Options {
   trim?: { readonly lengthMax: number } | { readonly idMin: StreamId };
@@ -50,14 +50,14 @@ function readOptions(call: Call): Options {
     const left = call.args.length - 1 - options.end;
     if ((word === 'MAXLEN' || word === 'MINID') && left > 0) {
       if (options.trim !== undefined)
-        throw new ReplyError(`${syntaxError}, MAXLEN and MINID options at the same time are not compatible`);
+        throw new ReplyError(`${SYNTAX_ERROR}, MAXLEN and MINID options at the same time are not compatible`);
       const sign = left > 1 ? call.word(options.end + 1) : '';
       options.isApproximate = sign === '~';
       options.end += sign === '~' || sign === '=' ? 2 : 1;
       options.trim =
         word === 'MINID' ? { idMin: idAt(call, options.end) } : { lengthMax: notNegative(call, options.end, word) };
     } else if (word === 'LIMIT' && left > 0) options.limit = notNegative(call, ++options.end, word);
-    else if (call.command.name === 'xtrim') throw new ReplyError(syntaxError);
+    else if (call.command.name === 'xtrim') throw new ReplyError(SYNTAX_ERROR);
     else if (word === 'NOMKSTREAM') options.mustExist = true;
     else break;
   }
@@ -66,15 +66,15 @@ function readOptions(call: Call): Options {
 
 function checkOptions(call: Call, { trim, limit, isApproximate }: Options): void {
   if (trim === undefined && limit)
-    throw new ReplyError(`${syntaxError}, LIMIT cannot be used without specifying a trimming strategy`);
+    throw new ReplyError(`${SYNTAX_ERROR}, LIMIT cannot be used without specifying a trimming strategy`);
   if (trim === undefined && call.command.name === 'xtrim')
-    throw new ReplyError(`${syntaxError}, XTRIM must be called with a trimming strategy`);
+    throw new ReplyError(`${SYNTAX_ERROR}, XTRIM must be called with a trimming strategy`);
   if (limit !== undefined && !isApproximate)
-    throw new ReplyError(`${syntaxError}, LIMIT cannot be used without the special ~ option`);
+    throw new ReplyError(`${SYNTAX_ERROR}, LIMIT cannot be used without the special ~ option`);
 }
 
 /** Returns the number of entries removed. */
-function trimStream(stream: Stream, { trim, isApproximate, limit = defaultTrimLimit }: Options): number {
+function trimStream(stream: Stream, { trim, isApproximate, limit = DEFAULT_TRIM_LIMIT }: Options): number {
   if (trim === undefined) return 0;
   const length = stream.entries.count();
   let count = Math.max(0, length - ('idMin' in trim ? stream.entries.count(trim.idMin) : trim.lengthMax));
@@ -87,9 +87,9 @@ function trimStream(stream: Stream, { trim, isApproximate, limit = defaultTrimLi
 }
 
 function idRangeOf(text: string, nowMs: number): IdRange {
-  if (text === '*') return { min: BigInt(nowMs) << 64n, max: streamIdMax };
+  if (text === '*') return { min: BigInt(nowMs) << 64n, max: STREAM_ID_MAX };
   const min = requireId(text.replace(/-\*$/, '-0'));
-  return { min, max: text.endsWith('*') ? min + sequenceMax : min };
+  return { min, max: text.endsWith('*') ? min + SEQUENCE_MAX : min };
 }
 
 function xadd(keyspace: Keyspace, call: Call): Reply {
@@ -105,7 +105,7 @@ function xadd(keyspace: Keyspace, call: Call): Reply {
   const stream = openStream(keyspace, call);
   if (options.mustExist && !stream.exists) return null;
   const head = stream.head();
-  if (head.lastId === streamIdMax)
+  if (head.lastId === STREAM_ID_MAX)
     throw new ReplyError('ERR The stream has exhausted the last possible ID, unable to add more items');
   const id = min > head.lastId ? min : head.lastId + 1n;
   if (id > max)
@@ -129,7 +129,7 @@ function ranging(isReverse: boolean): KeyCommand['run'] {
     const end = boundAt(call, isReverse ? 2 : 3, 'end');
     let count = Infinity;
     for (let at = 4; at < call.args.length; at += 2) {
-      if (call.word(at) !== 'COUNT' || at + 1 === call.args.length) throw new ReplyError(syntaxError);
+      if (call.word(at) !== 'COUNT' || at + 1 === call.args.length) throw new ReplyError(SYNTAX_ERROR);
       count = call.number(at + 1);
     }
     const stream = openStream(keyspace, call);
@@ -164,7 +164,7 @@ function xsetid(keyspace: Keyspace, call: Call): Reply {
     const option = at + 1 < call.args.length ? call.word(at) : '';
     if (option === 'ENTRIESADDED') entriesAdded = call.integer(at + 1);
     else if (option === 'MAXDELETEDID') maxDeletedId = idAt(call, at + 1);
-    else throw new ReplyError(syntaxError);
+    else throw new ReplyError(SYNTAX_ERROR);
     if ((entriesAdded ?? 0n) < 0n) throw new ReplyError('ERR entries_added must be positive');
     if (lastId < maxDeletedId) throw tooSmall('the provided max_deleted_entry_id');
   }

@@ -17,7 +17,7 @@ import { trimBatch } from './entries.ts';
 
 type Properties = Readonly<Record<string, Reply>>;
 
-const defaultFullCount = 10;
+const DEFAULT_FULL_COUNT = 10;
 
 function mapOf(properties: Properties): MapReply {
   return new MapReply(Object.entries(properties).flat());
@@ -79,7 +79,7 @@ function fullCountOf(call: Call): number | undefined {
   const hasCount = length === 6 && call.word(4) === 'COUNT';
   if (call.word(3) !== 'FULL' || (length > 4 && !hasCount)) throw subcommandSyntaxError(call);
   const count = hasCount ? call.number(5) : -1;
-  return count < 0 ? defaultFullCount : count || Infinity;
+  return count < 0 ? DEFAULT_FULL_COUNT : count || Infinity;
 }
 
 function describeStream(keyspace: Keyspace, call: Call): Reply {

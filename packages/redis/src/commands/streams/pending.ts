@@ -6,12 +6,12 @@ import { ConsumerGroup, type PendingEntry } from '../../values/consumer-group.ts
 import { required } from '../../values/stream.ts';
 import { type Call, type KeyCommand, readsMembers, writesMembers } from '../call.ts';
 import { workOf } from '../collections/work-limit.ts';
-import { syntaxError } from '../expiry-options.ts';
-import { integerIn, integerMax, requireInteger } from '../numbers-in-text.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
+import { INTEGER_MAX, integerIn, requireInteger } from '../numbers-in-text.ts';
 import { boundAt, entryReply, idAt, idIn, idsFrom, idText, openStream, requireGroup, wallTimeMs } from './arguments.ts';
 
 /** XAUTOCLAIM examines this many pending entries for each one that it may claim. */
-const attemptsPerClaim = 10;
+const ATTEMPTS_PER_CLAIM = 10;
 
 interface ClaimOptions {
   isForced: boolean;
@@ -51,9 +51,9 @@ function pendingSummary(group: ConsumerGroup): Reply {
 function xpending(keyspace: Keyspace, call: Call): Reply {
   const { length } = call.args;
   if (length === 3) return pendingSummary(groupOf(keyspace, call));
-  if (length < 6 || length > 9) throw new ReplyError(syntaxError);
+  if (length < 6 || length > 9) throw new ReplyError(SYNTAX_ERROR);
   const [at, idleMsMin] = call.word(3) === 'IDLE' ? [5, call.number(4)] : [3, 0];
-  if (length < at + 3) throw new ReplyError(syntaxError);
+  if (length < at + 3) throw new ReplyError(SYNTAX_ERROR);
   const count = call.number(at + 2);
   const range = { start: boundAt(call, at, 'start'), end: boundAt(call, at + 1, 'end') };
   const group = groupOf(keyspace, call);
@@ -127,8 +127,8 @@ function autoClaimOptions(call: Call): { count: number; isJustId: boolean } {
   for (let at = 6; at < call.args.length; at += 1) {
     if (call.word(at) === 'JUSTID') isJustId = true;
     else if (call.word(at) === 'COUNT' && at + 1 < call.args.length) count = integerIn(call.bytes(++at)) ?? 0n;
-    else throw new ReplyError(syntaxError);
-    if (count < 1n || count > integerMax / 16n) throw new ReplyError('ERR COUNT must be > 0');
+    else throw new ReplyError(SYNTAX_ERROR);
+    if (count < 1n || count > INTEGER_MAX / 16n) throw new ReplyError('ERR COUNT must be > 0');
   }
   return { count: Number(count), isJustId };
 }
@@ -142,7 +142,7 @@ function xautoclaim(keyspace: Keyspace, call: Call): Reply {
   const claimed: PendingEntry[] = [];
   const deleted: PendingEntry[] = [];
   let next = start;
-  for (const entry of group.pending.select({ start, count: attemptsPerClaim * count })) {
+  for (const entry of group.pending.select({ start, count: ATTEMPTS_PER_CLAIM * count })) {
     next = entry.id + 1n;
     if (!group.stream.entries.has(entry.id)) deleted.push(entry);
     else if (idleMsOf(entry, nowMs) >= idleMsMin) claimed.push(entry);

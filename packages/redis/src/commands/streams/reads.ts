@@ -8,8 +8,8 @@ import { MapReply, nullList, type Reply, ReplyError, Status } from '../../protoc
 import type { ConsumerGroup } from '../../values/consumer-group.ts';
 import type { Stream } from '../../values/stream.ts';
 import { type BlockingPop, type Call, type KeyCommand, readsMembers, writesMembers } from '../call.ts';
-import { syntaxError } from '../expiry-options.ts';
-import { integerMax, requireInteger } from '../numbers-in-text.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
+import { INTEGER_MAX, requireInteger } from '../numbers-in-text.ts';
 import { entryReply, idIn, idText, openStream, requireGroup, requireId, wallTimeMs } from './arguments.ts';
 
 interface ReadOptions {
@@ -30,7 +30,7 @@ interface Source {
 
 /** The number of values that follow each option. */
 const optionValues: Readonly<Record<string, number>> = { BLOCK: 1, COUNT: 1, GROUP: 2, NOACK: 0 };
-const inXreadgroup = ' in XREADGROUP with GROUP option';
+const IN_XREADGROUP = ' in XREADGROUP with GROUP option';
 
 /** Parses the options instead of searching for STREAMS, which may also name a group or consumer. */
 function keyPositions(args: readonly Buffer[]): number[] {
@@ -47,7 +47,7 @@ function timeoutMsAt(call: Call, at: number): number {
   const timeoutMs = requireInteger(call.args[at], 'ERR timeout is not an integer or out of range');
   if (timeoutMs < 0n) throw new ReplyError('ERR timeout is negative');
   // Redis refuses a deadline that overflows 64 bits. The current Unix time takes 41 bits.
-  if (timeoutMs > integerMax - 2n ** 41n) throw new ReplyError('ERR timeout is out of range');
+  if (timeoutMs > INTEGER_MAX - 2n ** 41n) throw new ReplyError('ERR timeout is out of range');
   return Number(timeoutMs) || Infinity;
 }
 
@@ -57,7 +57,7 @@ export function readOptions(call: Call): ReadOptions {
   const options: ReadOptions = { count: Infinity };
   for (let at = 1; call.word(at) !== 'STREAMS' || at + 1 === call.args.length; at += 1) {
     const word = call.word(at);
-    if (at + (optionValues[word] ?? Infinity) >= call.args.length) throw new ReplyError(syntaxError);
+    if (at + (optionValues[word] ?? Infinity) >= call.args.length) throw new ReplyError(SYNTAX_ERROR);
     if (word === 'BLOCK') options.timeoutMs = timeoutMsAt(call, ++at);
     else if (word === 'COUNT') options.count = Math.max(0, call.number(++at)) || Infinity;
     else if (name === 'xread')
@@ -103,7 +103,7 @@ function sourcesOf(keyspace: Keyspace, call: Call, { reader }: ReadOptions): Sou
   return positionsOf(call).map((text, i) => {
     const key = call.bytes(call.args.length - 2 * call.keys.length + i);
     const stream = openStream(keyspace, call, call.keys[i]);
-    if (reader !== undefined) requireGroup(stream, key, reader.group, inXreadgroup);
+    if (reader !== undefined) requireGroup(stream, key, reader.group, IN_XREADGROUP);
     return { key, stream, after: reader === undefined ? positionInStream(text, stream) : positionInGroup(text) };
   });
 }

@@ -9,7 +9,7 @@ import {
   type LevelIterator,
   type LevelIteratorOptions,
   type LevelSnapshot,
-  VIEWS,
+  views,
 } from '../level-port.ts';
 import { finishLegacyBatch } from './legacy-batch.ts';
 import { type TableFile, tablesOf } from './level-manifest.ts';
@@ -17,7 +17,7 @@ import { checkTable } from './level-tables.ts';
 import { loadLevelDb } from './load-leveldb.ts';
 import { TableWriter } from './table-writer.ts';
 
-const OPTIONS = {
+const options = {
   cacheSize: 8 * 1_048_576,
   // Kept small, because a table file is synced all at once, which delays fsyncs of the Raft log.
   writeBufferSize: 4 * 1_048_576,
@@ -63,7 +63,7 @@ export class DiskDatabase implements LevelDatabase {
     if (checked.length < tables.length) await appendFile(startsFile, '.', { mode: 0o600 });
     else await rm(startsFile, { force: true });
 
-    const leveldb = new LevelDb<Uint8Array, Uint8Array>(directory, { ...OPTIONS, ...VIEWS });
+    const leveldb = new LevelDb<Uint8Array, Uint8Array>(directory, { ...options, ...views });
     await leveldb.open();
     try {
       await finishLegacyBatch(leveldb);

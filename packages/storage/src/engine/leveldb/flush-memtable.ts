@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import type { ClassicLevel } from 'classic-level';
 import { withDescriptor } from '../../disk/node-disk.ts';
-import { BEYOND_ALL_KEYS } from '../engine-markers.ts';
+import { beyondAllKeys } from '../engine-markers.ts';
 
 /** After this long without a free descriptor, the engine fails as it does on a full disk. */
 const DESCRIPTOR_WAIT_MS = 2_000;
@@ -13,10 +13,10 @@ const DESCRIPTOR_WAIT_MS = 2_000;
 export function flushMemtable(leveldb: ClassicLevel<Uint8Array, Uint8Array>): Promise<void> {
   return withDescriptor(async () => {
     const before = await newestLog(leveldb.location);
-    await leveldb.compactRange(BEYOND_ALL_KEYS, BEYOND_ALL_KEYS);
+    await leveldb.compactRange(beyondAllKeys, beyondAllKeys);
     if ((await newestLog(leveldb.location)) > before) return;
     // If an earlier failure is the reason, this write reports it.
-    await leveldb.del(BEYOND_ALL_KEYS);
+    await leveldb.del(beyondAllKeys);
     throw Object.assign(new Error('LevelDB cannot create a log file, probably because of too many open files'), {
       code: 'EMFILE',
     });

@@ -8,26 +8,26 @@ import { join } from 'node:path';
 import type { ClassicLevel } from 'classic-level';
 import { checksum, getCounter, viewOf } from '../../bytes/bytes.ts';
 import type { EngineWrite } from '../engine.ts';
-import { BEYOND_ALL_KEYS, markerKey } from '../engine-markers.ts';
+import { beyondAllKeys, markerKey } from '../engine-markers.ts';
 import { unwrapValue } from '../engine-values.ts';
 import { damaged } from '../level-failures.ts';
 
 const FILE_NAME = 'BATCH';
-const PROGRESS_KEY = markerKey(Number.MAX_SAFE_INTEGER);
+const progressKey = markerKey(Number.MAX_SAFE_INTEGER);
 const HEADER_BYTES = 8;
 const DELETION = 0xffff_ffff;
 
 /** Completes an interrupted batch. Safe to repeat after a crash. @throws {StorageError} `ENGINE_DAMAGED` */
 export async function finishLegacyBatch(leveldb: ClassicLevel<Uint8Array, Uint8Array>): Promise<void> {
   const directory = leveldb.location;
-  const stored = leveldb.getSync(PROGRESS_KEY);
+  const stored = leveldb.getSync(progressKey);
   if (stored !== undefined) {
-    const progress = unwrapValue(PROGRESS_KEY, stored);
+    const progress = unwrapValue(progressKey, stored);
     if (progress === undefined) throw damaged({ directory }, 'checksum mismatch in the pending batch record');
     for await (const part of remainingParts(directory, viewOf(progress))) await leveldb.batch(operationsOf(part));
-    await leveldb.compactRange(BEYOND_ALL_KEYS, BEYOND_ALL_KEYS);
-    await leveldb.del(PROGRESS_KEY, { sync: true });
-    await leveldb.compactRange(BEYOND_ALL_KEYS, BEYOND_ALL_KEYS);
+    await leveldb.compactRange(beyondAllKeys, beyondAllKeys);
+    await leveldb.del(progressKey, { sync: true });
+    await leveldb.compactRange(beyondAllKeys, beyondAllKeys);
   }
   await rm(join(directory, FILE_NAME), { force: true });
 }

@@ -8,10 +8,10 @@ import { setImmediate } from 'node:timers/promises';
 import { viewOf } from '../../bytes/bytes.ts';
 import { errnoOf } from '../../errors.ts';
 import { isBlockKey } from '../block-keys.ts';
-import { batchOf, keyTableKey, RESERVED_FROM, writeCheckpoint } from '../engine-markers.ts';
+import { batchOf, keyTableKey, reservedFrom, writeCheckpoint } from '../engine-markers.ts';
 import { lastEpochIn } from '../key-table.ts';
 import { translateWrite } from '../level-failures.ts';
-import { VIEWS } from '../level-port.ts';
+import { views } from '../level-port.ts';
 import { DiskDatabase } from './disk-database.ts';
 import { FieldReader } from './level-fields.ts';
 import { intactLogRecords } from './level-log.ts';
@@ -45,7 +45,7 @@ export async function copyReadableRecords(source: string, target: string, rootKe
       const name = Buffer.from(key).toString('latin1');
       if ((sequences.get(name) ?? -1) >= sequence) continue;
       sequences.set(name, sequence);
-      batch.put(key, value, VIEWS);
+      batch.put(key, value, views);
     }
     await batch.write();
   };
@@ -75,7 +75,7 @@ function newestCheckpoint(metadata: readonly Put[], copy: readonly Put[], rootKe
   const [rootBatch = 0] = committed < 0 ? [] : batchesOf(metadata.filter(({ sequence }) => sequence > committed));
   const usesCopy = copy.some(isRoot) && (batchesOf(copy).at(-1) ?? 0) >= rootBatch;
   const puts = usesCopy ? copy : metadata.filter(({ sequence }) => sequence <= committed);
-  return puts.filter(({ key }) => Buffer.compare(key, RESERVED_FROM) < 0);
+  return puts.filter(({ key }) => Buffer.compare(key, reservedFrom) < 0);
 }
 
 function newestKeyTable(puts: readonly Put[]): Put[] {

@@ -11,7 +11,7 @@ import { unwrapValue, wrapValue } from '../engine-values.ts';
 
 const FILE = 'METADATA';
 /** The first key after all blocks. */
-const METADATA_FROM = Uint8Array.of(0xff, 0xff);
+const metadataFrom = Uint8Array.of(0xff, 0xff);
 /** Enough for 100 GiB of blocks. The row layout of version 0.1.0 has other records in this range, and can exceed it. */
 const COPY_BYTES_MAX = 32 * 1_048_576;
 
@@ -23,7 +23,7 @@ export async function saveMetadataCopy(leveldb: ClassicLevel<Uint8Array, Uint8Ar
     if (pairs === undefined) return;
     const writer = new ByteWriter().uint32(pairs.length);
     for (const [key, value] of pairs) writer.block(key).block(value);
-    await writeFile(`${path}.new`, wrapValue(METADATA_FROM, writer.finish()), { mode: 0o600 });
+    await writeFile(`${path}.new`, wrapValue(metadataFrom, writer.finish()), { mode: 0o600 });
     await rename(`${path}.new`, path);
   } catch {
     // The disk may be full.
@@ -35,7 +35,7 @@ async function metadataOf(
 ): Promise<[Uint8Array, Uint8Array][] | undefined> {
   const pairs: [Uint8Array, Uint8Array][] = [];
   let sizeBytes = 0;
-  for await (const [key, value] of leveldb.iterator({ gte: METADATA_FROM, fillCache: false })) {
+  for await (const [key, value] of leveldb.iterator({ gte: metadataFrom, fillCache: false })) {
     sizeBytes += key.length + value.length;
     if (sizeBytes > COPY_BYTES_MAX) return undefined;
     pairs.push([key, value]);
@@ -46,7 +46,7 @@ async function metadataOf(
 /** Empty if it is missing or damaged. */
 export async function readMetadataCopy(directory: string): Promise<EnginePair[]> {
   const file = await readFile(join(directory, FILE)).catch(() => new Uint8Array(0));
-  const bytes = unwrapValue(METADATA_FROM, file);
+  const bytes = unwrapValue(metadataFrom, file);
   if (bytes === undefined) return [];
   const reader = new ByteReader(bytes);
   return Array.from({ length: reader.uint32() }, () => ({ key: reader.block(), value: reader.block() }));

@@ -3,7 +3,7 @@ import { many } from '../markup/format.ts';
 import { button, type Child, vnode } from '../markup/vnode.ts';
 import { table } from './table.ts';
 
-const charactersMax = 1_000;
+const CHARACTERS_MAX = 1_000;
 const typeNames = { hash: 'Hash', set: 'Set', list: 'List', zset: 'Sorted set', stream: 'Stream' } as const;
 
 /** @param offsets the start of each page up to this one; they are recorded because large members shorten a page */
@@ -43,8 +43,8 @@ function cellOf(value: unknown): { readonly shown: string; readonly below: strin
   const text = JSON.stringify(value);
   return {
     shown: text
-      .slice(0, charactersMax)
+      .slice(0, CHARACTERS_MAX)
       .replace(/[\p{Cc}\p{Bidi_Control}]/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`),
-    below: text.length > charactersMax ? `and ${many(text.length - charactersMax, 'more character')}` : undefined,
+    below: text.length > CHARACTERS_MAX ? `and ${many(text.length - CHARACTERS_MAX, 'more character')}` : undefined,
   };
 }
