@@ -19,7 +19,7 @@ module.exports = {
   ],
   // Mocha runs what is named here besides the files on its command line, not instead of none.
   spec: process.argv.slice(2).some((word) => word.includes('.test.ts')) ? [] : everything,
-  require: './packages/base/test/enable-debug-checks.ts',
+  require: './test-kit/src/enable-debug-checks.ts',
   reporter: './scripts/reporter.mjs',
   // Detects a hang. It is not a bound on speed.
   timeout: 60_000,

@@ -848,6 +848,27 @@ importers:
         specifier: 1.17.6
         version: 1.17.6(ioredis@5.11.1(supports-color@8.1.1))
 
+  test-kit:
+    dependencies:
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../packages/client
+      '@holdfast/monitoring':
+        specifier: workspace:*
+        version: link:../packages/monitoring
+      '@holdfast/node':
+        specifier: workspace:*
+        version: link:../packages/node
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../packages/protocol
+      '@holdfast/raft':
+        specifier: workspace:*
+        version: link:../packages/raft
+      ioredis:
+        specifier: 5.11.1
+        version: 5.11.1(supports-color@10.2.2)
+
 packages:
 
   '@apidevtools/json-schema-ref-parser@14.0.1':

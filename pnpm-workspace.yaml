@@ -3,6 +3,7 @@ packages:
   - packages/adapters/*
   - bench
   - e2e
+  - test-kit
   - examples/*
 
 # The exact package manager is named in package.json (devEngines); never let it replace itself.

@@ -42,6 +42,7 @@ function workspaceManifests() {
     'package.json',
     'bench/package.json',
     'e2e/package.json',
+    'test-kit/package.json',
     ...inFolder('packages'),
     ...inFolder('packages/adapters'),
     ...inFolder('examples'),

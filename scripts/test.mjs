@@ -25,7 +25,7 @@ const pure = 'api-json|base|linearizability|monitoring|protocol|raft|replica|ses
 const sensitive = 'client|transport';
 /** The other packages start nodes in the test process, on ephemeral ports. */
 const others = [`packages/!(simulation|cli|${pure}|${sensitive})`, 'packages/adapters/*'];
-/** The scenarios with such nodes. The rest start processes on ports from `e2e/src/free-port.ts`. */
+/** The scenarios with such nodes. The rest start processes on ports from `test-kit/src/free-port.ts`. */
 const embedded = ['e2e/test/@(readmes|redis-applications).test.ts', 'e2e/test/access/*.test.ts'];
 /** Each starts whole clusters, so they run last, and beside nothing but each other. */
 const smokeTests = 'e2e/test/smoke.test.ts';

@@ -5,7 +5,7 @@ import { delimiter, join, resolve } from 'node:path';
 import type { NodeProcess } from '../../e2e/src/cluster-process.ts';
 import { Program } from '../../e2e/src/program.ts';
 import { type Relay, startRelay } from '../../e2e/src/relay.ts';
-import { until } from '../../e2e/src/waiting.ts';
+import { until } from '../../test-kit/src/waiting.ts';
 
 /** Where the program is on PATH (or in a system directory); undefined when it is not installed. */
 export function findProgram(name: string): string | undefined {

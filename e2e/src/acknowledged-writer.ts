@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { Client } from '@holdfast/client';
+import { inParallel, sleep, until } from '../../test-kit/src/waiting.ts';
 import { rotations } from './cluster-process.ts';
 import type { Pace } from './pace.ts';
-import { inParallel, sleep, until } from './waiting.ts';
 
 const RETRY_MS = 50;
 

@@ -1,7 +1,7 @@
 import { Client, isRetryable, RequestError } from '@holdfast/client';
+import { inParallel, sleep, until } from '../../test-kit/src/waiting.ts';
 import { rotations } from './cluster-process.ts';
 import type { Pace } from './pace.ts';
-import { inParallel, sleep, until } from './waiting.ts';
 
 /** Each session is written by one of these alone, one write after the other. */
 const WRITERS = 8;

@@ -1,7 +1,7 @@
 // Many clients in one process: node client-crowd-main.ts ADDRESS... Does what it is told, one thing at a time.
 import { Client } from '@holdfast/client';
 import { createHost } from '../../packages/transport/src/index.ts';
-import { inParallel } from './waiting.ts';
+import { inParallel } from '../../test-kit/src/waiting.ts';
 
 /** Clients of the first release brought libp2p. */
 export type Transport = 'direct' | 'libp2p';

@@ -2,10 +2,10 @@
 // DIR is a built clone of release 0.4.0. PATTERN selects cases by their names.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { until } from '../../test-kit/src/waiting.ts';
 import { Deployment, SESSIONS } from './clock-deployment.ts';
 import { ClusterProcess, command, holdfast } from './cluster-process.ts';
 import { released } from './upgrade/release.ts';
-import { until } from './waiting.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { until } from '../../test-kit/src/waiting.ts';
 import { type ClusterProcess, command } from './cluster-process.ts';
 import { NodeClocks } from './node-clocks.ts';
-import { until } from './waiting.ts';
 
 export const SESSIONS = 100;
 const ids = Array.from({ length: SESSIONS }, (_, index) => `s${index}`);

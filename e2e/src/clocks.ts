@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { freePort } from '../../test-kit/src/free-port.ts';
+import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { sleep, until } from '../../test-kit/src/waiting.ts';
 import { commandJson } from './backup-commands.ts';
 import { ClusterProcess, command, holdfast, type NodeProcess } from './cluster-process.ts';
-import { freePort } from './free-port.ts';
 import { NodeClocks } from './node-clocks.ts';
 import { Program, runProgram } from './program.ts';
 import { released, releasedClient, runReleased } from './upgrade/release.ts';
-import { sleep, until } from './waiting.ts';
 
 const HOUR_MS = 3_600_000;
 await using directory = await temporaryDirectory();

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
-import { freePort } from './free-port.ts';
+import { freePort } from '../../test-kit/src/free-port.ts';
+import { until } from '../../test-kit/src/waiting.ts';
 import { type CommandResult, Program, runProgram } from './program.ts';
-import { until } from './waiting.ts';
 
 const READY_TIMEOUT_MS = 180_000;
 

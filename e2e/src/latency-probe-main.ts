@@ -4,7 +4,7 @@
  * `stop` ends the load, and returns the samples.
  */
 import { Client } from '@holdfast/client';
-import { inParallel, sleep } from './waiting.ts';
+import { inParallel, sleep } from '../../test-kit/src/waiting.ts';
 
 /** One operation: when it was due (ms since 1970), and how long after that it was answered. */
 export type Sample = readonly [dueAtMs: number, latencyMs: number];

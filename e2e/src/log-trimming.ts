@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from './waiting.ts';
+import { until } from '../../test-kit/src/waiting.ts';
 
 /** The names of a node's log segments, oldest first. */
 export async function segmentsOf(dataDirectory: string): Promise<string[]> {

@@ -5,7 +5,7 @@ import { copyFile, mkdir, mkdtemp, rename, rm, truncate, writeFile } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 
 const run = promisify(execFile);
 /** `EXT4_IOC_SHUTDOWN` with `EXT4_GOING_FLAGS_NOLOGFLUSH`: nothing more reaches the disk, not even the journal. */

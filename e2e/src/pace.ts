@@ -1,4 +1,4 @@
-import { sleep } from './waiting.ts';
+import { sleep } from '../../test-kit/src/waiting.ts';
 
 /** Full speed continues this long, so that a fault that follows meets requests in flight. */
 const AFTER_MS = 300;

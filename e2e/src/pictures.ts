@@ -5,11 +5,11 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
-import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { inParallel, sleep } from '../../test-kit/src/waiting.ts';
 import { executablePath, launch } from './browser.ts';
 import { ClusterProcess } from './cluster-process.ts';
 import { ProxyProcess } from './proxy-process.ts';
-import { inParallel, sleep } from './waiting.ts';
 
 const SESSIONS = 50_000;
 /** Every fifth page view also saves its session. */

@@ -8,7 +8,7 @@ import {
 import { once } from 'node:events';
 import { buffer, text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { sleep } from './waiting.ts';
+import { sleep } from '../../test-kit/src/waiting.ts';
 
 const OUTPUT_LENGTH_MAX = 32_768;
 const running = new Set<Program>();

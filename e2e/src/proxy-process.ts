@@ -1,5 +1,5 @@
+import { freePort } from '../../test-kit/src/free-port.ts';
 import { command } from './cluster-process.ts';
-import { freePort } from './free-port.ts';
 import { Program } from './program.ts';
 
 const READY_TIMEOUT_MS = 60_000;

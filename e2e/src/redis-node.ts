@@ -1,6 +1,6 @@
 import { Redis } from 'ioredis';
+import { freePort } from '../../test-kit/src/free-port.ts';
 import type { ClusterProcess, NodeProcess } from './cluster-process.ts';
-import { freePort } from './free-port.ts';
 
 export type RedisNode = NodeProcess & { readonly redisPort: number };
 

@@ -1,7 +1,7 @@
 /** A TCP relay that delays both directions, in place of a network between the members. */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
-import { freePort } from './free-port.ts';
+import { freePort } from '../../test-kit/src/free-port.ts';
 
 export interface Relay extends Disposable {
   readonly address: string;

@@ -1,5 +1,5 @@
 import { type Client, RequestError, type Watch, type WatchEvent } from '@holdfast/client';
-import { sleep } from './waiting.ts';
+import { sleep } from '../../test-kit/src/waiting.ts';
 
 /** What a session was given by one write. */
 interface Written {

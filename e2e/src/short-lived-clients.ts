@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Client } from '@holdfast/client';
+import { inParallel, until } from '../../test-kit/src/waiting.ts';
 import { ClusterProcess } from './cluster-process.ts';
 import { print } from './stress-tests/output.ts';
-import { inParallel, until } from './waiting.ts';
 
 const atOnce = 32;
 const takes = 30;

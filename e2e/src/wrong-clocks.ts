@@ -1,9 +1,9 @@
 // npm run prove -- wrong-clocks [PATTERN]: real nodes whose clocks are each wrong in their own way.
 // PATTERN selects cases by their names.
 import assert from 'node:assert/strict';
+import { sleep, until } from '../../test-kit/src/waiting.ts';
 import { Deployment, SESSIONS } from './clock-deployment.ts';
 import { ClusterProcess, command, holdfast } from './cluster-process.ts';
-import { sleep, until } from './waiting.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 86_400_000;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { runProgram } from '../src/program.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));

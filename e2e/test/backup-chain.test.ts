@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { until } from '../../test-kit/src/waiting.ts';
 import { commandFailure, commandJson, filesOf } from '../src/backup-commands.ts';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
-import { until } from '../src/waiting.ts';
 
 async function contents(client: Client): Promise<Record<string, unknown>> {
   const found: Record<string, unknown> = {};

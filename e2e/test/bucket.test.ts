@@ -5,10 +5,10 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { skip } from '../../packages/base/test/skip.ts';
-import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { freePort } from '../../test-kit/src/free-port.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { ClusterProcess, command } from '../src/cluster-process.ts';
-import { freePort } from '../src/free-port.ts';
 import { Program, runProgram } from '../src/program.ts';
 
 /** Where `.ci/install-programs` puts a release that has `serve s3`. */

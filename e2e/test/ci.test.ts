@@ -5,8 +5,8 @@ import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { skip } from '../../packages/base/test/skip.ts';
-import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { type CommandResult, runProgram } from '../src/program.ts';
 
 const withNode = fileURLToPath(new URL('../../.ci/with-node', import.meta.url));

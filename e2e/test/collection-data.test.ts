@@ -5,8 +5,8 @@ import { mock } from 'node:test';
 import { Client } from '@holdfast/client';
 import { Redis, type RedisOptions } from 'ioredis';
 import { createBackup, restoreBackup } from '../../packages/backup/src/index.ts';
-import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
-import { type RedisNode, startRedisNode } from '../../packages/redis/test/redis-node.ts';
+import { Driver } from '../../packages/replica/src/driver/driver.ts';
+import { type RedisNode, startRedisNode } from '../../test-kit/src/redis-node.ts';
 import {
   addToCollections,
   addToStream,
@@ -14,11 +14,11 @@ import {
   numbered,
   readCollections,
   readStream,
-} from '../../packages/redis/test/sample-collections.ts';
-import { Driver } from '../../packages/replica/src/driver/driver.ts';
+} from '../../test-kit/src/sample-collections.ts';
+import { useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { until } from '../../test-kit/src/waiting.ts';
 import { commandJson } from '../src/backup-commands.ts';
 import { writeUntilTrimmed } from '../src/log-trimming.ts';
-import { until } from '../src/waiting.ts';
 
 const secret = randomBytes(12).toString('hex');
 const sizes = { 'small:': 3, 'large:': 600 };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { useRedisNode } from '../../packages/redis/test/redis-node.ts';
-import { addToCollections, collectionTypes, numbered } from '../../packages/redis/test/sample-collections.ts';
+import { useRedisNode } from '../../test-kit/src/redis-node.ts';
+import { addToCollections, collectionTypes, numbered } from '../../test-kit/src/sample-collections.ts';
 import { describeInBrowser } from '../src/browser.ts';
 import { holdfast } from '../src/cluster-process.ts';
 

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
-import { skip } from '../../packages/base/test/skip.ts';
-import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { until } from '../../test-kit/src/waiting.ts';
 import type { Container } from '../src/containers/container.ts';
 import { canRunContainers, Engine } from '../src/containers/engine.ts';
-import { until } from '../src/waiting.ts';
 
 interface Service {
   readonly image?: string;

@@ -1,9 +1,9 @@
 /** The dashboard of real nodes, while they are killed one after the other. */
 import { Redis } from 'ioredis';
+import { sleep } from '../../test-kit/src/waiting.ts';
 import { describeInBrowser } from '../src/browser.ts';
 import { ClusterProcess } from '../src/cluster-process.ts';
 import { ProxyProcess } from '../src/proxy-process.ts';
-import { sleep } from '../src/waiting.ts';
 
 describeInBrowser('the dashboard of a cluster', function (browser) {
   this.timeout(120_000);

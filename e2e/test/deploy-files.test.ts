@@ -5,9 +5,9 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { skip } from '../../packages/base/test/skip.ts';
-import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 
 const deploy = fileURLToPath(new URL('../../deploy/', import.meta.url));
 /** Of 100: what systemd calls OK is below 50. */

@@ -1,7 +1,7 @@
 /** Two real processes, one data directory. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { skip } from '../../packages/base/test/skip.ts';
+import { skip } from '../../test-kit/src/skip.ts';
 import { AcknowledgedWriter, missingSessions } from '../src/acknowledged-writer.ts';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
 import { Pace } from '../src/pace.ts';

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { skip } from '../../packages/base/test/skip.ts';
-import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { until } from '../../test-kit/src/waiting.ts';
 import { AcknowledgedWriter, missingSessions } from '../src/acknowledged-writer.ts';
 import { ClusterProcess, holdfast, type NodeProcess } from '../src/cluster-process.ts';
 import { canMount, Mount } from '../src/mounts.ts';
 import { Pace } from '../src/pace.ts';
-import { until } from '../src/waiting.ts';
 
 const MEBIBYTE = 1_048_576;
 

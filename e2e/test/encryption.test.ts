@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { ClusterProcess, holdfast, succeed } from '../src/cluster-process.ts';
 
 describe('encryption at rest, in processes', function () {

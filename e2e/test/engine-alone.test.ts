@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { until } from '../../test-kit/src/waiting.ts';
 import { AcknowledgedWriter, missingSessions } from '../src/acknowledged-writer.ts';
 import { ClusterProcess, type NodeProcess } from '../src/cluster-process.ts';
 import { flipBit } from '../src/faults/log-files.ts';
 import { segmentsOf, writeUntilTrimmed } from '../src/log-trimming.ts';
 import { Pace } from '../src/pace.ts';
-import { until } from '../src/waiting.ts';
 
 const MEBIBYTE = 1_048_576;
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
-import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { missingSessions } from '../src/acknowledged-writer.ts';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { skip } from '../../packages/base/test/skip.ts';
-import { freePort, freePorts } from '../src/free-port.ts';
+import { freePort, freePorts } from '../../test-kit/src/free-port.ts';
+import { skip } from '../../test-kit/src/skip.ts';
 import { ExampleProject } from './example-project.ts';
 
 /** The page's first code block in this language that contains `marker`. */

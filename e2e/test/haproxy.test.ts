@@ -4,11 +4,11 @@ import { spawnSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
-import { skip } from '../../packages/base/test/skip.ts';
+import { freePort } from '../../test-kit/src/free-port.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { until } from '../../test-kit/src/waiting.ts';
 import { SecuredCluster } from '../src/access/secured-cluster.ts';
-import { freePort } from '../src/free-port.ts';
 import { Program } from '../src/program.ts';
-import { until } from '../src/waiting.ts';
 
 describe('the configuration for HAProxy', function () {
   this.timeout(120_000);

@@ -5,11 +5,11 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { skip } from '../../packages/base/test/skip.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { until } from '../../test-kit/src/waiting.ts';
 import { canRunContainers, Engine } from '../src/containers/engine.ts';
 import { hostsOf, makePods, type Pod } from '../src/containers/pods.ts';
 import { isStatefulSet, readManifests } from '../src/containers/stateful-set.ts';
-import { until } from '../src/waiting.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const manifests = readManifests(await readFile(join(root, 'deploy', 'kubernetes', 'holdfast.yaml'), 'utf8'));

@@ -4,8 +4,8 @@ import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '@holdfast/client';
+import { freePort } from '../../test-kit/src/free-port.ts';
 import { ClusterProcess } from '../src/cluster-process.ts';
-import { freePort } from '../src/free-port.ts';
 
 describe('the writes of a connection that closes', function () {
   this.timeout(180_000);

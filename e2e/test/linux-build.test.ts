@@ -6,12 +6,12 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
-import { skip } from '../../packages/base/test/skip.ts';
-import { temporaryDirectory, useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { freePorts } from '../../test-kit/src/free-port.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { temporaryDirectory, useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { until } from '../../test-kit/src/waiting.ts';
 import { command } from '../src/cluster-process.ts';
-import { freePorts } from '../src/free-port.ts';
 import { Program, runProgram } from '../src/program.ts';
-import { until } from '../src/waiting.ts';
 
 const scripts = new URL('../../scripts/', import.meta.url);
 const hasProgram = (program: string): boolean => spawnSync(program, ['--version']).status === 0;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
-import { Wire } from '../../packages/redis/test/wire.ts';
+import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { Wire } from '../../test-kit/src/wire.ts';
 import { command } from '../src/cluster-process.ts';
 
 describe('a node whose log nobody reads', function () {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { until } from '../../test-kit/src/waiting.ts';
 import { ClusterProcess, holdfast, type NodeProcess, succeed } from '../src/cluster-process.ts';
-import { until } from '../src/waiting.ts';
 
 interface MemberItem {
   readonly nodeId: number;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Random } from '../../packages/base/test/random.ts';
+import { Random } from '../../test-kit/src/random.ts';
 import { lies } from '../src/mixed-history/lies.ts';
 import { MixedHistory } from '../src/mixed-history/mixed-history.ts';
 

@@ -5,10 +5,10 @@ import { existsSync } from 'node:fs';
 import { chown, mkdir, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nameOf } from '../../packages/backup/src/series-names.ts';
-import { skip } from '../../packages/base/test/skip.ts';
-import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
-import { hasPromtool } from '../../packages/node/test/metrics/promtool.ts';
-import { Scrapes } from '../../packages/node/test/metrics/scrapes.ts';
+import { hasPromtool } from '../../test-kit/src/promtool.ts';
+import { Scrapes } from '../../test-kit/src/scrapes.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { offsiteScript, rclone } from '../src/lost-site/backup-host.ts';
 import { type CommandResult, runProgram } from '../src/program.ts';
 

@@ -5,10 +5,10 @@ import { cp, mkdir, readdir, symlink, truncate, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { nameOf } from '../../packages/backup/src/series-names.ts';
-import { skip } from '../../packages/base/test/skip.ts';
-import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { freePort } from '../../test-kit/src/free-port.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { ClusterProcess, command, succeed } from '../src/cluster-process.ts';
-import { freePort } from '../src/free-port.ts';
 import { bucketSettings, offsiteScript, rclone } from '../src/lost-site/backup-host.ts';
 import { StrictBucket } from '../src/lost-site/strict-bucket.ts';
 import { type CommandResult, Program, runProgram } from '../src/program.ts';

@@ -4,14 +4,14 @@ import { stat, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { skip } from '../../packages/base/test/skip.ts';
-import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
 import { useCluster } from '../../packages/proxy/test/test-cluster.ts';
+import { freePort } from '../../test-kit/src/free-port.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { sleep } from '../../test-kit/src/waiting.ts';
 import { command } from '../src/cluster-process.ts';
-import { freePort } from '../src/free-port.ts';
 import { Program } from '../src/program.ts';
-import { sleep } from '../src/waiting.ts';
 
 /** Sends one command on a new connection. */
 function send(address: string, line: string): Promise<string> {

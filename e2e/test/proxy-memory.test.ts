@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { skip } from '../../packages/base/test/skip.ts';
-import { RespClient } from '../../packages/redis/test/resp-client.ts';
+import { RespClient } from '../../test-kit/src/resp-client.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { sleep, until } from '../../test-kit/src/waiting.ts';
 import { ClusterProcess } from '../src/cluster-process.ts';
 import { memoryOf } from '../src/memory-of.ts';
 import { ProxyProcess } from '../src/proxy-process.ts';
-import { sleep, until } from '../src/waiting.ts';
 
 const LIMIT_BYTES = 128 * 1_048_576;
 const value = 'x'.repeat(1_000_000);

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
 import { Redis } from 'ioredis';
-import { Random } from '../../packages/base/test/random.ts';
 import { findAnomaly } from '../../packages/linearizability/src/index.ts';
+import { Random } from '../../test-kit/src/random.ts';
+import { sleep, until } from '../../test-kit/src/waiting.ts';
 import { SecuredCluster } from '../src/access/secured-cluster.ts';
 import { ClusterProcess, type NodeProcess } from '../src/cluster-process.ts';
 import { MixedHistory } from '../src/mixed-history/mixed-history.ts';
 import { ProxyProcess } from '../src/proxy-process.ts';
 import { addNode, redisOf } from '../src/redis-node.ts';
-import { sleep, until } from '../src/waiting.ts';
 
 describe('holdfast proxy', function () {
   this.timeout(240_000);

@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { connectClient } from '../../packages/cli/src/connect.ts';
 import type { ConnectOptions, SessionClient } from '../../packages/cli/src/io.ts';
 import { FakeIo, type Result } from '../../packages/cli/test/fake-io.ts';
-import { runReadme } from '../../packages/client/test/readme-example.ts';
-import { LocalCluster } from '../../packages/node/test/local-cluster.ts';
+import { LocalCluster } from '../../test-kit/src/local-cluster.ts';
+import { runReadme } from '../../test-kit/src/readme-example.ts';
 import { packageFolder } from '../src/package-folder.ts';
 
 /** Asks the application on `server` twice, as one browser, and ends the process as a service manager does. */

@@ -4,8 +4,9 @@ import { createServer } from 'node:http';
 import { RedisStore } from 'connect-redis';
 import { MemoryStore } from 'express-session';
 import { createClient } from 'redis';
-import { useServers } from '../../packages/adapters/session-store/test/servers.ts';
-import { startRedisNode } from '../../packages/redis/test/redis-node.ts';
+import { startRedisNode } from '../../test-kit/src/redis-node.ts';
+import { useServers } from '../../test-kit/src/stores/servers.ts';
+import { sleep, until } from '../../test-kit/src/waiting.ts';
 import { Counter } from '../src/applications/counter.ts';
 import { type EventName, events } from '../src/applications/events.ts';
 import { serveExpress } from '../src/applications/express.ts';
@@ -14,7 +15,6 @@ import { type Stack, stacks } from '../src/applications/stacks.ts';
 import { isDocumented, mayFailRequests } from '../src/applications/verdict.ts';
 import { Findings, Visitor } from '../src/applications/visitor.ts';
 import { Balancer } from '../src/balancer.ts';
-import { sleep, until } from '../src/waiting.ts';
 
 const LIFETIME_MS = 1_000;
 

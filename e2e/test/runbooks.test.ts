@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { sleep, until } from '../../test-kit/src/waiting.ts';
 import { commandFailure } from '../src/backup-commands.ts';
 import { ClusterProcess, succeed } from '../src/cluster-process.ts';
 import { addNode, type RedisNode, redisOf } from '../src/redis-node.ts';
-import { sleep, until } from '../src/waiting.ts';
 
 const MARGIN_MS = 1_000;
 

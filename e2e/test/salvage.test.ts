@@ -6,12 +6,12 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { openBackup } from '../../packages/backup/src/index.ts';
-import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
 import { Keyring, openEngine, readKeyFile } from '../../packages/storage/src/index.ts';
 import { blockKey } from '../../packages/tables/src/blocks/keys.ts';
+import { useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { inParallel, until } from '../../test-kit/src/waiting.ts';
 import { commandJson } from '../src/backup-commands.ts';
 import { ClusterProcess, holdfast, succeed } from '../src/cluster-process.ts';
-import { inParallel, until } from '../src/waiting.ts';
 
 const SESSIONS = 500;
 

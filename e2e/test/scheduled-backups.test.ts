@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
-import { hasPromtool } from '../../packages/node/test/metrics/promtool.ts';
-import { Scrapes } from '../../packages/node/test/metrics/scrapes.ts';
+import { hasPromtool } from '../../test-kit/src/promtool.ts';
+import { Scrapes } from '../../test-kit/src/scrapes.ts';
+import { useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { until } from '../../test-kit/src/waiting.ts';
 import { commandJson } from '../src/backup-commands.ts';
 import { ClusterProcess, holdfast, type NodeProcess } from '../src/cluster-process.ts';
-import { until } from '../src/waiting.ts';
 
 interface BackupPart {
   readonly kind: string;

@@ -1,7 +1,7 @@
 /** Runs stress tests at a small size and without their speed criteria, so that they keep working. */
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
-import { skip } from '../../packages/base/test/skip.ts';
+import { skip } from '../../test-kit/src/skip.ts';
 import { runProgram } from '../src/program.ts';
 import { catalog } from '../src/stress-tests/catalog.ts';
 import { EXIT_SKIPPED } from '../src/stress-tests/criteria.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { skip } from '../../packages/base/test/skip.ts';
-import { temporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { Program } from '../src/program.ts';
 import { growthOf } from '../src/soak/growth.ts';
 import { type Collection, leaking, liveGrowthOf, liveMemoryOf, withProbe } from '../src/soak/live-memory.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { useTemporaryDirectory } from '../../packages/base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { ClusterProcess, holdfast, type NodeProcess, succeed } from '../src/cluster-process.ts';
 import { writeUntilTrimmed } from '../src/log-trimming.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { freePort } from '../../../e2e/src/free-port.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { HoldfastServer } from './holdfast-server.ts';
 import { load, probing, verify, type Waits } from './load.ts';
 import type { Options, Path } from './options.ts';

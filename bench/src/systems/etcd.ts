@@ -1,5 +1,5 @@
 import { findEtcd, leaderOf } from '../../../e2e/src/etcd/members.ts';
-import { freePorts } from '../../../e2e/src/free-port.ts';
+import { freePorts } from '../../../test-kit/src/free-port.ts';
 import { waitFor } from '../processes.ts';
 import type { System } from './system.ts';
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { freePorts } from '../../../e2e/src/free-port.ts';
 import { Program } from '../../../e2e/src/program.ts';
+import { freePorts } from '../../../test-kit/src/free-port.ts';
 import { buildProgram } from '../client-process.ts';
 import type { System } from './system.ts';
 

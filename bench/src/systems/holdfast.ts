@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Client } from '@holdfast/client';
 import { command, NodeProcess } from '../../../e2e/src/cluster-process.ts';
-import { freePorts } from '../../../e2e/src/free-port.ts';
+import { freePorts } from '../../../test-kit/src/free-port.ts';
 import type { SystemName } from '../model.ts';
 import { type Scene, waitFor } from '../processes.ts';
 import type { RunningSystem, System } from './system.ts';

@@ -1,6 +1,6 @@
 import { command } from '../../../e2e/src/cluster-process.ts';
-import { freePort } from '../../../e2e/src/free-port.ts';
 import { Program } from '../../../e2e/src/program.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import type { System } from './system.ts';
 
 const READY_TIMEOUT_MS = 60_000;

@@ -1,5 +1,5 @@
 import { Redis } from 'ioredis';
-import { freePorts } from '../../../e2e/src/free-port.ts';
+import { freePorts } from '../../../test-kit/src/free-port.ts';
 import { findProgram, type Scene, waitFor } from '../processes.ts';
 import type { RunningSystem, System } from './system.ts';
 

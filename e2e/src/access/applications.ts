@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { Client } from '@holdfast/client';
 import { HoldfastStore } from '../../../packages/adapters/express-session/src/index.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { Application } from '../applications/application.ts';
 import { serveExpress } from '../applications/express.ts';
 import { install } from '../applications/install.ts';
 import { stacks } from '../applications/stacks.ts';
-import { freePort } from '../free-port.ts';
 import { isThroughProxy } from '../redis-route.ts';
 import type { SecuredCluster } from './secured-cluster.ts';
 

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { Wire } from '../../../packages/redis/test/wire.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import { holdfast } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
 import type { SecuredCluster } from './secured-cluster.ts';
 

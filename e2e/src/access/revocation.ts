@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Client } from '@holdfast/client';
-import { Wire } from '../../../packages/redis/test/wire.ts';
-import { until } from '../waiting.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import type { SecuredCluster } from './secured-cluster.ts';
 
 async function subscribe(port: number, token: string): Promise<Wire> {

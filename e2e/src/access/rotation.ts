@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { rename, writeFile } from 'node:fs/promises';
 import { Client } from '@holdfast/client';
 import { Redis } from 'ioredis';
-import { sleep, until } from '../waiting.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import type { SecuredCluster } from './secured-cluster.ts';
 
 /** Follows the documented steps, one node at a time, under writes with the root secret and with a token. */

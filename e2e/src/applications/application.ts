@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { mkdtemp, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { freePort } from '../free-port.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { Program } from '../program.ts';
 import { cache, PATH } from './install.ts';
 import { type Replacements, type Route, recipe, replaced } from './recipes.ts';

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { freePort } from '../free-port.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { seconds } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import { Application } from './application.ts';
 import { Counter } from './counter.ts';
 import type { Deployment } from './deployment.ts';

@@ -1,7 +1,7 @@
 /** What happens to the store while all applications are in use. */
 import assert from 'node:assert/strict';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { cut } from '../mixed-history/network.ts';
-import { sleep } from '../waiting.ts';
 import type { Deployment } from './deployment.ts';
 import { HoldfastDeployment, hourMs } from './holdfast-deployment.ts';
 import type { Host } from './hosts.ts';

@@ -1,8 +1,8 @@
 // npm run prove -- shared-url [--only Celery,Bull] [--events drain,kill] [--rounds 12] [--store valkey]
 import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { print, seconds } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { chosen } from './chosen.ts';
 import type { Deployment } from './deployment.ts';
 import { sizes } from './events.ts';

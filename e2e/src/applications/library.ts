@@ -4,9 +4,9 @@
  */
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { Program } from '../program.ts';
 import { seconds } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import { cache, PATH } from './install.ts';
 
 const hangMs = 30_000;

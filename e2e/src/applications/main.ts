@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import { Cell, heldMs } from './cell.ts';
 import { chosen } from './chosen.ts';
 import type { Deployment } from './deployment.ts';

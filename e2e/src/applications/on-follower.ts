@@ -1,7 +1,7 @@
 /** Applications that are connected directly to a follower, while the leader fails. */
 import assert from 'node:assert/strict';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import { Application } from './application.ts';
 import { Cell } from './cell.ts';
 import type { HoldfastDeployment } from './holdfast-deployment.ts';

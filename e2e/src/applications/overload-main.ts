@@ -1,9 +1,9 @@
 // npm run prove -- library-overload: redis-py, go-redis and Lettuce send three times the capacity through HAProxy.
 import { join } from 'node:path';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { memoryOf } from '../memory-of.ts';
 import { Program } from '../program.ts';
 import { mebibytes, print, seconds } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import type { Deployment } from './deployment.ts';
 import { HoldfastDeployment, nodeMemoryMiB } from './holdfast-deployment.ts';
 import { onHosts } from './hosts.ts';

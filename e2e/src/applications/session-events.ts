@@ -1,4 +1,4 @@
-import { until } from '../waiting.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import type { Application } from './application.ts';
 import { CookieJar } from './site.ts';
 import type { Findings } from './visitor.ts';

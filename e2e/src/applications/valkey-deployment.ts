@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from '../waiting.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { Deployment } from './deployment.ts';
 import type { Host } from './hosts.ts';
 

@@ -1,4 +1,4 @@
-import { sleep } from '../waiting.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { CookieJar, type Site } from './site.ts';
 
 const changesPerSession = 10;

@@ -1,6 +1,6 @@
 // Sends bad requests from a process of its own, so that writers beside it are not slowed.
-import { Random } from '../../../packages/base/test/random.ts';
-import { inParallel } from '../waiting.ts';
+import { Random } from '../../../test-kit/src/random.ts';
+import { inParallel } from '../../../test-kit/src/waiting.ts';
 import { badRequests } from './bad-requests.ts';
 
 const AT_ONCE = 256;

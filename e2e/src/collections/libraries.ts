@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { sleep } from '../waiting.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { connect, exclusion, rateLimit, type Scenario, type ScenarioContext, three } from './scenario.ts';
 
 const npmPackages = [

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { inParallel, sleep } from '../../../test-kit/src/waiting.ts';
 import { cache, install } from '../applications/install.ts';
 import { quantile } from '../costs/timing.ts';
 import { buildEtcdClient } from '../etcd/client.ts';
@@ -15,7 +16,6 @@ import { type Route, ScheduledLoad } from '../slow-nodes/scheduled-load.ts';
 import { requires } from '../stress-tests/criteria.ts';
 import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { print } from '../stress-tests/output.ts';
-import { inParallel, sleep } from '../waiting.ts';
 import { measureSpeed, speedMetrics } from './speed.ts';
 import { type Store, startEtcd, startHoldfast, startValkey } from './stores.ts';
 

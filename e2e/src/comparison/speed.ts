@@ -1,10 +1,10 @@
 /** Throughput with 64 callers, and latency at a moderate load, each through the store's own client. */
 import assert from 'node:assert/strict';
+import { inParallel, sleep } from '../../../test-kit/src/waiting.ts';
 import { quantile } from '../costs/timing.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { run } from '../networks/site.ts';
 import { type Route, ScheduledLoad } from '../slow-nodes/scheduled-load.ts';
-import { inParallel, sleep } from '../waiting.ts';
 
 export const CALLERS = 64;
 const KEYS = 10_000;

@@ -4,6 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { Redis, type RedisOptions } from 'ioredis';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { buildEtcdClient, EtcdClient } from '../etcd/client.ts';
 import * as etcd from '../etcd/members.ts';
 import type { Site, SiteHost } from '../networks/site.ts';
@@ -11,7 +12,6 @@ import { Program } from '../program.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { addressOf, leaderOf, overviewOf } from '../slow-nodes/holdfast-site.ts';
 import type { Route } from '../slow-nodes/scheduled-load.ts';
-import { until } from '../waiting.ts';
 import { CALLERS, etcdSpeed, redisSpeed, routeSpeed, type SpeedClient } from './speed.ts';
 
 interface Leader {

@@ -1,8 +1,8 @@
 /** Runs a process as container engines do: its own files, read-only, as process 1 of its own, without any privilege. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { type CommandResult, Program, runProgram } from '../program.ts';
-import { sleep } from '../waiting.ts';
 import type { Image, ImageSettings } from './image.ts';
 import type { PodNetwork } from './pod-network.ts';
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import type { Redis } from 'ioredis';
-import { isRedisInstalled, startRedisServer } from '../../../packages/redis/test/redis-server.ts';
+import { isRedisInstalled, startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { memoryOf } from '../memory-of.ts';
 import { addNode, redisOf } from '../redis-node.ts';
 import { assertSpeed, requires } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { quantile, timed } from './timing.ts';
 
 type Command = readonly [name: string, ...args: (string | number)[]];

@@ -1,7 +1,7 @@
 import { Client } from '@holdfast/client';
+import { inParallel } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { cpuUsOf } from '../cpu.ts';
-import { inParallel } from '../waiting.ts';
 import { Choice, idsOf, sampleValue, userOf } from '../workload.ts';
 
 const IN_FLIGHT = 256;

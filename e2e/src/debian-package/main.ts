@@ -6,7 +6,7 @@ import { mkdir, readdir, readFile, stat, symlink, writeFile } from 'node:fs/prom
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { run } from './debian-root.ts';
 
 const clone = fileURLToPath(new URL('../../../', import.meta.url));

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:tls';
-import { ownCertificate } from '../../../packages/http/test/own-certificate.ts';
-import { until } from '../waiting.ts';
+import { ownCertificate } from '../../../test-kit/src/own-certificate.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { type DebianRoot, hosts } from './debian-root.ts';
 
 const NOTICED_WITHIN_MS = 60_000;

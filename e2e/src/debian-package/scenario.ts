@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readlink } from 'node:fs/promises';
 import { Redis } from 'ioredis';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { Program } from '../program.ts';
-import { sleep, until } from '../waiting.ts';
 import { DebianRoot, hosts } from './debian-root.ts';
 import { installCertificate, newSecret, rotateAll } from './rotations.ts';
 

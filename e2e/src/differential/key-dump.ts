@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { comparable } from '../../../packages/redis/test/comparable-reply.ts';
-import type { Resp, RespClient } from '../../../packages/redis/test/resp-client.ts';
+import type { Resp, RespClient } from '../../../test-kit/src/resp-client.ts';
 
 /** Those that the random commands select. */
 const DATABASES = ['0', '1'];

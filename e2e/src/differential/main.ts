@@ -1,6 +1,6 @@
 // npm run prove -- differential [--minutes N] [--seed N] [--kills N] [--proxy]
 import assert from 'node:assert/strict';
-import { isRedisInstalled } from '../../../packages/redis/test/redis-server.ts';
+import { isRedisInstalled } from '../../../test-kit/src/redis-server.ts';
 import { isThroughProxy } from '../redis-route.ts';
 import { assertSpeed, isSmoke, requires } from '../stress-tests/criteria.ts';
 import { integerOptions } from '../stress-tests/options.ts';

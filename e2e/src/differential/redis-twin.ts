@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { comparable } from '../../../packages/redis/test/comparable-reply.ts';
 import type { Command } from '../../../packages/redis/test/random-commands.ts';
-import { type Resp, RespClient } from '../../../packages/redis/test/resp-client.ts';
 import type { Random } from '../../../packages/simulation/src/world/random.ts';
-import { sleep } from '../waiting.ts';
+import { type Resp, RespClient } from '../../../test-kit/src/resp-client.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { abridged, call, dumpKeys } from './key-dump.ts';
 import type { RoundContext } from './round-context.ts';
 

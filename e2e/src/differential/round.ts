@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { startRedisServer } from '../../../packages/redis/test/redis-server.ts';
-import { type Resp, RespClient } from '../../../packages/redis/test/resp-client.ts';
 import { Random } from '../../../packages/simulation/src/world/random.ts';
+import { startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { type Resp, RespClient } from '../../../test-kit/src/resp-client.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { commandJson } from '../backup-commands.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { addNode, type RedisNode } from '../redis-node.ts';
 import { isThroughProxy, startProxies } from '../redis-route.ts';
-import { sleep, until } from '../waiting.ts';
 import { dumpKeys } from './key-dump.ts';
 import { runRedisWorkload } from './redis-workload.ts';
 import type { RoundContext, Totals } from './round-context.ts';

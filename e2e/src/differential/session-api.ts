@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Client } from '@holdfast/client';
 import type { Random } from '../../../packages/simulation/src/world/random.ts';
-import { sleep } from '../waiting.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 
 export const TIMEOUT_MS = 120_000;
 

@@ -1,9 +1,9 @@
 /** Native or HTTP operations, mixed with Redis commands on the same sessions. Redis gets the equivalent commands. */
 import assert from 'node:assert/strict';
 import { comparable } from '../../../packages/redis/test/comparable-reply.ts';
-import type { Resp } from '../../../packages/redis/test/resp-client.ts';
 import { BoundaryInputs } from '../../../packages/simulation/src/inputs/boundary-inputs.ts';
 import type { Random } from '../../../packages/simulation/src/world/random.ts';
+import type { Resp } from '../../../test-kit/src/resp-client.ts';
 import { abridged, call } from './key-dump.ts';
 import { RedisTwin } from './redis-twin.ts';
 import type { RoundContext } from './round-context.ts';

@@ -1,7 +1,7 @@
 /** Counters that several clients increment at once, beside large writes. A lost update shows as a repeated value. */
 import assert from 'node:assert/strict';
-import type { Resp, RespClient } from '../../../packages/redis/test/resp-client.ts';
-import { sleep } from '../waiting.ts';
+import type { Resp, RespClient } from '../../../test-kit/src/resp-client.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { call } from './key-dump.ts';
 import { isRefused, isUnknown, onAnyNode, RedisTwin } from './redis-twin.ts';
 import type { RoundContext } from './round-context.ts';

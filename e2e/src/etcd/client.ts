@@ -4,9 +4,9 @@ import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { inParallel } from '../../../test-kit/src/waiting.ts';
 import { cache, PATH } from '../applications/install.ts';
 import { Program } from '../program.ts';
-import { inParallel } from '../waiting.ts';
 
 const source = fileURLToPath(new URL('client', import.meta.url));
 

@@ -8,9 +8,9 @@ import { atTurnEnd } from '@holdfast/transport/turn';
 import { processGauges, systemClock } from '../../../packages/node/src/process.ts';
 import { RedisProxy } from '../../../packages/proxy/src/index.ts';
 import { RedisPort } from '../../../packages/redis/src/index.ts';
-import { RespClient } from '../../../packages/redis/test/resp-client.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
+import { inParallel, sleep } from '../../../test-kit/src/waiting.ts';
 import { isSmoke } from '../stress-tests/criteria.ts';
-import { inParallel, sleep } from '../waiting.ts';
 
 export interface ProxyReport {
   /** The address to which it sent its last read. */

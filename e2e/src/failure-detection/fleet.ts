@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import type { Host } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
-import { RespClient } from '../../../packages/redis/test/resp-client.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
+import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { quantile, timed } from '../costs/timing.ts';
 import { ForkedModule } from '../program.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { assertSpeed, isSmoke } from '../stress-tests/criteria.ts';
 import { print, seconds } from '../stress-tests/output.ts';
-import { inParallel, sleep, until } from '../waiting.ts';
 import type { ProxyReport } from './fleet-main.ts';
 import { settled } from './settled.ts';
 

@@ -1,11 +1,11 @@
 /** Requests that block a node for longer than a client or a follower waits for a silent one. */
 import assert from 'node:assert/strict';
 import { Client } from '@holdfast/client';
-import type { Resp, RespClient } from '../../../packages/redis/test/resp-client.ts';
+import type { Resp, RespClient } from '../../../test-kit/src/resp-client.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import type { ClusterProcess } from '../cluster-process.ts';
 import { assertSpeed, isSmoke } from '../stress-tests/criteria.ts';
 import { print, seconds } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { settled } from './settled.ts';
 
 interface LongRequest {

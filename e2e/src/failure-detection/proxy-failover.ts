@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Resp, RespClient } from '../../../packages/redis/test/resp-client.ts';
+import { type Resp, RespClient } from '../../../test-kit/src/resp-client.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { quantile, timed } from '../costs/timing.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { runLongRequests } from './long-requests.ts';
 import { settled } from './settled.ts';
 

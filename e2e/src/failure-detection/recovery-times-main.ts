@@ -4,7 +4,8 @@ import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { RespClient } from '../../../packages/redis/test/resp-client.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { quantile, timed } from '../costs/timing.ts';
 import { markdownTable } from '../markdown-table.ts';
@@ -12,7 +13,6 @@ import { cut, type NodeHost } from '../mixed-history/network.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { assertSpeed } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { settled } from './settled.ts';
 
 type Host = Pick<NodeHost, 'namespace' | 'address'>;

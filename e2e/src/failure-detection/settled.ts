@@ -1,6 +1,6 @@
 import { Client } from '@holdfast/client';
+import { until } from '../../../test-kit/src/waiting.ts';
 import type { ClusterProcess, NodeProcess } from '../cluster-process.ts';
-import { until } from '../waiting.ts';
 
 /** A busy follower is always a few entries behind. */
 const LAG_MAX = 200;

@@ -1,8 +1,8 @@
 /** What can happen to the disk of a node itself. */
 import { execFile, spawn } from 'node:child_process';
 import { promisify } from 'node:util';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { canMount, Mount } from '../mounts.ts';
-import { until } from '../waiting.ts';
 import { type Fault, shortLog } from './fault.ts';
 import { diskOf } from './members.ts';
 

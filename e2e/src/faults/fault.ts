@@ -1,4 +1,4 @@
-import type { Random } from '../../../packages/base/test/random.ts';
+import type { Random } from '../../../test-kit/src/random.ts';
 import type { CheckedLoad } from '../checked-load.ts';
 import type { NodeProcess } from '../cluster-process.ts';
 import type { Mount } from '../mounts.ts';

@@ -1,13 +1,13 @@
 /** Three nodes under load, one of which after the other is hurt, while every answer is judged. */
 import assert from 'node:assert/strict';
-import { Random } from '../../../packages/base/test/random.ts';
+import { Random } from '../../../test-kit/src/random.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { CheckedLoad } from '../checked-load.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { NodeDisks } from '../mounts.ts';
 import { Pace } from '../pace.ts';
 import { isSmoke } from '../stress-tests/criteria.ts';
 import { print, seconds } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import type { Fault, FaultSetting } from './fault.ts';
 import { allVote, holdTheSame, toldBy } from './members.ts';
 

@@ -1,9 +1,9 @@
 /** What can happen to the state of a node: its engine, and its snapshot files. */
 import { readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Random } from '../../../packages/base/test/random.ts';
+import type { Random } from '../../../test-kit/src/random.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import type { NodeProcess } from '../cluster-process.ts';
-import { until } from '../waiting.ts';
 import { type Fault, shortLog } from './fault.ts';
 import { flipBit } from './log-files.ts';
 

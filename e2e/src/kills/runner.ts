@@ -1,9 +1,9 @@
 /** Runs any workload through any sequence of process faults, on a cluster of real nodes. */
 import assert from 'node:assert/strict';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import type { ClusterProcess, NodeProcess } from '../cluster-process.ts';
 import { Pace } from '../pace.ts';
 import { isSmoke } from '../stress-tests/criteria.ts';
-import { sleep, until } from '../waiting.ts';
 
 const RETRY_MS = 50;
 /** Acknowledgements awaited of each worker between two steps of a fault. */

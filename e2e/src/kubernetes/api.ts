@@ -5,7 +5,7 @@ import { Agent, request } from 'node:https';
 import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
-import { sleep } from '../waiting.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 
 export const API_PORT = 6443;
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { Program } from '../program.ts';
 import { seconds } from '../stress-tests/output.ts';
-import { inParallel, sleep, until } from '../waiting.ts';
 import type { Store } from './load.ts';
 import { GATEWAY } from './network.ts';
 import { block, replaced } from './page.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { Client } from '@holdfast/client';
 import { Redis } from 'ioredis';
+import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { seconds } from '../stress-tests/output.ts';
-import { inParallel, sleep, until } from '../waiting.ts';
 
 const WRITERS = 2;
 const PAUSE_MS = 200;

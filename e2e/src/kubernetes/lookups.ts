@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { runProgram } from '../program.ts';
 import { chart, PATH } from './programs.ts';
 

@@ -1,9 +1,9 @@
 // npm run prove -- kubernetes [--only NAME,...] [--lanes N] | --serve
 import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { isolated } from '../networks/isolation.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { type Cluster, startCluster } from './cluster.ts';
 import { installations, NEED_PREVIOUS_RELEASE } from './installations.ts';
 import { type Load, RequestsFailed } from './load.ts';

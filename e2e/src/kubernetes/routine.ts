@@ -1,6 +1,6 @@
 /** What operators do to a running release. Each scenario leaves three healthy nodes to the next. */
 import assert from 'node:assert/strict';
-import { sleep, until } from '../waiting.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { SPARE_TAGS } from './cluster.ts';
 import type { Load } from './load.ts';
 import { block, replaced } from './page.ts';

@@ -1,8 +1,8 @@
 /** The lifecycle of one pod on its host, and the status that it reports. */
 import type { Container as ContainerSpec, Pod, PodCondition } from 'kubernetes-types/core/v1.js';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { Container } from '../containers/container.ts';
 import type { Image } from '../containers/image.ts';
-import { sleep } from '../waiting.ts';
 import { type Api, pathOf, type Stored, unlessGone } from './api.ts';
 import { createSandbox, type Sandbox } from './network.ts';
 import { expand, PodInputs } from './pod-inputs.ts';

@@ -2,8 +2,8 @@
 import http from 'node:http';
 import https from 'node:https';
 import type { Container as ContainerSpec, ContainerState, ContainerStatus, Probe } from 'kubernetes-types/core/v1.js';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import type { Container } from '../containers/container.ts';
-import { sleep } from '../waiting.ts';
 
 /** The kubelet's own constants, which no spec holds. */
 const BACKOFF_MS = 10_000;

@@ -1,6 +1,6 @@
 /** Tokens that the chart's values declare. */
 import assert from 'node:assert/strict';
-import { until } from '../waiting.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import type { Store } from './load.ts';
 import { block, replaced } from './page.ts';
 import type { Workspace } from './workspace.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { startRedisServer } from '../../../packages/redis/test/redis-server.ts';
+import { startRedisServer } from '../../../test-kit/src/redis-server.ts';
 import { commandJson } from '../backup-commands.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { addNode, addThreeNodes, type RedisNode, redisOf } from '../redis-node.ts';

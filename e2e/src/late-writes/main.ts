@@ -1,12 +1,12 @@
 /** Clients with short timeouts give up their saves and log out, while nodes pause or are slow. Each case has a fresh cluster. */
 import assert from 'node:assert/strict';
 import { Client } from '@holdfast/client';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { hasCompiler, preloadedDisks } from '../slow-nodes/faults.ts';
 import { isSmoke, requires } from '../stress-tests/criteria.ts';
 import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import { type Pause, randomPauses, runPauses } from './pauses.ts';
 import { Servers } from './servers.ts';
 import { type UserPlan, Users } from './users.ts';

@@ -1,6 +1,6 @@
-import { Random } from '../../../packages/base/test/random.ts';
+import { Random } from '../../../test-kit/src/random.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess } from '../cluster-process.ts';
-import { sleep } from '../waiting.ts';
 import { Servers } from './servers.ts';
 import { Users } from './users.ts';
 

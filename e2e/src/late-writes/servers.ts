@@ -1,7 +1,7 @@
+import { until } from '../../../test-kit/src/waiting.ts';
 import { type ClusterProcess, command, commandIn, type NodeProcess } from '../cluster-process.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { addThreeNodes, type RedisNode } from '../redis-node.ts';
-import { until } from '../waiting.ts';
 
 /** Three nodes, and optionally a proxy that starts on each. */
 export class Servers implements AsyncDisposable {

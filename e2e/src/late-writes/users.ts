@@ -4,11 +4,11 @@ import { request } from 'node:http';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '@holdfast/client';
-import { Random } from '../../../packages/base/test/random.ts';
+import { Random } from '../../../test-kit/src/random.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import type { RedisNode } from '../redis-node.ts';
 import { assertSpeed } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
-import { until } from '../waiting.ts';
 import type { Servers } from './servers.ts';
 
 const NODES = 3;

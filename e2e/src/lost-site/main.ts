@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { Application } from '../applications/application.ts';
 import { onHosts } from '../applications/hosts.ts';
 import { stacks } from '../applications/stacks.ts';
@@ -16,7 +17,6 @@ import { Program } from '../program.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { requires } from '../stress-tests/criteria.ts';
 import { print, seconds } from '../stress-tests/output.ts';
-import { inParallel, sleep, until } from '../waiting.ts';
 import { BackupHost, blocksIn, bucketSettings, rclone } from './backup-host.ts';
 import { Users } from './users.ts';
 

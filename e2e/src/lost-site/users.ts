@@ -1,6 +1,7 @@
 /** Logged-in users who keep loading a page, whatever happens to the cluster. */
+
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { CookieJar, type Site } from '../applications/site.ts';
-import { sleep } from '../waiting.ts';
 
 const USERS = 8;
 const PAUSE_MS = 500;

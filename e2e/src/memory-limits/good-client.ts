@@ -1,6 +1,6 @@
 import { Client } from '@holdfast/client';
-import { RespClient } from '../../../packages/redis/test/resp-client.ts';
-import { sleep } from '../waiting.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import type { NodePorts } from './limited-cluster.ts';
 
 const PAUSE_MS = 50;

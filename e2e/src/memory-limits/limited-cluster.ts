@@ -1,5 +1,5 @@
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { ClusterProcess } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { memoryOf } from '../memory-of.ts';
 import { MemoryCgroup } from './memory-cgroup.ts';
 

@@ -1,6 +1,6 @@
 /** Clients that misbehave. Each load runs until the deadline of its context. */
 import { randomBytes } from 'node:crypto';
-import { RespClient } from '../../../packages/redis/test/resp-client.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
 import type { LoadContext } from './load-context.ts';
 
 const MEGABYTE = 'x'.repeat(1_000_000);

@@ -1,17 +1,17 @@
 /** Sends numbered messages between two proxies, while their nodes restart, fail or are upgraded. */
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, command, commandIn, type NodeProcess } from '../cluster-process.ts';
 import { quantile } from '../costs/timing.ts';
 import { settled } from '../failure-detection/settled.ts';
-import { freePort } from '../free-port.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { type Relay, startRelay } from '../relay.ts';
 import { assertSpeed, isSmoke } from '../stress-tests/criteria.ts';
 import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { type Tally, tallyMessages, timePipeline } from './numbered-messages.ts';
 
 const LAG_MS = 400;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
-import { sleep, until } from '../waiting.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 
 const PAUSE_MS = 25;
 const forms: Readonly<Record<string, (redis: Redis, message: string) => Promise<unknown>>> = {

@@ -1,7 +1,7 @@
 // The clients of a stress test, in a network namespace that reaches the nodes: main.ts NAME ROUNDS PLACES_AS_JSON
 import assert from 'node:assert/strict';
-import { Random } from '../../../packages/base/test/random.ts';
 import { findAnomaly } from '../../../packages/linearizability/src/index.ts';
+import { Random } from '../../../test-kit/src/random.ts';
 import { isThroughProxy } from '../redis-route.ts';
 import { print } from '../stress-tests/output.ts';
 import { lies } from './lies.ts';

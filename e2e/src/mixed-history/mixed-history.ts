@@ -9,10 +9,10 @@ import {
   type Operation,
   type Result,
 } from '../../../packages/linearizability/src/index.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, type NodeProcess, rotations } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { isThroughProxy, type Proxies, startProxies } from '../redis-route.ts';
-import { sleep, until } from '../waiting.ts';
 import { writesOf } from './counting.ts';
 import { type Endpoint, token } from './endpoint.ts';
 import { HttpEndpoint } from './http-endpoint.ts';

@@ -1,5 +1,5 @@
 import type { Operation, Output } from '../../../packages/linearizability/src/index.ts';
-import { sleep } from '../waiting.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import type { Increment } from './counting.ts';
 import { countedField, type Endpoint, type KeyRequest, Unanswered } from './endpoint.ts';
 

@@ -4,7 +4,7 @@ import { Client } from '@holdfast/client';
 import type { ObservedTransaction } from '../../../packages/linearizability/src/index.ts';
 import { RespClient } from '../../../packages/simulation/src/redis/resp-client.ts';
 import { Random } from '../../../packages/simulation/src/world/random.ts';
-import { sleep, until } from '../waiting.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { token } from './endpoint.ts';
 import { RedisWorkload } from './redis-workload.ts';
 

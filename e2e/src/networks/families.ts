@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import type { Isolated } from './isolation.ts';
 import { RedisSocket } from './redis-socket.ts';
 import { type Family, run, Site } from './site.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import type { Isolated } from './isolation.ts';
 import { RedisSocket } from './redis-socket.ts';
 import { run, Site } from './site.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { print, seconds } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import type { Isolated } from './isolation.ts';
 import { RedisSocket } from './redis-socket.ts';
 import { from, Site, type SiteHost } from './site.ts';

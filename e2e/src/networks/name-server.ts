@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { sleep } from '../waiting.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 
 const [A, AAAA] = [1, 28];
 const HEADER_BYTES = 12;

@@ -1,9 +1,9 @@
 /** No partition and no reset may end a node, however little CPU time the node gets. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { integerOptions } from '../stress-tests/options.ts';
 import { print, seconds } from '../stress-tests/output.ts';
-import { inParallel, sleep, until } from '../waiting.ts';
 import { isolated } from './isolation.ts';
 import { from, Site } from './site.ts';
 

@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { until } from '../waiting.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 
 /** A Redis connection that neither reconnects nor sends keepalives, so that a test sees what the network does to it. */
 export class RedisSocket implements Disposable {

@@ -1,11 +1,11 @@
 /** A dead member whose name gets no answer must delay neither the survivors, nor clients, nor commands. */
 import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { runProgram } from '../program.ts';
 import { assertSpeed } from '../stress-tests/criteria.ts';
 import { integerOptions } from '../stress-tests/options.ts';
 import { print, seconds } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import { isolated } from './isolation.ts';
 import { from, Site } from './site.ts';
 

@@ -2,11 +2,11 @@
 import { Redis } from 'ioredis';
 import { Client } from '../../../packages/client/src/index.ts';
 import { isRequestError, isShed } from '../../../packages/protocol/src/index.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { cpuUsOf } from '../cpu.ts';
 import { isSmoke } from '../stress-tests/criteria.ts';
 import { chosen } from '../stress-tests/options.ts';
 import { print, seconds } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { type Kind, kinds, largeCommands, type Sender } from './large-commands.ts';
 import { Tally } from './load.ts';
 import { startProxies } from './proxies.ts';

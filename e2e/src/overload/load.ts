@@ -1,6 +1,7 @@
 /** Open and closed loops over a `Target`. */
+
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { Histogram } from '../histogram.ts';
-import { sleep } from '../waiting.ts';
 import type { Result, Target } from './targets.ts';
 
 const promptMs = 1_000;

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, holdfast, type NodeProcess } from '../cluster-process.ts';
 import { holdTheSame } from '../faults/members.ts';
 import { addThreeNodes } from '../redis-node.ts';
 import { assertSpeed, isSmoke } from '../stress-tests/criteria.ts';
 import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { print } from '../stress-tests/output.ts';
-import { until } from '../waiting.ts';
 import { type Setup, scenarios } from './scenarios.ts';
 
 const { seconds, only, commands, sizes } = integerOptions({ seconds: 30 }, ['only', 'commands', 'sizes']);

@@ -1,9 +1,9 @@
 /** Compares logouts beside the same load, on direct connections and through fifty proxies. */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { isSmoke } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { closedLoop, openLoop, type Tally } from './load.ts';
 import { encodeCommand, logoutTarget, redisTarget } from './targets.ts';
 

@@ -2,10 +2,10 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { Client } from '../../../packages/client/src/index.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { cpuUsOf } from '../cpu.ts';
 import { isSmoke } from '../stress-tests/criteria.ts';
 import { seconds as inSeconds, print } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { largeResults } from './large-results.ts';
 import { closedLoop, openLoop, Tally } from './load.ts';
 import type { LogoutTimes } from './logouts-worker.ts';

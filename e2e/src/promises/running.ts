@@ -4,12 +4,12 @@ import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
-import { unpackArchive } from '../../../packages/base/test/archive.ts';
-import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
+import { unpackArchive } from '../../../test-kit/src/archive.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { commandIn } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { Program, runProgram } from '../program.ts';
-import { until } from '../waiting.ts';
 import { addApi, addEndpoints, addRedis } from './listeners.ts';
 import type { Offer } from './offer.ts';
 

@@ -1,8 +1,8 @@
 import { Client } from '@holdfast/client';
 import { createHost, generatePrivateKey, type Host } from '@holdfast/transport';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import type { NodeProcess } from '../cluster-process.ts';
 import { seconds } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 
 const EVERY_MS = 50;
 /** Probes within a second share one readiness check, and a request that takes no longer counts as served. */

@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { RespClient } from '../../../packages/redis/test/resp-client.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
 import { cache } from '../applications/install.ts';
-import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
 import { requires } from '../stress-tests/criteria.ts';
 

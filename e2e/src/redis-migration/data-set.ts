@@ -1,8 +1,8 @@
 /** Keys of all types in two databases, the writes that applications make to them, and a comparison of two Redis servers. */
 
-import { Random } from '../../../packages/base/test/random.ts';
-import type { RedisServer } from '../../../packages/redis/test/redis-server.ts';
-import { sleep } from '../waiting.ts';
+import { Random } from '../../../test-kit/src/random.ts';
+import type { RedisServer } from '../../../test-kit/src/redis-server.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 
 export type Redis = RedisServer['redis'];
 type Command = readonly [name: string, ...args: (string | number | Buffer)[]];

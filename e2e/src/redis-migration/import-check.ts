@@ -1,7 +1,7 @@
 /** Runs `holdfast import --check` against Valkey after real workloads, as a restricted user, and on many keys. */
 import assert from 'node:assert/strict';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { holdfast } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { assertSpeed } from '../stress-tests/criteria.ts';
 import { print, seconds } from '../stress-tests/output.ts';
 import { bullmqCommand, exporter, install, queues, start, startValkey, type Valkey } from './check-programs.ts';

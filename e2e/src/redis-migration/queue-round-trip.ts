@@ -1,7 +1,7 @@
 /** Moves a BullMQ backlog, a stream with pending entries and HyperLogLogs from Valkey into a cluster and back. */
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
-import { addToStream, numbered, readStream } from '../../../packages/redis/test/sample-collections.ts';
+import { addToStream, numbered, readStream } from '../../../test-kit/src/sample-collections.ts';
 import { ClusterProcess, command, holdfast } from '../cluster-process.ts';
 import { Program } from '../program.ts';
 import { addThreeNodes, redisOf } from '../redis-node.ts';

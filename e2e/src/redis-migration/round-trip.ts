@@ -4,14 +4,14 @@
  */
 
 import assert from 'node:assert/strict';
-import { isRedisInstalled, startRedisServer } from '../../../packages/redis/test/redis-server.ts';
+import { isRedisInstalled, startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, command, holdfast, type NodeProcess } from '../cluster-process.ts';
 import { memoryOf } from '../memory-of.ts';
 import { Program } from '../program.ts';
 import { addThreeNodes } from '../redis-node.ts';
 import { requires } from '../stress-tests/criteria.ts';
 import { mebibytes, print, seconds } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import { compare, fill, Load, type Redis } from './data-set.ts';
 
 const followedMs = 3_000;

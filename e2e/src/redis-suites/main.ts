@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { join, resolve } from 'node:path';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { ClusterProcess } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { isThroughProxy } from '../redis-route.ts';
 import { bullmq } from './bullmq.ts';

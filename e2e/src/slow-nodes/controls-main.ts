@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { type Isolated, isolated } from '../networks/isolation.ts';
 import { Site, type SiteHost } from '../networks/site.ts';
 import { assertSpeed, requires } from '../stress-tests/criteria.ts';
 import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { hasCompiler, preloadedDisks, type SlowDisks, startBehindRelays } from './faults.ts';
 import { addressOf, leaderOf, overviewOf } from './holdfast-site.ts';
 

@@ -3,12 +3,12 @@ import { spawnSync } from 'node:child_process';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { commandIn } from '../cluster-process.ts';
 import { OWN_ADDRESSES } from '../networks/isolation.ts';
 import { from, run, type Site, type SiteHost } from '../networks/site.ts';
 import { Program } from '../program.ts';
 import { startRelay } from '../relay.ts';
-import { sleep } from '../waiting.ts';
 import { addressOf } from './holdfast-site.ts';
 
 export interface SlowDisks {

@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Client } from '@holdfast/client';
 import type { Overview } from '../../../packages/protocol/src/index.ts';
-import { RespClient } from '../../../packages/redis/test/resp-client.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { commandIn } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import type { Site, SiteHost } from '../networks/site.ts';
 import { Program } from '../program.ts';
-import { until } from '../waiting.ts';
 import type { Route } from './scheduled-load.ts';
 
 export function addressOf({ ip }: SiteHost): string {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import type { SlowCause } from '../../../packages/protocol/src/index.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { startEtcd } from '../comparison/stores.ts';
 import { buildEtcdClient } from '../etcd/client.ts';
 import { findEtcd } from '../etcd/members.ts';
@@ -11,7 +12,6 @@ import { Site, type SiteHost } from '../networks/site.ts';
 import { assertSpeed, isSmoke, requires } from '../stress-tests/criteria.ts';
 import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import { hasCompiler, losePackets, preloadedDisks, type SlowDisks, starve, tracedDisks } from './faults.ts';
 import { addressOf, leaderOf, nativeRoute, overviewOf, proxyRoute } from './holdfast-site.ts';
 import { type Latencies, ScheduledLoad } from './scheduled-load.ts';

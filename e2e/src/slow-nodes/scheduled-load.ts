@@ -1,5 +1,5 @@
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { quantile } from '../costs/timing.ts';
-import { sleep } from '../waiting.ts';
 
 const KEYS = 1_000;
 const value = 'v'.repeat(512);

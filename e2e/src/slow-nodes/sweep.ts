@@ -1,11 +1,11 @@
 /** Varies each fault from mild to nearly fatal, because requests are most at risk between "slow" and "failed". */
 import assert from 'node:assert/strict';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { markdownTable } from '../markdown-table.ts';
 import type { Isolated } from '../networks/isolation.ts';
 import { Site } from '../networks/site.ts';
 import { assertSpeed } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import { type SlowDisks, startBehindRelays, starve } from './faults.ts';
 import { addressOf, nativeRoute, overviewOf, proxyRoute, redisRoute } from './holdfast-site.ts';
 import { ScheduledLoad } from './scheduled-load.ts';

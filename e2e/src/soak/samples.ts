@@ -2,9 +2,9 @@
 import { readdirSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import type { NodeProcess } from '../cluster-process.ts';
 import { memoryOf } from '../memory-of.ts';
-import { sleep } from '../waiting.ts';
 import type { Route, Traffic } from './traffic.ts';
 
 const SAMPLES_MAX = 360;

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Client } from '@holdfast/client';
 import { Redis } from 'ioredis';
+import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { Histogram } from '../histogram.ts';
-import { inParallel, sleep, until } from '../waiting.ts';
 import { Choice, valueSizeBytes } from '../workload.ts';
 
 /** Longer than any run, so that a login ends only by its logout, and every logout leaves one tombstone. */

@@ -7,11 +7,11 @@ import { Client } from '@holdfast/client';
 import { HoldfastStore } from '../../../packages/adapters/express-session/src/index.ts';
 import { Keyv5Holdfast, Keyv6Holdfast } from '../../../packages/adapters/keyv/src/index.ts';
 import { holdfastDriver } from '../../../packages/adapters/unstorage/src/index.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { SecuredCluster } from '../access/secured-cluster.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { assertSpeed, isSmoke, requires } from '../stress-tests/criteria.ts';
 import { mebibytes, print, seconds } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { expressSteps, fill, keyvSteps, type Measure, sessionOf, unstorageSteps } from './bulk-steps.ts';
 import { valkeyTimes } from './valkey-times.ts';
 

@@ -4,7 +4,7 @@ import type { SessionData } from 'express-session';
 import type { HoldfastStore } from '../../../packages/adapters/express-session/src/index.ts';
 import type { Keyv5Holdfast, Keyv6Holdfast } from '../../../packages/adapters/keyv/src/index.ts';
 import type { holdfastDriver } from '../../../packages/adapters/unstorage/src/index.ts';
-import { inParallel } from '../waiting.ts';
+import { inParallel } from '../../../test-kit/src/waiting.ts';
 
 /** @param memory `constant`: neither the call's arguments nor its result grow with the entries */
 export type Measure = <T>(call: string, memory: 'constant' | 'linear', run: () => T | Promise<T>) => Promise<T>;

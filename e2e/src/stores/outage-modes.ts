@@ -5,14 +5,14 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Client } from '@holdfast/client';
 import { serveExpress } from '../../../packages/adapters/express-session/test/application.ts';
-import { Browser } from '../../../packages/adapters/session-store/test/browser.ts';
+import { Browser } from '../../../test-kit/src/stores/browser.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { SecuredCluster } from '../access/secured-cluster.ts';
 import type { NodeProcess } from '../cluster-process.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { applications } from '../outage/applications.ts';
 import { assertSpeed } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import { checkUnconfirmedTokens } from './unconfirmed-tokens.ts';
 
 /** What a logged-in visitor gets during an outage. */

@@ -4,10 +4,10 @@ import { randomBytes } from 'node:crypto';
 import { Client } from '@holdfast/client';
 import { Redis } from 'ioredis';
 import { formatToken, verifierOf } from '../../../packages/protocol/src/index.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import type { SecuredCluster } from '../access/secured-cluster.ts';
 import type { NodeProcess } from '../cluster-process.ts';
 import { print } from '../stress-tests/output.ts';
-import { until } from '../waiting.ts';
 
 const ID = 'sess:kept';
 const briefly = { timeoutMs: 3_000 };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { install, installMethods, isComplete, pack } from '../adoption/install-methods.ts';
 import { commonJs, express, jest, typeScript } from '../adoption/programs.ts';
 import { plainEnvironment, run } from '../adoption/run.ts';

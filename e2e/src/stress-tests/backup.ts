@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { inParallel, sleep } from '../../../test-kit/src/waiting.ts';
 import { commandJson, filesOf, flipByte } from '../backup-commands.ts';
 import { ClusterProcess, holdfast } from '../cluster-process.ts';
 import { SessionRecorder, shortLivedMs, writeAtRandom, writeOne } from '../session-recorder.ts';
-import { inParallel, sleep } from '../waiting.ts';
 import { isSmoke } from './criteria.ts';
 import { print } from './output.ts';
 

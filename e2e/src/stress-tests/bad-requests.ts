@@ -1,13 +1,13 @@
 /** Unauthenticated callers connect to the first of three nodes: some are silent, others send garbage. */
 import assert from 'node:assert/strict';
 import { createConnection } from 'node:net';
+import { freePorts } from '../../../test-kit/src/free-port.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { AcknowledgedWriter } from '../acknowledged-writer.ts';
 import type { Burst } from '../bad-requests/sender-main.ts';
 import { ClusterProcess } from '../cluster-process.ts';
-import { freePorts } from '../free-port.ts';
 import { memoryOf } from '../memory-of.ts';
 import { ForkedModule } from '../program.ts';
-import { sleep } from '../waiting.ts';
 import { assertSpeed, isSmoke } from './criteria.ts';
 import { mebibytes, print } from './output.ts';
 

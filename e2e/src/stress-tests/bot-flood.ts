@@ -4,9 +4,9 @@ import { randomBytes } from 'node:crypto';
 import { Redis } from 'ioredis';
 import { Client } from '../../../packages/client/src/index.ts';
 import { problemOf, type QuotaInfo } from '../../../packages/protocol/src/index.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { SecuredCluster } from '../access/secured-cluster.ts';
 import { memoryOf } from '../memory-of.ts';
-import { sleep, until } from '../waiting.ts';
 import { assertSpeed, isSmoke } from './criteria.ts';
 import { mebibytes, print, seconds } from './output.ts';
 

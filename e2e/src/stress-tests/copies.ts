@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, rename } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { AcknowledgedWriter, assertStored } from '../acknowledged-writer.ts';
 import { ClusterProcess, NodeProcess } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { Pace } from '../pace.ts';
-import { until } from '../waiting.ts';
 import { isSmoke } from './criteria.ts';
 import { print } from './output.ts';
 

@@ -1,12 +1,12 @@
 /** Many sessions end within one second, under other load and then while the leader dies. */
 import assert from 'node:assert/strict';
 import { Client } from '@holdfast/client';
+import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { quantile } from '../costs/timing.ts';
 import { ExpiryListener } from '../expiry-listener.ts';
 import type { Sample } from '../latency-probe-main.ts';
 import { ForkedModule } from '../program.ts';
-import { inParallel, sleep, until } from '../waiting.ts';
 import { assertSpeed, isSmoke } from './criteria.ts';
 import { print } from './output.ts';
 

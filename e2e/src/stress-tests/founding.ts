@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { Random } from '../../../packages/base/test/random.ts';
+import { freePorts } from '../../../test-kit/src/free-port.ts';
+import { Random } from '../../../test-kit/src/random.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, NodeProcess } from '../cluster-process.ts';
 import { quantile } from '../costs/timing.ts';
-import { freePorts } from '../free-port.ts';
-import { sleep, until } from '../waiting.ts';
 import { print, seconds } from './output.ts';
 
 /** What is done to one node while all start; the others are just started. */

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { inParallel, sleep } from '../../../test-kit/src/waiting.ts';
 import { SecuredCluster } from '../access/secured-cluster.ts';
 import { ClusterProcess, command } from '../cluster-process.ts';
 import { Program } from '../program.ts';
-import { inParallel, sleep } from '../waiting.ts';
 import { isSmoke } from './criteria.ts';
 
 const TIMEOUT_MS = 60_000;

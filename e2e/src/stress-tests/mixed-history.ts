@@ -3,7 +3,7 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { PodNetwork } from '../containers/pod-network.ts';
 import { requires } from './criteria.ts';
 

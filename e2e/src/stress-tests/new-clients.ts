@@ -1,10 +1,10 @@
 /** What a new client costs, and what becomes of a cluster when hundreds come at once. */
 import { Client } from '@holdfast/client';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import type { Done, Task, Transport } from '../client-crowd-main.ts';
 import { ClusterProcess, rotations } from '../cluster-process.ts';
 import { cpuUsOf } from '../cpu.ts';
 import { ForkedModule } from '../program.ts';
-import { sleep } from '../waiting.ts';
 import { assertSpeed } from './criteria.ts';
 import { print, seconds } from './output.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
+import { freePorts } from '../../../test-kit/src/free-port.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { plainEnvironment } from '../adoption/run.ts';
-import { freePorts } from '../free-port.ts';
 import { Program, runProgram } from '../program.ts';
-import { until } from '../waiting.ts';
 import { print, seconds } from './output.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));

@@ -1,9 +1,9 @@
 /** Logs users in, asks for their pages all through an outage of the cluster, and looks for their sessions afterwards. */
 import assert from 'node:assert/strict';
-import { Browser } from '../../../packages/adapters/session-store/test/browser.ts';
+import { Browser } from '../../../test-kit/src/stores/browser.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { ForkedModule } from '../program.ts';
-import { sleep, until } from '../waiting.ts';
 import { print } from './output.ts';
 
 const users = ['ann', 'bob', 'eve'];

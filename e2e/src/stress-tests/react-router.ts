@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
-import { Browser } from '../../../packages/adapters/session-store/test/browser.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { Browser } from '../../../test-kit/src/stores/browser.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { pack } from '../adoption/install-methods.ts';
 import { plainEnvironment } from '../adoption/run.ts';
 import { ClusterProcess } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
 import { buildApplication, reactRouterVersion } from '../react-router/application.ts';
-import { until } from '../waiting.ts';
 import { print, seconds } from './output.ts';
 
 const EXIT_TIMEOUT_MS = 15_000;

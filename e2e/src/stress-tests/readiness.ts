@@ -1,9 +1,9 @@
 /** Lets happen to a cluster what load balancers must notice. */
 import assert from 'node:assert/strict';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { canMount, Mount, NodeDisks } from '../mounts.ts';
 import { NodeWatcher } from '../readiness/node-watcher.ts';
-import { sleep, until } from '../waiting.ts';
 import { assertSpeed, isSmoke } from './criteria.ts';
 import { print } from './output.ts';
 

@@ -1,6 +1,7 @@
 import assert, { AssertionError } from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { Balancer } from '../balancer.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { installLibraries, libraries } from '../collections/libraries.ts';
@@ -8,7 +9,6 @@ import { replays } from '../collections/replays.ts';
 import type { Scenario, ScenarioContext } from '../collections/scenario.ts';
 import { faults, runWorkload, type Workload } from '../kills/runner.ts';
 import { addThreeNodes } from '../redis-node.ts';
-import { sleep } from '../waiting.ts';
 import { print } from './output.ts';
 
 export async function proveRedisLibraries(kills: number): Promise<void> {

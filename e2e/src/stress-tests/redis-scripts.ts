@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Redis } from 'ioredis';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { addThreeNodes, redisOf } from '../redis-node.ts';
-import { until } from '../waiting.ts';
 import { assertSpeed, isSmoke } from './criteria.ts';
 import { print } from './output.ts';
 

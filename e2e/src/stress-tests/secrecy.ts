@@ -4,13 +4,13 @@ import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
-import { addToCollections } from '../../../packages/redis/test/sample-collections.ts';
+import { addToCollections } from '../../../test-kit/src/sample-collections.ts';
+import { inParallel } from '../../../test-kit/src/waiting.ts';
 import { AcknowledgedWriter, assertStored } from '../acknowledged-writer.ts';
 import { ClusterProcess, holdfast, succeed } from '../cluster-process.ts';
 import { canGrep, grep } from '../grep.ts';
 import { Pace } from '../pace.ts';
 import { addNode, type RedisNode, redisOf } from '../redis-node.ts';
-import { inParallel } from '../waiting.ts';
 import { requires } from './criteria.ts';
 import { print } from './output.ts';
 

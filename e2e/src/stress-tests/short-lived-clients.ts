@@ -3,9 +3,9 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
 import { floodWithClients } from '../../../packages/sessions/test/client-flood.ts';
 import { type Engine, openEngine } from '../../../packages/storage/src/index.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { serveShortLivedClients } from '../short-lived-clients.ts';
 import { mebibytes, print, seconds } from './output.ts';
 

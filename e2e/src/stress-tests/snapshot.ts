@@ -1,11 +1,11 @@
 /** Joins a fourth node to three that hold many sessions, which takes a snapshot, while stores and reads go on. */
 import assert from 'node:assert/strict';
 import { Client } from '@holdfast/client';
+import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { quantile, timed } from '../costs/timing.ts';
 import { holdTheSame } from '../faults/members.ts';
 import { writeUntilTrimmed } from '../log-trimming.ts';
-import { inParallel, sleep, until } from '../waiting.ts';
 import { sampleValue } from '../workload.ts';
 import { assertSpeed, isSmoke } from './criteria.ts';
 import { print, seconds } from './output.ts';

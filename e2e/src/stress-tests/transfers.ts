@@ -5,14 +5,14 @@ import { statSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { temporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, holdfast, type NodeProcess, succeed } from '../cluster-process.ts';
 import type { Strike } from '../faults/fault.ts';
 import { runFaults } from '../faults/rounds.ts';
 import { damageTables } from '../faults/state-faults.ts';
 import { segmentsOf } from '../log-trimming.ts';
 import { canCutPower, Mount } from '../mounts.ts';
-import { inParallel, sleep, until } from '../waiting.ts';
 import { isSmoke, requires } from './criteria.ts';
 
 const DISK_BYTES = 400 * 1_048_576;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { finish } from '../../../packages/tables/src/murmur3.ts';
-import { sleep } from '../waiting.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 
 const keysPerBatch = 1_000;
 /** These are sent ahead of the other commands, because a run of nothing but SET costs a node the least. */

@@ -4,13 +4,13 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '../../../packages/client/src/index.ts';
 import { problemOf } from '../../../packages/protocol/src/index.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { cpuUsOf } from '../cpu.ts';
-import { freePort } from '../free-port.ts';
 import { memoryOf } from '../memory-of.ts';
 import { isSmoke } from '../stress-tests/criteria.ts';
 import { mebibytes, print, seconds } from '../stress-tests/output.ts';
-import { sleep } from '../waiting.ts';
 import { Flood } from './flood.ts';
 
 const steps = 10;

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { plainEnvironment } from '../adoption/run.ts';
 import type { ClusterProcess } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
 
 /** Detects a command that never exits. It is not a bound on speed. */

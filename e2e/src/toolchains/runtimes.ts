@@ -1,5 +1,5 @@
 /** Test runners and runtimes, whose globals differ from those of Node.js. */
-import { until } from '../waiting.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import type { Toolchain } from './project.ts';
 
 const test = `

@@ -5,9 +5,9 @@ import { existsSync, readdirSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import { hasListeners, hasRowLayout, isPrevious, released, releasedClient, runReleased } from './release.ts';
 
 /** Enough for a flush to go through `engine/BATCH`, and for the log to be compacted. */

@@ -6,11 +6,11 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { Client } from '@holdfast/client';
 import { Redis } from 'ioredis';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, command as current, holdfast, NodeProcess } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
 import { print } from '../stress-tests/output.ts';
-import { sleep, until } from '../waiting.ts';
 import { untilSwitched } from './loaded-cluster.ts';
 import { RedisWriter } from './redis-writer.ts';
 import {

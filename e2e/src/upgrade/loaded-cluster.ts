@@ -4,12 +4,12 @@ import { watch } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { MACHINE_VERSION_MAX } from '../../../packages/protocol/src/machine-versions.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
 import { type ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
-import { freePort } from '../free-port.ts';
 import { segmentsOf } from '../log-trimming.ts';
 import { Pace } from '../pace.ts';
-import { until } from '../waiting.ts';
 import { RedisWriter } from './redis-writer.ts';
 
 export const TIMEOUT_MS = 120_000;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
+import { sleep } from '../../../test-kit/src/waiting.ts';
 import type { Pace } from '../pace.ts';
-import { sleep } from '../waiting.ts';
 
 type Command = readonly [name: string, ...args: string[]];
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { ClusterProcess, command, type NodeProcess, succeed } from '../cluster-process.ts';
 import { settled } from '../failure-detection/settled.ts';
-import { freePort } from '../free-port.ts';
 import { Program } from '../program.ts';
 import { requires } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';

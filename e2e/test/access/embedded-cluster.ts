@@ -9,7 +9,7 @@ import { Client } from '../../../packages/client/src/index.ts';
 import { send } from '../../../packages/http/test/http-node.ts';
 import { formatToken, type RequestOf, verifierOf } from '../../../packages/protocol/src/index.ts';
 import { type RunningProxy, startProxy } from '../../../packages/proxy/src/index.ts';
-import { type RedisNode, startRedisNode } from '../../../packages/redis/test/redis-node.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { isThroughProxy } from '../../src/redis-route.ts';
 
 export type Rights = Pick<RequestOf<'create-token'>, 'role'> & { readonly prefix?: string; readonly db?: number };

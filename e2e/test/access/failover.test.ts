@@ -4,7 +4,7 @@ import { mock } from 'node:test';
 import { forwardingProtocol } from '../../../packages/node/src/requests/forwarding-protocol.ts';
 import { NodeDisk } from '../../../packages/storage/src/index.ts';
 import { createHost, generatePrivateKey } from '../../../packages/transport/src/index.ts';
-import { until } from '../../src/waiting.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 
 describe('HTTP and Redis on a follower whose disk hangs', function () {

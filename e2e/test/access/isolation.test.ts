@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import type { Scope } from '../../../packages/protocol/src/index.ts';
-import { until } from '../../src/waiting.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 import { tenantSteps } from './tenant-steps.ts';
 

@@ -5,8 +5,8 @@ import type { AccessLevel, Operation, Request, RequestError } from '../../../pac
 import { queries, writes } from '../../../packages/protocol/src/operations/table.ts';
 import { command, query } from '../../../packages/protocol/test/arbitraries.ts';
 import { commandOf } from '../../../packages/redis/src/commands/table.ts';
-import { Wire } from '../../../packages/redis/test/wire.ts';
 import { isValid } from '../../../packages/simulation/src/mix/session-caller.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import { isThroughProxy } from '../../src/redis-route.ts';
 import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 

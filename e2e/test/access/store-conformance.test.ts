@@ -5,8 +5,8 @@ import {
   largeStoreCases,
   outageCases,
 } from '../../../packages/adapters/store-conformance/src/index.ts';
-import { LocalCluster } from '../../../packages/node/test/local-cluster.ts';
 import { formatToken, verifierOf } from '../../../packages/protocol/src/index.ts';
+import { LocalCluster } from '../../../test-kit/src/local-cluster.ts';
 import { adapterStores, type ClosableStore } from './adapter-stores.ts';
 
 describe('stores with a prefix token, on a cluster that demands one', () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { openEngine } from '@holdfast/storage';
 import { engineChecks } from '@holdfast/storage/engine-suite';
-import { useTemporaryDirectory } from '../../../packages/base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 
 const backend = fileURLToPath(new URL('../src/file-engine.js', import.meta.url));
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { HoldfastStore } from '@holdfast/express-session';
 import session from 'express-session';
-import { LocalCluster } from '../../../packages/node/test/local-cluster.ts';
+import { LocalCluster } from '../../../test-kit/src/local-cluster.ts';
 import { races } from '../src/races.js';
 
 describe('the races of the shop', () => {

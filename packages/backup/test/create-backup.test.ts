@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { Request } from '@holdfast/protocol';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
-import { useRealNodes } from '../../node/test/real-nodes.ts';
+import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { BackupSeries, createBackup, verifyBackup } from '../src/index.ts';
 import { type BackupClient, noProgress } from '../src/ports.ts';
 

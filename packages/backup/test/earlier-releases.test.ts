@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { EmbeddedNode } from '@holdfast/node';
 import { downgradeNode } from '@holdfast/node/offline';
-import { unpackArchive } from '../../base/test/archive.ts';
-import { useRealNodes } from '../../node/test/real-nodes.ts';
+import { unpackArchive } from '../../../test-kit/src/archive.ts';
+import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
 import { restoreBackup } from '../src/index.ts';
 
 /**

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startNode } from '@holdfast/node';
 import { isRequestError } from '@holdfast/protocol';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { createBackup, linksOf, openBackup, restoreBackup, verifyBackup } from '../src/index.ts';
 
 describe('backups of an embedded node', () => {

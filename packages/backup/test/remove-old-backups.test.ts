@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RECOVERY_REVISION_GAP } from '@holdfast/protocol';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { lockBackup } from '../src/backup-files.ts';
 import { BackupSeries } from '../src/backup-series.ts';
 import { FakeCluster } from './fake-cluster.ts';

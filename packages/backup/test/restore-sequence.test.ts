@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type Command, invalid, MACHINE_VERSION_MAX, RequestError, type RestoreStatusQuery } from '@holdfast/protocol';
 import type { BackupDirectory } from '@holdfast/storage';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { openBackup } from '../src/backup-files.ts';
 import {
   type BackupClient,

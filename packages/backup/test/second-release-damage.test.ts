@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import type { EmbeddedNode } from '@holdfast/node';
 import { recoverNode } from '@holdfast/node/offline';
 import { hintFor, type RequestError } from '@holdfast/protocol';
-import { unpackArchive } from '../../base/test/archive.ts';
-import { useRealNodes } from '../../node/test/real-nodes.ts';
+import { unpackArchive } from '../../../test-kit/src/archive.ts';
+import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
 import { createBackup, linksOf, openBackup, restoreBackup, verifyBackup } from '../src/index.ts';
 import { noProgress } from '../src/ports.ts';
 

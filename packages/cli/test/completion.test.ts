@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { skip } from '../../base/test/skip.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
 import { commandTable } from '../src/command-table.ts';
 import { FakeIo } from './fake-io.ts';
 

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { command } from '../../../e2e/src/cluster-process.ts';
-import { freePort } from '../../../e2e/src/free-port.ts';
 import { Program } from '../../../e2e/src/program.ts';
-import { Wire } from '../../redis/test/wire.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 
 describe('dev with its Redis ports taken', function () {
   this.timeout(90_000);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { until } from '../../../e2e/src/waiting.ts';
-import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { FakeIo, metadata } from './fake-io.ts';
 
 describe('dev', () => {

@@ -4,8 +4,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { formatToken, verifierOf } from '@holdfast/protocol';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
-import { startRedisNode } from '../../redis/test/redis-node.ts';
+import { startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { Fixture } from '../../redis-import/test/fixture.ts';
 import { FakeIo } from './fake-io.ts';
 

@@ -4,10 +4,10 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { command as program } from '../../../e2e/src/cluster-process.ts';
-import { freePort } from '../../../e2e/src/free-port.ts';
 import { Program } from '../../../e2e/src/program.ts';
-import { until } from '../../../e2e/src/waiting.ts';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { outputOf } from '../src/output-stream.ts';
 
 function isAlive(pid: number): boolean {

@@ -5,7 +5,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { type RunningNode, startNode } from '@holdfast/node';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { connectClient } from '../src/connect.ts';
 import { FakeIo } from './fake-io.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodeValue } from '@holdfast/protocol';
-import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { FakeIo, metadata } from './fake-io.ts';
 
 const metadataJson = {

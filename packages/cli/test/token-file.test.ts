@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { chmodSync, chownSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { skip } from '../../base/test/skip.ts';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { FakeIo, type Result } from './fake-io.ts';
 
 describe('token file', () => {

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { lockBackup, openBackup } from '../../backup/src/backup-files.ts';
 import { takePart } from '../../backup/src/take-part.ts';
 import { FakeCluster } from '../../backup/test/fake-cluster.ts';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
 import { ProgressBar } from '../src/backup/progress-bar.ts';
 import { FakeIo } from './fake-io.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeValue, encodeValue, type Request } from '@holdfast/protocol';
-import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { FakeIo, metadata } from './fake-io.ts';
 
 /** The request with the values of its fields decoded. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeValue, limits, RequestError, type Transaction } from '@holdfast/protocol';
-import { metadata } from '../../protocol/test/metadata.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import type { Client } from '../src/index.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { metadata } from '../../protocol/test/metadata.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { ClusterTime } from '../src/cluster-time.ts';
 import { clientOf, closeAll, startNode } from './fake-node.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Failure } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
-import { metadata } from '../../protocol/test/metadata.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { clientOf, closeAll, FakeNode, startNode } from './fake-node.ts';
 
 const problem = 'refused';

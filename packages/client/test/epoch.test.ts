@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { until } from '../../transport/test/hosts.ts';
+import { until } from '../../../test-kit/src/hosts.ts';
 import { clientOf, closeAll, startNode } from './fake-node.ts';
 
 describe('a client of a recovered cluster', () => {

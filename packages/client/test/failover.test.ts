@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RequestError } from '@holdfast/protocol';
 import { type Channel, createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
-import { metadata } from '../../protocol/test/metadata.ts';
-import { takeAll, until } from '../../transport/test/hosts.ts';
-import { ManualTime } from '../../transport/test/manual-time.ts';
+import { takeAll, until } from '../../../test-kit/src/hosts.ts';
+import { ManualTime } from '../../../test-kit/src/manual-time.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { clientOf, closeAll, type Got, startNode, withCode } from './fake-node.ts';
 
 /** An address where nobody listens. */

@@ -31,7 +31,7 @@ import {
   type WireRequest,
 } from '@holdfast/protocol';
 import { type Channel, createHost, type Host } from '@holdfast/transport';
-import { metadata } from '../../protocol/test/metadata.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { Client, type ClientOptions } from '../src/index.ts';
 
 /** A request as the node got it. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withThresholds } from '@holdfast/base';
-import { until } from '../../transport/test/hosts.ts';
+import { until } from '../../../test-kit/src/hosts.ts';
 import type { Client } from '../src/index.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { RequestError } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
-import { metadata } from '../../protocol/test/metadata.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { Client } from '../src/index.ts';
 import { closeAll, startNode } from './fake-node.ts';
 

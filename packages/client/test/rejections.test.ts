@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { EventEmitter } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { metadata } from '../../protocol/test/metadata.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { Client } from '../src/index.ts';
 import { CrashingNode } from './crashing-node.ts';
 import { closeAll, startNode } from './fake-node.ts';

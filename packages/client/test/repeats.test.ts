@@ -1,7 +1,7 @@
 /** Writes that are asked again under the id of an earlier attempt. */
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
-import { metadata } from '../../protocol/test/metadata.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import type { Client } from '../src/index.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 

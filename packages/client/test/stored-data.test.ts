@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { encodeValue, RequestError } from '@holdfast/protocol';
-import { metadata } from '../../protocol/test/metadata.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { clientOf, closeAll, startNode } from './fake-node.ts';
 
 describe('data that an application stores', () => {

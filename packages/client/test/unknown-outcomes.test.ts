@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createdInFuture, type Failure, type FailureCode, type RequestError } from '@holdfast/protocol';
-import { metadata } from '../../protocol/test/metadata.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { Dispatcher } from '../src/dispatcher.ts';
 import type { Client } from '../src/index.ts';
 import { OpenRequest } from '../src/open-request.ts';

@@ -7,8 +7,8 @@ import {
   type RequestOf,
   type SessionEvent,
 } from '@holdfast/protocol';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { isCode } from '../../protocol/test/comparisons.ts';
-import { metadata } from '../../protocol/test/metadata.ts';
 import { clientOf, closeAll, type FakeNode, type Got, startNode } from './fake-node.ts';
 
 function created(id: string, revision: number, order = 0): SessionEvent {

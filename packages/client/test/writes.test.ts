@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type Answers, encodeValue, type Request, RequestError } from '@holdfast/protocol';
-import { metadata } from '../../protocol/test/metadata.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 
 describe('writes of a client', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { rootPrincipal } from '../src/principal.ts';
 import { AuditLog } from '../src/requests/audit-log.ts';
 

@@ -14,10 +14,10 @@ import {
   verifierOf,
   verifyClientAuthCode,
 } from '@holdfast/protocol';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { authenticatorOf } from '../../../test-kit/src/authenticators.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { authorize, type ClientDefinition } from '../src/authorization/authorize.ts';
 import { type Authenticator, type Grant, passwordCredential } from '../src/index.ts';
-import { authenticatorOf } from './authenticators.ts';
 
 const root = Buffer.from('the root secret');
 const local = { address: '127.0.0.1:1', isLocal: true, acceptsUnconfirmed: true };

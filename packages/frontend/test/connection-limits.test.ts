@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ConnectionMeter } from '@holdfast/monitoring';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { ConnectionLimits, type ListenerSlots } from '../src/resources/connection-limits.ts';
 
 const GIBIBYTE = 2 ** 30;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Clock } from '@holdfast/base';
 import { failureOf, type ReplyTarget } from '@holdfast/protocol';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
 import { localPrincipal, ProxySenders, Requester, type RequestService, Sender } from '../src/index.ts';
-import { testService } from './test-service.ts';
 
 describe('a write with a sender', () => {
   let timers: ManualClock;

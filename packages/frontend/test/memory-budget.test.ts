@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { MemoryMeter } from '@holdfast/monitoring';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { MemoryBudget } from '../src/resources/memory-budget.ts';
 
 const LIMIT = 16_000;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { rootPrincipal } from '../src/principal.ts';
 import { type MeteredRequest, Recorder } from '../src/requests/recorder.ts';
 

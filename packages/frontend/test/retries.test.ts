@@ -9,9 +9,9 @@ import {
   type RequestIdentity,
   type RequestSink,
 } from '@holdfast/protocol';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { attachSink, testService } from '../../../test-kit/src/test-service.ts';
 import { localPrincipal, Requester, type RequestService } from '../src/index.ts';
-import { attachSink, testService } from './test-service.ts';
 
 const unknown: Failure = { code: 'OUTCOME_UNKNOWN', requestId: '' };
 const overloaded: Failure = { code: 'OVERLOADED', problem: 'full' };

@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer } from 'node:tls';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
-import { TestCa } from '../../http/test/own-certificate.ts';
+import { TestCa } from '../../../test-kit/src/own-certificate.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { ServedCertificate } from '../src/index.ts';
 
 describe('a served certificate', () => {

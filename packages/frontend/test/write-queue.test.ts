@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isShed, type ReplyTarget } from '@holdfast/protocol';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { testService } from './test-service.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
 
 /** A node whose cluster completes writes in the order proposed. */
 function newNode() {

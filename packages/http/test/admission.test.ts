@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
-import { authenticatorOf } from '../../frontend/test/authenticators.ts';
+import { authenticatorOf } from '../../../test-kit/src/authenticators.ts';
 import { type AccessPolicy, admit } from '../src/exchange/admission.ts';
 import { failed } from '../src/exchange/http-response.ts';
 

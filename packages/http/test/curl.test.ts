@@ -4,7 +4,7 @@ import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { skip } from '../../base/test/skip.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
 import { sessionRoutes } from '../src/sessions/routes.ts';
 import { useHttpNode } from './http-node.ts';
 import { startingNode } from './starting-node.ts';

@@ -1,7 +1,7 @@
 /** A whole node with its HTTP port, for the tests of the suite that calls this. */
 import { fail } from 'node:assert/strict';
 import { type Agent, type IncomingHttpHeaders, request } from 'node:http';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { type EmbeddedNode, startNode } from '../../node/src/index.ts';
 
 interface Reply {

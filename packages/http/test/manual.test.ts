@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { skip } from '../../base/test/skip.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
 import { statusOf } from '../src/exchange/http-response.ts';
 import { useHttpNode } from './http-node.ts';
 

@@ -6,7 +6,7 @@ import { Validator } from '@seriousme/openapi-schema-validator';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import formats from 'ajv-formats';
 import { generateApi } from 'swagger-typescript-api';
-import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { useHttpNode } from './http-node.ts';
 
 type Any = ReturnType<typeof JSON.parse>;

@@ -1,7 +1,7 @@
 import { Meters } from '@holdfast/monitoring';
 import { RequestError } from '@holdfast/protocol';
-import { authenticatorOf } from '../../frontend/test/authenticators.ts';
-import { testService } from '../../frontend/test/test-service.ts';
+import { authenticatorOf } from '../../../test-kit/src/authenticators.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
 import type { HttpBackend } from '../src/backend.ts';
 
 export const startingNode: HttpBackend = {

@@ -7,10 +7,10 @@ import { request } from 'node:https';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
-import { authenticatorOf } from '../../frontend/test/authenticators.ts';
+import { authenticatorOf } from '../../../test-kit/src/authenticators.ts';
+import { ownCertificate } from '../../../test-kit/src/own-certificate.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { HttpPort } from '../src/http-port.ts';
-import { ownCertificate } from './own-certificate.ts';
 import { startingNode } from './starting-node.ts';
 
 const name = 'n1.shop.example';

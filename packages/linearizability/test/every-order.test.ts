@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { Random } from '../../base/test/random.ts';
+import { Random } from '../../../test-kit/src/random.ts';
 import { checkHistory, formatHistory, type History, type Operation, parseHistory } from '../src/index.ts';
 import { someOrderExplains } from './every-order.ts';
 import { cleanHistory } from './generator.ts';

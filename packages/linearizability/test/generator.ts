@@ -1,6 +1,6 @@
 /** Generates histories of a correct store from a seed. Requests overlap, time out, fail and are repeated. */
 
-import { Random } from '../../base/test/random.ts';
+import { Random } from '../../../test-kit/src/random.ts';
 import type { History, Operation, Output, Status } from '../src/index.ts';
 import { type Request, TrueStore } from './true-store.ts';
 

@@ -3,10 +3,10 @@ import { randomBytes } from 'node:crypto';
 import { Client, type ClientOptions } from '@holdfast/client';
 import { encodeAuthCode, formatToken, handshakeAuthCode, type TokenInfo, verifierOf } from '@holdfast/protocol';
 import { createDialler } from '@holdfast/transport/dialler';
-import { freePort } from '../../../e2e/src/free-port.ts';
-import { until } from '../../../e2e/src/waiting.ts';
-import { type RedisNode, startRedisNode } from '../../redis/test/redis-node.ts';
-import { Wire } from '../../redis/test/wire.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import { status, TestClient } from './client-fixtures.ts';
 

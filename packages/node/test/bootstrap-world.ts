@@ -1,7 +1,7 @@
 /** Identically configured nodes on a simulated network and disks. The seed decides the order of all events. */
 import assert from 'node:assert/strict';
 import type { Agreement } from '@holdfast/storage';
-import { Random } from '../../base/test/random.ts';
+import { Random } from '../../../test-kit/src/random.ts';
 import { type Candidate, decide, isSame, type Neighbour, type Round } from '../src/bootstrap/rules.ts';
 
 export interface Faults {

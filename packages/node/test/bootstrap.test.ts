@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { DataDirectory } from '@holdfast/storage';
-import { useRealNodes } from './real-nodes.ts';
+import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
 
 describe('a node that is to found a cluster with others', () => {
   const { directory, start, stop } = useRealNodes({ listen: '127.0.0.1:0' });

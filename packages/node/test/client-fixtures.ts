@@ -26,7 +26,7 @@ import {
 } from '@holdfast/protocol';
 
 import type { Channel } from '@holdfast/transport';
-import { settled } from '../../replica/test/manual-clock.ts';
+import { settled } from '../../../test-kit/src/manual-clock.ts';
 import { bytes, joined } from '../../replica/test/messages.ts';
 import { rootSecret } from '../../simulation/src/cluster/platform.ts';
 import type { VirtualCluster } from '../../simulation/src/cluster/virtual-cluster.ts';

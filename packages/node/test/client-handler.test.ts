@@ -13,8 +13,8 @@ import {
 } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
-import { metadata } from '../../protocol/test/metadata.ts';
-import { settled } from '../../replica/test/manual-clock.ts';
+import { settled } from '../../../test-kit/src/manual-clock.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import type { SimulatedChannel } from '../../simulation/src/host/channel.ts';
 import { ClientListener } from '../src/clients/client-listener.ts';

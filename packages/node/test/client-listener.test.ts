@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
+import { ManualClock, settled } from '../../../test-kit/src/manual-clock.ts';
 import { ClientListener } from '../src/clients/client-listener.ts';
 import { TestClient } from './client-fixtures.ts';
 import { TestNetwork } from './test-network.ts';

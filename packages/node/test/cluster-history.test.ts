@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { ClusterHistory, type MeasuredNode } from '../src/status/cluster-history.ts';
 import type { NodeMetrics } from '../src/status/node-metrics.ts';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { ClusterEvents } from '../src/status/cluster-events.ts';
 import type { SeenNode } from '../src/status/cluster-view.ts';
 import { ClusterWatch } from '../src/status/cluster-watch.ts';

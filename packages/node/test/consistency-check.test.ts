@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import { AppliedWaiters, type SystemCommands } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { ConsistencyCheck } from '../src/membership/consistency-check.ts';
 import type { PeerQueries } from '../src/rpc/peer-query.ts';
 

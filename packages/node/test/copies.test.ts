@@ -6,10 +6,10 @@ import { basename, join } from 'node:path';
 import { Client } from '@holdfast/client';
 import type { MemberInfo } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
+import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
 import type { NodeConfig } from '../src/index.ts';
 import { KeyProbe } from '../src/start/key-probe.ts';
 import { systemPlatform } from '../src/system-platform.ts';
-import { useRealNodes } from './real-nodes.ts';
 
 describe('a copied data directory', function () {
   this.timeout(60_000);

@@ -1,11 +1,11 @@
 /** The queues of native clients and of their node together, in front of a cluster with a fixed capacity. */
 import assert from 'node:assert/strict';
 import { backoffMs, type Failure, isShed, type ReplyTarget, type WireReply } from '@holdfast/protocol';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
 import type { Connection } from '../../client/src/connection.ts';
 import type { OpenRequest } from '../../client/src/open-request.ts';
 import { ReadyQueue } from '../../client/src/ready-queue.ts';
-import { testService } from '../../frontend/test/test-service.ts';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
 
 const CLIENTS = 16;
 const STEP_MS = 20;

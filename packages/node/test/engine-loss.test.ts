@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { numberIn, scrape } from '../../../test-kit/src/scraped-nodes.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { databases, disk } from '../../storage/test/faulty-engine.ts';
 import { startNode } from '../src/index.ts';
-import { numberIn, scrape } from './metrics/scraped-nodes.ts';
 
 const faulty = fileURLToPath(new URL('../../storage/test/faulty-engine.ts', import.meta.url));
 

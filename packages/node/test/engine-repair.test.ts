@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
-import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
+import { ManualClock, settled } from '../../../test-kit/src/manual-clock.ts';
 import type { NodeIncarnation, ServingNode } from '../src/running-node.ts';
 import { startRepairing } from '../src/start/engine-repair.ts';
 import { silentLog } from './silent-log.ts';

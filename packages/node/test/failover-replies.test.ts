@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { localPrincipal, Requester } from '@holdfast/frontend';
 import type { Failure, Operation, ReplyTarget, RequestIdentity, RequestSink } from '@holdfast/protocol';
-import { testService } from '../../frontend/test/test-service.ts';
-import { ManualClock, settled } from '../../replica/test/manual-clock.ts';
+import { ManualClock, settled } from '../../../test-kit/src/manual-clock.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
 import { Failover } from '../src/requests/failover.ts';
 
 const complete = { outcome: 'applied', output: new Uint8Array(1_000) };

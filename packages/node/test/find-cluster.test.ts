@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import type { Agreement } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { startBootstrapServer } from '../src/bootstrap/bootstrap-server.ts';
 import { checkExpect } from '../src/bootstrap/config-checks.ts';
 import { findCluster } from '../src/bootstrap/find-cluster.ts';

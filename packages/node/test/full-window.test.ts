@@ -1,7 +1,7 @@
 /** A client whose kept answers reach the limits of the cluster, with real nodes. */
 import assert from 'node:assert/strict';
 import { limits } from '@holdfast/protocol';
-import { useLocalCluster } from './local-cluster.ts';
+import { useLocalCluster } from '../../../test-kit/src/local-cluster.ts';
 
 describe('a client that fills the window for its responses', () => {
   const nodes = useLocalCluster();

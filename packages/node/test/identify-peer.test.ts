@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { identifyPeer } from '../src/membership/identify-peer.ts';
 import { MemberDirectory } from '../src/membership/member-directory.ts';
 import { PeerQueries } from '../src/rpc/peer-query.ts';

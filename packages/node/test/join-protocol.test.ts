@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { computeAuthCode, MACHINE_VERSION_MAX, RequestError } from '@holdfast/protocol';
 import fc from 'fast-check';
-import { authenticatorOf } from '../../frontend/test/authenticators.ts';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { authenticatorOf } from '../../../test-kit/src/authenticators.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import type { ResolveAddress } from '../src/clients/resolve-address.ts';
 import { requestJoin } from '../src/membership/join-client.ts';

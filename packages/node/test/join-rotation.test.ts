@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { freePort } from '../../../e2e/src/free-port.ts';
-import { type RedisNode, startRedisNode } from '../../redis/test/redis-node.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
 
 const [old, next, other] = [Buffer.alloc(32, 'o'), Buffer.alloc(32, 'n'), Buffer.alloc(32, 'x')];
 

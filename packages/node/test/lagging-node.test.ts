@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { formatToken, problemOf, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { TestClient } from '../../replica/test/test-client.ts';
 import { connectRedis } from '../../simulation/src/redis/simulated-socket.ts';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 
 describe('a node that has not applied all committed entries', function () {
   this.timeout(30_000);

@@ -6,7 +6,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { noteAccepted } from '@holdfast/base';
-import { skip } from '../../base/test/skip.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
 import { Acceptors } from '../../transport/src/acceptors.ts';
 import { copyDescriptor } from '../src/libc.ts';
 

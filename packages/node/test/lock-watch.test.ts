@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { startNode } from '../src/index.ts';
 
 describe('a node whose lock is removed', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 
 describe('a node without a majority', () => {
   it('two of three nodes die: the third says once who is missing, and once that there is a majority again', async () => {

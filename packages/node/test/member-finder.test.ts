@@ -1,8 +1,8 @@
 /** Members that come back under other addresses, in virtual time. */
 import assert from 'node:assert/strict';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { Incarnation } from '../../simulation/src/cluster/incarnation.ts';
 import { configOf, platformOf } from '../../simulation/src/cluster/platform.ts';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { startNodeOn } from '../src/node.ts';
 import { silentLog } from './silent-log.ts';
 

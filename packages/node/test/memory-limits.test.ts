@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { usesGlibc } from '../src/libc.ts';
 import { sessionCacheBytes } from '../src/start/resources.ts';
 import { cgroupLimitBytes } from '../src/status/memory-limits.ts';

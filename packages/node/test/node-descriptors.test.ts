@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import fc from 'fast-check';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { MemberDirectory } from '../src/membership/member-directory.ts';
 import {
   decodeDescriptor,

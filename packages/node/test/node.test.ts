@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RequestError } from '@holdfast/protocol';
+import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
 import type { NodeConfig } from '../src/config.ts';
-import { useRealNodes } from './real-nodes.ts';
 
 describe('a node', () => {
   const token = new TextEncoder().encode('a secret');

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { BackupReportQuery } from '@holdfast/protocol';
-import { skip } from '../../base/test/skip.ts';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
-import { hasPromtool } from './metrics/promtool.ts';
+import { hasPromtool } from '../../../test-kit/src/promtool.ts';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
 import { WatchedCluster } from './metrics/watched-cluster.ts';
 
 async function report(cluster: ScriptedCluster, node: number, fields: Partial<BackupReportQuery>): Promise<void> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { decodeArray, decodeFailure, hintFor, type RequestError } from '@holdfast/protocol';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { VirtualCluster } from '../../simulation/src/cluster/virtual-cluster.ts';
 import { pollNodes } from '../src/bootstrap/poll-nodes.ts';
 import { requestJoin } from '../src/membership/join-client.ts';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { localPrincipal } from '@holdfast/frontend';
 import type { Overview } from '@holdfast/protocol';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { Incarnation } from '../../simulation/src/cluster/incarnation.ts';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 
 describe('the overview of a cluster', () => {
   let cluster: ScriptedCluster;

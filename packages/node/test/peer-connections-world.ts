@@ -1,6 +1,6 @@
 /** Nodes that consist only of their Raft connections, on an in-memory network. */
 import type { Message } from '@holdfast/raft';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
 import { PeerConnections, type PeerConnectionsOptions } from '../src/raft-transport/peer-connections.ts';
 import { silentLog } from './silent-log.ts';

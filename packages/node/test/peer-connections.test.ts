@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { encodeMessages } from '@holdfast/replica';
+import { settled } from '../../../test-kit/src/manual-clock.ts';
 import { message } from '../../raft/test/message.ts';
-import { settled } from '../../replica/test/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import { MemberDirectory } from '../src/membership/member-directory.ts';
 import { PeerConnections } from '../src/raft-transport/peer-connections.ts';

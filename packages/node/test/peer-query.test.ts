@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { MemberDirectory } from '../src/membership/member-directory.ts';
 import { confirmByMembers, PeerQueries, peerQueryProtocol } from '../src/rpc/peer-query.ts';
 import { member } from './peer-connections-world.ts';

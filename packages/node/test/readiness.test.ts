@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Failure, Verdict } from '@holdfast/protocol';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { Readiness } from '../src/requests/readiness.ts';
 
 describe('whether requests should be sent to a node', () => {

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createKeyFile } from '@holdfast/storage/key-file';
+import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
 import type { SecretsReload } from '../src/index.ts';
 import { KeyFileWatch } from '../src/start/key-file-watch.ts';
-import { useRealNodes } from './real-nodes.ts';
 
 describe('settings and files that are not in effect', () => {
   const nodes = useRealNodes({ listen: '127.0.0.1:0', backend: 'memory' });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import type { DiskCopy } from '@holdfast/storage';
-import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 
 describe('a node that has lost its log while there is no quorum', () => {
   let cluster: ScriptedCluster;

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { cp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RequestError } from '@holdfast/protocol';
+import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
 import type { NodeConfig } from '../src/config.ts';
 import type { RunningNode } from '../src/running-node.ts';
-import { useRealNodes } from './real-nodes.ts';
 
 interface Kept {
   readonly nodeId: number;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
 import type { NodeConfig } from '../src/index.ts';
 import { recoverNode } from '../src/recovery/stopped-node.ts';
-import { useRealNodes } from './real-nodes.ts';
 
 describe('two survivors that were both recovered', function () {
   this.timeout(60_000);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
-import { authenticatorOf } from '../../frontend/test/authenticators.ts';
-import { testService } from '../../frontend/test/test-service.ts';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { authenticatorOf } from '../../../test-kit/src/authenticators.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import { ClientHandler } from '../src/clients/client-handler.ts';
 import { ClientListener } from '../src/clients/client-listener.ts';

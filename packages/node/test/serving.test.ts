@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { limits, RequestError } from '@holdfast/protocol';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { ClientProcess } from '../../simulation/src/workload/native-client.ts';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { untilServing } from '../src/start/serving.ts';
 import { TestClient } from './client-fixtures.ts';
 

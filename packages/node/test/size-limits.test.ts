@@ -7,8 +7,8 @@ import {
   type Request,
   storeCommand,
 } from '@holdfast/protocol';
-import { metadata } from '../../protocol/test/metadata.ts';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { encodeResponseWithin } from '../src/clients/size-limits.ts';
 
 const bytes = (length: number) => encodeValue(new Uint8Array(length));

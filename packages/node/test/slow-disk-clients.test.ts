@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { passwordCredential } from '@holdfast/frontend';
 import { formatToken, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { connectRedis } from '../../simulation/src/redis/simulated-socket.ts';
-import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
 
 describe('a node with a slow disk and direct clients', () => {
   let cluster: ScriptedCluster;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { IncomingSnapshot } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
-import { settled } from '../../replica/test/manual-clock.ts';
+import { settled } from '../../../test-kit/src/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import { fetchSnapshot } from '../src/snapshots/snapshot-download.ts';
 import { snapshotFooter, snapshotFrames, snapshotOffer } from '../src/snapshots/snapshot-frames.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
 import type { IncomingSnapshot, ServedSnapshot } from '@holdfast/replica';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { bytes } from '../../replica/test/messages.ts';
 import { type Member, MemberDirectory } from '../src/membership/member-directory.ts';
 import { PeerQueries } from '../src/rpc/peer-query.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { NONE } from '@holdfast/raft';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { MajorityWatch } from '../src/membership/majority-watch.ts';
 
 describe('a start that takes long', () => {

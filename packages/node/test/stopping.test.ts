@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 
 describe('a leader that stops', () => {
   it('does not wait for a leadership transfer once its followers have gone', async () => {

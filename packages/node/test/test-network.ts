@@ -1,6 +1,6 @@
 /** The simulator's network without latency, on a manual clock: for components that need only a transport host. */
 import type { Timer } from '@holdfast/replica';
-import type { ManualClock } from '../../replica/test/manual-clock.ts';
+import type { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { Incarnation } from '../../simulation/src/cluster/incarnation.ts';
 import type { SimulatedHost } from '../../simulation/src/host/host.ts';
 import { Network } from '../../simulation/src/host/network.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Request } from '@holdfast/protocol';
 import { encodeValue, storeCommand } from '@holdfast/protocol';
 import { builtInVersions } from '@holdfast/sessions';
-import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 
 const numbers = [1, 2, 3];
 const [previous, next] = [builtInVersions.max - 1, builtInVersions.max];

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { metadata as unowned } from '../../../test-kit/src/metadata.ts';
 import {
   AccessRows,
   decodeArray,
@@ -30,7 +31,6 @@ import {
   saveCommand,
   txnCommand,
 } from '../src/index.ts';
-import { metadata as unowned } from './metadata.ts';
 
 const store = encodeCommandBody({
   type: 'store',

@@ -4,8 +4,8 @@ import type { Client } from '@holdfast/client';
 import { localPrincipal } from '@holdfast/frontend';
 import { encodeArray, formatToken, type Packed, type Request } from '@holdfast/protocol';
 import { ProxyService } from '@holdfast/redis';
-import { freePort } from '../../../e2e/src/free-port.ts';
-import { Wire } from '../../redis/test/wire.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import { TestCluster, type TestProxy, until, useCluster } from './test-cluster.ts';
 
 describe('the rights of a caller at a proxy', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
 import { decodeRequestFrame, encodeRequestFrame, frameKinds, operationCodes } from '@holdfast/protocol';
-import { numberIn, scrape } from '../../node/test/metrics/scraped-nodes.ts';
-import { RespClient } from '../../redis/test/resp-client.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
+import { numberIn, scrape } from '../../../test-kit/src/scraped-nodes.ts';
 import { type TestProxy, useCluster } from './test-cluster.ts';
 
 describe('GETs in batches', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { startRedisNode } from '../../redis/test/redis-node.ts';
+import { startRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { TestCluster, until } from './test-cluster.ts';
 
 describe('a cache behind a proxy', () => {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { inspect } from 'node:util';
 import type { Redis } from 'ioredis';
-import { RespClient } from '../../redis/test/resp-client.ts';
-import { Wire } from '../../redis/test/wire.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import { type TestProxy, until, useCluster } from './test-cluster.ts';
 
 describe('commands through a proxy', () => {

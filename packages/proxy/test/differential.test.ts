@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { skip } from '../../base/test/skip.ts';
+import { isRedisInstalled, startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
 import { comparable } from '../../redis/test/comparable-reply.ts';
 import { commandsBy } from '../../redis/test/random-commands.ts';
-import { isRedisInstalled, startRedisServer } from '../../redis/test/redis-server.ts';
-import { RespClient } from '../../redis/test/resp-client.ts';
 import { useCluster } from './test-cluster.ts';
 
 const PIPELINE_LENGTH = 7;

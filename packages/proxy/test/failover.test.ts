@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { withThresholds } from '@holdfast/base';
 import { limits, operationCodes } from '@holdfast/protocol';
 import type { Redis } from 'ioredis';
-import { Wire } from '../../redis/test/wire.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import { type TestProxy, until, useCluster } from './test-cluster.ts';
 
 describe('a proxy whose connections to the nodes fail', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withThresholds } from '@holdfast/base';
 import type { Redis } from 'ioredis';
-import { Wire } from '../../redis/test/wire.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import { type TestProxy, until, useCluster } from './test-cluster.ts';
 
 describe('messages through a proxy', () => {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { freePort } from '../../../e2e/src/free-port.ts';
-import { skip } from '../../base/test/skip.ts';
-import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
-import { ownCertificate } from '../../http/test/own-certificate.ts';
-import { hasPromtool } from '../../node/test/metrics/promtool.ts';
-import { numberIn, scrape } from '../../node/test/metrics/scraped-nodes.ts';
-import { rulesFile, Scrapes } from '../../node/test/metrics/scrapes.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { ownCertificate } from '../../../test-kit/src/own-certificate.ts';
+import { hasPromtool } from '../../../test-kit/src/promtool.ts';
+import { numberIn, scrape } from '../../../test-kit/src/scraped-nodes.ts';
+import { rulesFile, Scrapes } from '../../../test-kit/src/scrapes.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { type ProxyConfig, startProxy } from '../src/index.ts';
 import { until, useCluster } from './test-cluster.ts';
 

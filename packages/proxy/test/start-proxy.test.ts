@@ -3,8 +3,8 @@ import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis, type RedisOptions } from 'ioredis';
-import { freePort } from '../../../e2e/src/free-port.ts';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { type ProxyConfig, startProxy } from '../src/index.ts';
 import { TestCluster, until } from './test-cluster.ts';
 

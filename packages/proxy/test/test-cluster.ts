@@ -10,8 +10,8 @@ import type { Channel, Dialler } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
 import { atTurnEnd } from '@holdfast/transport/turn';
 import { Redis, type RedisOptions } from 'ioredis';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
 import type { NodeConfig } from '../../node/src/index.ts';
-import { type RedisNode, startRedisNode } from '../../redis/test/redis-node.ts';
 import { type ProxySettings, RedisProxy } from '../src/index.ts';
 
 export type Rights = Pick<RequestOf<'create-token'>, 'role'> & { readonly prefix?: string; readonly db?: number };

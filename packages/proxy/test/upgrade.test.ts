@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { freePort } from '../../../e2e/src/free-port.ts';
-import { unpackArchive } from '../../base/test/archive.ts';
-import { useRealNodes } from '../../node/test/real-nodes.ts';
-import { type Resp, RespClient } from '../../redis/test/resp-client.ts';
+import { unpackArchive } from '../../../test-kit/src/archive.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
+import { type Resp, RespClient } from '../../../test-kit/src/resp-client.ts';
 import { TestCluster, until } from './test-cluster.ts';
 
 describe('a proxy in front of a cluster that holds its upgrade', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { freePort } from '../../../e2e/src/free-port.ts';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
-import { startRedisServer } from '../../redis/test/redis-server.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { checkSource, parseRedisUrl, type SourceCheck } from '../src/index.ts';
 import { Fixture, fill, from, startReplicaOf } from './fixture.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { RequestError, type RequestOf } from '@holdfast/protocol';
-import { addToCollections, numbered, readCollections } from '../../redis/test/sample-collections.ts';
+import { addToCollections, numbered, readCollections } from '../../../test-kit/src/sample-collections.ts';
 import { Fixture, saying } from './fixture.ts';
 
 const awkward = ['', Buffer.from([0xff, 0]), '\u0011x', '\ufeffé', `\ufeff${'é'.repeat(300)}`];

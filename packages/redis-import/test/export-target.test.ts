@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type RedisServer, startRedisServer, startRedisServerAt } from '../../redis/test/redis-server.ts';
+import { type RedisServer, startRedisServer, startRedisServerAt } from '../../../test-kit/src/redis-server.ts';
 import { Fixture, fill, saying, startReplicaOf, to, until } from './fixture.ts';
 
 describe('export: the target server', () => {

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Request } from '@holdfast/protocol';
 import { Redis } from 'ioredis';
-import { skip } from '../../base/test/skip.ts';
-import { type RedisNode, startRedisNode } from '../../redis/test/redis-node.ts';
-import { isRedisInstalled, type RedisServer, startRedisServer } from '../../redis/test/redis-server.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { isRedisInstalled, type RedisServer, startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
 import {
   type ClusterClient,
   type ExportOptions,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
-import { startRedisServer } from '../../redis/test/redis-server.ts';
+import { startRedisServer } from '../../../test-kit/src/redis-server.ts';
 import { checkSource } from '../src/index.ts';
 import { ReplyReader } from '../src/redis/reply-reader.ts';
 import { Fixture, from, saying, to, until } from './fixture.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import { startRedisServer } from '../../redis/test/redis-server.ts';
+import { startRedisServer } from '../../../test-kit/src/redis-server.ts';
 import { parseRedisUrl } from '../src/index.ts';
 import { Fixture, fill, from, saying } from './fixture.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { mock } from 'node:test';
 import { RequestError } from '@holdfast/protocol';
-import { startRedisServer } from '../../redis/test/redis-server.ts';
+import { startRedisServer } from '../../../test-kit/src/redis-server.ts';
 import type { ClusterClient } from '../src/index.ts';
 import { KeyReader } from '../src/source/key-reader.ts';
 import { readCheckpoints, writeCheckpoint } from '../src/target/checkpoints.ts';

@@ -3,9 +3,9 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { freePort } from '../../../e2e/src/free-port.ts';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
-import { startRedisServer } from '../../redis/test/redis-server.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { type ImportOptions, parseRedisUrl } from '../src/index.ts';
 import { Fixture, fill, from, saying, startReplicaOf, until } from './fixture.ts';
 

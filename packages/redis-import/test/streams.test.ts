@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { invalid, RequestError } from '@holdfast/protocol';
 import type { Redis } from 'ioredis';
-import { addToStream, numbered, readStream } from '../../redis/test/sample-collections.ts';
+import { addToStream, numbered, readStream } from '../../../test-kit/src/sample-collections.ts';
 import { Fixture, from, saying, until } from './fixture.ts';
 
 const awkward = ['', Buffer.from([0xff, 0]), '\ufeffé', `\ufeff${'é'.repeat(300)}`];

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { skip } from '../../base/test/skip.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
-import { isRedisInstalled, startRedisServer } from './redis-server.ts';
-import { type Resp, RespClient } from './resp-client.ts';
-import { Wire } from './wire.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { isRedisInstalled, startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { type Resp, RespClient } from '../../../test-kit/src/resp-client.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 
 const commandsOf = (text: string): string[][] => text.split(/\s*[|\n]\s*/).map((command) => command.split(' '));
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
-import { until } from '../../../e2e/src/waiting.ts';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { prefixOf } from '../src/values/ids.ts';
-import { useRedisNode } from './redis-node.ts';
 
 describe('a database that is a cache', () => {
   const caches = [

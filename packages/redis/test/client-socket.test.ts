@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Socket } from 'node:net';
 import { Sender } from '@holdfast/frontend';
-import { testService } from '../../frontend/test/test-service.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
 import { systemClock } from '../../node/src/system-clock.ts';
 import { ClientSocket } from '../src/connection/client-socket.ts';
 

@@ -3,7 +3,7 @@ import { RedisStore } from 'connect-redis';
 import type { SessionData } from 'express-session';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
-import { useRedisNode } from './redis-node.ts';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 
 /** Unmodified clients, which only have another address. */
 describe('clients of Redis', () => {

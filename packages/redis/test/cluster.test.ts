@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
 
 describe('clients of Redis at several nodes', () => {
   const servers: RedisNode[] = [];

@@ -1,10 +1,10 @@
 /** What the differential test cannot compare: random choices, cursors, limits and unsupported commands. */
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 import type { Call } from '../src/commands/call.ts';
 import { WorkLimit } from '../src/commands/collections/work-limit.ts';
 import { WorkTimeExceeded } from '../src/execution/interruptions.ts';
-import { useRedisNode } from './redis-node.ts';
 
 describe('commands on collections', () => {
   const members = Array.from({ length: 600 }, (_, i) => String(1_000 + i));

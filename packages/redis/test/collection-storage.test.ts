@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { limits } from '@holdfast/protocol';
-import { useRedisNode } from './redis-node.ts';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `m${i}`);
 

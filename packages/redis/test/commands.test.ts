@@ -1,7 +1,7 @@
 /** What single commands do in cases that random ones seldom meet. */
 import assert from 'node:assert/strict';
-import { useRedisNode } from './redis-node.ts';
-import { Wire } from './wire.ts';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 
 describe('a command of Redis', () => {
   const server = useRedisNode();

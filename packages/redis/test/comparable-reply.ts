@@ -1,6 +1,7 @@
 /** Removes from a reply what may differ between two correct servers. */
+
+import type { Resp } from '../../../test-kit/src/resp-client.ts';
 import type { Command } from './random-commands.ts';
-import type { Resp } from './resp-client.ts';
 
 export function comparable(reply: Resp, { args: [name = '', ...args], parts }: Command): Resp {
   if (typeof reply === 'string' && reply.startsWith('$HYLL\x01')) return sparseRegisters(reply.slice(17));

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { RedisStore } from 'connect-redis';
 import type { SessionData } from 'express-session';
 import { createClient } from 'redis';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { HoldfastStore } from '../../adapters/express-session/src/index.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
 
 type Data = SessionData & Record<string, unknown>;
 

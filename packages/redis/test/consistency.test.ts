@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ClientApi } from '@holdfast/client';
 import { Redis } from 'ioredis';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
 
 /** A follower lags behind an acknowledged write in most rounds, not in all. */
 const rounds = Array.from({ length: 15 }, (_, i) => i);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Requester } from '@holdfast/frontend';
 import { type Failure, RequestError, type StateView } from '@holdfast/protocol';
-import { testService } from '../../frontend/test/test-service.ts';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
 import { Call } from '../src/commands/call.ts';
 import { executableOf } from '../src/commands/table.ts';
 import { Transaction } from '../src/connection/transaction.ts';

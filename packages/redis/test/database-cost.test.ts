@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { MergeCursor } from '../../tables/src/blocks/merge-cursor.ts';
-import { useRedisNode } from './redis-node.ts';
 
 const keys = 5_000;
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { skip } from '../../base/test/skip.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { isRedisInstalled, type RedisServer, startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
 import { comparable } from './comparable-reply.ts';
 import { type Command, commandsBy } from './random-commands.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
-import { isRedisInstalled, type RedisServer, startRedisServer } from './redis-server.ts';
-import { RespClient } from './resp-client.ts';
 import { withStateReads } from './whole-state.ts';
 
 /** Sends the same random commands to both servers. HOLDFAST_SEEDS selects other seeds; multiples of 7 compare the whole state. */

@@ -4,11 +4,11 @@ import { connect } from 'node:net';
 import { mock } from 'node:test';
 import { limits } from '@holdfast/protocol';
 import { Redis } from 'ioredis';
-import { until } from '../../../e2e/src/waiting.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { numbered } from '../../../test-kit/src/sample-collections.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import { Requests } from '../../replica/src/requests.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
-import { numbered } from './sample-collections.ts';
-import { Wire } from './wire.ts';
 
 async function repliesOf(batch: ReturnType<Redis['multi']>): Promise<unknown[] | undefined> {
   return (await batch.exec())?.map(([error, reply]) => error?.message ?? reply);

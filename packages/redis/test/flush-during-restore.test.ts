@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
 import type { Redis } from 'ioredis';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { openAtVersion, store } from '../../sessions/test/harness.ts';
 import { backUp } from '../../sessions/test/restore-harness.ts';
-import { useRedisNode } from './redis-node.ts';
 
 const flushes: Record<string, readonly [flush: (redis: Redis) => Promise<unknown>, left: readonly number[]]> = {
   FLUSHDB: [(redis) => redis.flushdb(), [0]],

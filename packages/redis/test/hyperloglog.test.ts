@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { skip } from '../../base/test/skip.ts';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { isRedisInstalled, type RedisServer, startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { type Resp, RespClient } from '../../../test-kit/src/resp-client.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
 import { randomBy } from './random-commands.ts';
-import { useRedisNode } from './redis-node.ts';
-import { isRedisInstalled, type RedisServer, startRedisServer } from './redis-server.ts';
-import { type Resp, RespClient } from './resp-client.ts';
 
 const header = (encoding: string): string => `HYLL${encoding}${'\0'.repeat(10)}\x80`;
 const corrupt = '-INVALIDOBJ Corrupted HLL object detected';

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { limits } from '@holdfast/protocol';
 import { Redis } from 'ioredis';
+import { startRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { Client } from '../../client/src/index.ts';
 import { idOf, keyOf, prefixesOf } from '../src/values/ids.ts';
-import { startRedisNode } from './redis-node.ts';
 
 describe('long keys and large values', function () {
   this.timeout(60_000);

@@ -13,8 +13,8 @@ import {
   type StateView,
   type StreamRow,
 } from '@holdfast/protocol';
-import { testService } from '../../frontend/test/test-service.ts';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
 import { newCollection } from '../../sessions/src/index.ts';
 import { Call } from '../src/commands/call.ts';
 import { idsOfKeys } from '../src/commands/key-positions.ts';

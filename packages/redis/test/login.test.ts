@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { formatToken, verifierOf } from '@holdfast/protocol';
-import { authenticatorOf } from '../../frontend/test/authenticators.ts';
+import { authenticatorOf } from '../../../test-kit/src/authenticators.ts';
 import { systemClock } from '../../node/src/system-clock.ts';
 import { Login } from '../src/connection/login.ts';
 

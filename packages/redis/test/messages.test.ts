@@ -4,14 +4,14 @@ import { connect } from 'node:net';
 import { localPrincipal } from '@holdfast/frontend';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
-import { until } from '../../../e2e/src/waiting.ts';
-import { skip } from '../../base/test/skip.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { isRedisInstalled, startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import { Channels } from '../src/messages/channels.ts';
 import { KeyEvents } from '../src/messages/key-events.ts';
 import { Offsets } from '../src/messages/offsets.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
-import { isRedisInstalled, startRedisServer } from './redis-server.ts';
-import { Wire } from './wire.ts';
 
 describe('subscribers of the Redis port', () => {
   let here: RedisNode;

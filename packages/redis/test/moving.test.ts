@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis6';
 import { createClient } from 'redis';
-import { freePort } from '../../../e2e/src/free-port.ts';
-import { until } from '../../../e2e/src/waiting.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
-import { Wire } from './wire.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 
 const OPT_IN = 'CLIENT MAINT_NOTIFICATIONS ON moving-endpoint-type';
 

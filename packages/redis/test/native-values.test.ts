@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { type RedisNode, useRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { newCollection } from '../../sessions/src/collections/paged-collection.ts';
 import { collectionForms, exactCollectionForms, keyForms } from './command-forms.ts';
-import { type RedisNode, useRedisNode } from './redis-node.ts';
 
 const scalars = [5, -1.5, Number.NaN, 2n ** 63n, true, null, new Date(0), 'text', Buffer.of(0xff)];
 /** The map {1: 2}, and an array of it. */

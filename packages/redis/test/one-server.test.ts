@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
-import { until } from '../../../e2e/src/waiting.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { shaOf } from '../src/lua/script-text.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
 
 describe('several nodes as one Redis server', function () {
   this.timeout(60_000);

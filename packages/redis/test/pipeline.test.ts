@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { Requester, rootPrincipal } from '@holdfast/frontend';
 import { notExecuted, RequestError } from '@holdfast/protocol';
-import { testService } from '../../frontend/test/test-service.ts';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
 import { Call } from '../src/commands/call.ts';
 import { idsOfKeys } from '../src/commands/key-positions.ts';
 import { executableOf } from '../src/commands/table.ts';

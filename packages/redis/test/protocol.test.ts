@@ -6,11 +6,11 @@ import { connect as connectPlainly } from 'node:net';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { Redis } from 'ioredis';
-import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { startRedisNode, useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import { makeCertificate } from '../../transport/src/certificate.ts';
 import { decodePrivateKey, generatePrivateKey } from '../../transport/src/identity.ts';
-import { startRedisNode, useRedisNode } from './redis-node.ts';
-import { Wire } from './wire.ts';
 
 describe('the protocol of Redis', () => {
   const server = useRedisNode();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { useRedisNode } from './redis-node.ts';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 
 describe('a key that is deleted and written again at once', () => {
   const server = useRedisNode();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { until } from '../../../e2e/src/waiting.ts';
-import { startRedisNode } from './redis-node.ts';
-import { Wire } from './wire.ts';
+import { startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 
 describe('request metrics of the Redis port', () => {
   it('count reads that are pipelined with a write as reads', async () => {

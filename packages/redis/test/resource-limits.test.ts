@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { createConnection } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { startNodeOn } from '../../node/src/node.ts';
 import type { EmbeddedNode } from '../../node/src/running-node.ts';
 import { systemPlatform } from '../../node/src/system-platform.ts';
-import { RespClient } from './resp-client.ts';
 
 const MEBIBYTE = 1_048_576;
 /** A listener's minimum connections under any descriptor limit. As many again are reserved. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { skip } from '../../base/test/skip.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { isRedisInstalled, type RedisServer, startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import { luaSamples, wideKeySamples } from './lua-samples.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
-import { isRedisInstalled, type RedisServer, startRedisServer } from './redis-server.ts';
-import { Wire } from './wire.ts';
 
 async function replies(port: number, version: number, commands: readonly (readonly string[])[]): Promise<string> {
   const wire = new Wire(port);

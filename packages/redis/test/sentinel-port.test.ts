@@ -3,15 +3,15 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { splitHostPort } from '@holdfast/base';
 import { Redis } from 'ioredis';
-import { freePort } from '../../../e2e/src/free-port.ts';
-import { until } from '../../../e2e/src/waiting.ts';
-import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
-import { authenticatorOf } from '../../frontend/test/authenticators.ts';
-import { testService } from '../../frontend/test/test-service.ts';
-import { ownCertificate } from '../../http/test/own-certificate.ts';
+import { authenticatorOf } from '../../../test-kit/src/authenticators.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { ownCertificate } from '../../../test-kit/src/own-certificate.ts';
+import { startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 import { SentinelPort } from '../src/index.ts';
-import { startRedisNode } from './redis-node.ts';
-import { Wire } from './wire.ts';
 
 describe('the Sentinel port', () => {
   let master: string | undefined;

@@ -5,11 +5,11 @@ import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
-import { freePort } from '../../../e2e/src/free-port.ts';
-import { until } from '../../../e2e/src/waiting.ts';
-import { skip } from '../../base/test/skip.ts';
-import { type RedisNode, startRedisNode } from './redis-node.ts';
-import { Wire } from './wire.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
+import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 
 /** The Python that has Debian's python3-redis, if any. */
 const pythonProgram = ['python3', '/usr/bin/python3'].find(

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '@holdfast/base';
 import { localPrincipal, type Principal } from '@holdfast/frontend';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { SharedState } from '../src/cluster/shared-state.ts';
 import { afterPause, paced } from '../src/execution/pacing.ts';
 import { shaOf } from '../src/lua/script-text.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
-import { until } from '../../../e2e/src/waiting.ts';
-import { numberIn, scrape } from '../../node/test/metrics/scraped-nodes.ts';
-import { useRedisNode } from './redis-node.ts';
-import { Wire } from './wire.ts';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { numberIn, scrape } from '../../../test-kit/src/scraped-nodes.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
+import { Wire } from '../../../test-kit/src/wire.ts';
 
 describe('statistics of the Redis port', () => {
   const server = useRedisNode({ http: { listen: '127.0.0.1:0' } });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { encodeStreamRow, type StreamRow, streamLimits } from '@holdfast/protocol';
-import { skip } from '../../base/test/skip.ts';
-import { useRedisNode } from './redis-node.ts';
-import { isRedisInstalled, startRedisServer } from './redis-server.ts';
-import { type Resp, RespClient } from './resp-client.ts';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { isRedisInstalled, startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { type Resp, RespClient } from '../../../test-kit/src/resp-client.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
 
 const commandsOf = (text: string): string[][] => text.split(/\s*[|\n]\s*/).map((command) => command.split(' '));
 const max = '18446744073709551615';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { legacyLimits } from '@holdfast/protocol';
 import { Redis } from 'ioredis';
-import { startRedisNode } from './redis-node.ts';
+import { startRedisNode } from '../../../test-kit/src/redis-node.ts';
 
 describe('SET', () => {
   it('waits for capacity at a leader with too many uncommitted entries', async () => {

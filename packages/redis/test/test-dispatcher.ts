@@ -1,4 +1,4 @@
-import { testService } from '../../frontend/test/test-service.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
 import { LocalAccess } from '../src/access/local-access.ts';
 import type { SharedState } from '../src/cluster/shared-state.ts';
 import type { ExecutionEnvironment } from '../src/execution/keyspace.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { createClient } from 'redis';
-import { until } from '../../../e2e/src/waiting.ts';
-import { skip } from '../../base/test/skip.ts';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { isRedisInstalled, startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { RespClient } from '../../../test-kit/src/resp-client.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { TrackingTable } from '../src/tracking/tracking-table.ts';
-import { useRedisNode } from './redis-node.ts';
-import { isRedisInstalled, startRedisServer } from './redis-server.ts';
-import { RespClient } from './resp-client.ts';
 
 const split = (...commands: readonly string[]): string[][] => commands.map((command) => command.split(' '));
 

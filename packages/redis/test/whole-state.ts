@@ -1,6 +1,7 @@
 /** A wrong TTL or a leftover key shows in no reply if a later command overwrites it. */
+
+import type { RespClient } from '../../../test-kit/src/resp-client.ts';
 import type { Command } from './random-commands.ts';
-import type { RespClient } from './resp-client.ts';
 
 /** Returns the commands that read each key and its TTL. DBSIZE shows keys that only the other server has. */
 const listReads = `local readers = {

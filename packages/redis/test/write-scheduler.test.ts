@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { ProxiedWrite } from '@holdfast/frontend';
 import { isShed, operationCodes } from '@holdfast/protocol';
-import { testService } from '../../frontend/test/test-service.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { testService } from '../../../test-kit/src/test-service.ts';
 import { PendingLimits } from '../../replica/src/writes/pending-limits.ts';
-import { ManualClock } from '../../replica/test/manual-clock.ts';
 import { encodeOutput } from '../src/execution/codec.ts';
 import { SlowRuns } from '../src/execution/slow-runs.ts';
 import { WriteScheduler } from '../src/proxies/write-scheduler.ts';

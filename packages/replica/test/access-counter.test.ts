@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
 import { type AccessCommand, RequestError, type RequestIdentity } from '@holdfast/protocol';
+import { ManualClock, settled } from '../../../test-kit/src/manual-clock.ts';
 import { AccessCounter } from '../src/maintenance/access-counter.ts';
 import type { SystemCommands } from '../src/writes/system-commands.ts';
-import { ManualClock, settled } from './manual-clock.ts';
 import { bytes } from './messages.ts';
 
 interface Run {

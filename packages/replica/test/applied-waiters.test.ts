@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { ManualClock, settled } from '../../../test-kit/src/manual-clock.ts';
 import { AppliedWaiters } from '../src/state/applied-waiters.ts';
-import { ManualClock, settled } from './manual-clock.ts';
 
 describe('waiting for an index to be applied', () => {
   it('ends at once, when it is applied, or in time', async () => {

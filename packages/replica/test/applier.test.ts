@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { hintFor, RequestError } from '@holdfast/protocol';
 import { type ConfState, type Entry, encodeConfChange } from '@holdfast/raft';
 import type { SessionMachine } from '@holdfast/sessions';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { Applier } from '../src/state/applier.ts';
-import { ManualClock } from './manual-clock.ts';
 
 const conf: ConfState = { voters: [1, 2], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 

@@ -4,7 +4,7 @@ import { type Answers, type BackupCursor, type ClientCommand, MACHINE_VERSION_MA
 import type { NodeId } from '@holdfast/raft';
 import { readLogRange, SessionMachine } from '@holdfast/sessions';
 import { checksum, openEngine } from '@holdfast/storage';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { codeOf, store, TestClient } from './test-client.ts';
 
 /** Of the log. */

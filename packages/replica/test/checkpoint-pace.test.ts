@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { SessionMachine } from '@holdfast/sessions';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { CheckpointPace } from '../src/state/checkpoint-pace.ts';
-import { ManualClock } from './manual-clock.ts';
 
 describe('the pace of a checkpoint', () => {
   let clock: ManualClock;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createMessage, type Message } from '@holdfast/raft';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { CommitNotifier } from '../src/driver/commit-notifier.ts';
-import { ManualClock } from './manual-clock.ts';
 
 const entry = { term: 1, index: 5, type: 'EntryNormal', data: new Uint8Array(1) } as const;
 const note = (to: number, commit: number) => createMessage('MsgApp', to, { from: 1, commit });

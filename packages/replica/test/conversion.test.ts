@@ -7,7 +7,7 @@ import { brotliDecompressSync, crc32 } from 'node:zlib';
 import { encodeBatch, encodeCommandBody, operationCodes } from '@holdfast/protocol';
 import { hasRowLayout, secretParts } from '@holdfast/sessions';
 import { Keyring, Log, MasterKey, NodeDisk, type NodeRecord, openEngine, StorageError } from '@holdfast/storage';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { itemBatches, itemKinds } from '../../sessions/src/snapshots/snapshot-items.ts';
 import { downgrade, openStorage, openSurvivor, type StorageBootPorts } from '../src/index.ts';
 import { createLog, logOptions } from '../src/state/storage-boot.ts';

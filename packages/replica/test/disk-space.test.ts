@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Ballast, MemoryDisk, StorageError } from '@holdfast/storage';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { DiskSpace } from '../src/state/disk-space.ts';
-import { ManualClock } from './manual-clock.ts';
 
 const RESERVE_BYTES = 1_000;
 const BALLAST_BYTES = 200;

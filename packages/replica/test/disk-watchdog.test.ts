@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { NodeId, RaftStatus } from '@holdfast/raft';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { DiskWatchdog } from '../src/driver/disk-watchdog.ts';
-import { ManualClock } from './manual-clock.ts';
 
 function startWatchdog(members: { readonly [id: NodeId]: { match: number; isHeard?: boolean; isLearner?: boolean } }) {
   const clock = new ManualClock();

@@ -4,13 +4,13 @@ import { decodeBatch, encodeBatch } from '@holdfast/protocol';
 import { type EntryType, type Message, type NodeId, RawNode, type SnapshotMeta } from '@holdfast/raft';
 import type { SessionMachine } from '@holdfast/sessions';
 import { MemoryDisk } from '@holdfast/storage';
+import { ManualClock, settled } from '../../../test-kit/src/manual-clock.ts';
 import { message } from '../../raft/test/message.ts';
 import { Driver } from '../src/driver/driver.ts';
 import { raftLogView } from '../src/driver/raft-log-view.ts';
 import { Applier } from '../src/state/applier.ts';
 import { ClusterClock } from '../src/time/cluster-clock.ts';
 import { bootstrappedLog } from './bootstrapped-log.ts';
-import { ManualClock, settled } from './manual-clock.ts';
 
 const times = { logTimeMs: 0, wallMs: 0 };
 

@@ -6,7 +6,7 @@ import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Log, MemoryDisk, type NodeRecord } from '@holdfast/storage';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { createLog, openStorage, type Stored } from '../src/state/storage-boot.ts';
 import type { StorageBootPorts } from '../src/state/storage-boot-ports.ts';
 

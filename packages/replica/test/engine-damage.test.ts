@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { get, store, TestClient } from './test-client.ts';
 
 const blocks = { from: Uint8Array.of(0xff, 0xfe), to: Uint8Array.of(0xff, 0xff), limit: 1_000, sizeBytesMax: 1e9 };

@@ -1,6 +1,6 @@
 import type { ConfChange, ConfState, NodeId, RawNode } from '@holdfast/raft';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { Membership } from '../src/members/membership.ts';
-import { ManualClock } from './manual-clock.ts';
 
 export type Peer = { match: number; isHeard: boolean; state: string };
 

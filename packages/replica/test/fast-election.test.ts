@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { FastElection } from '../src/members/fast-election.ts';
-import { ManualClock } from './manual-clock.ts';
 
 describe('the fast election', () => {
   let clock: ManualClock;

@@ -1,6 +1,6 @@
 /** Replicas whose disks run out of space. */
 import assert from 'node:assert/strict';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { revisionOf, store, TestClient } from './test-client.ts';
 
 describe('a disk that is nearly full', () => {

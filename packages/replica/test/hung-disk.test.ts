@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { revisionOf, store, TestClient } from './test-client.ts';
 
 describe('a disk that hangs', () => {

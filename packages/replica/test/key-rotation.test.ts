@@ -13,10 +13,10 @@ import {
   openEngine,
   SnapshotFiles,
 } from '@holdfast/storage';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { KeyRotation } from '../src/state/key-rotation.ts';
 import { StateKeeper } from '../src/state/state-keeper.ts';
 import { bootstrap, bootstrappedLog } from './bootstrapped-log.ts';
-import { ManualClock } from './manual-clock.ts';
 import { bytes } from './messages.ts';
 
 const old = new MasterKey(new Uint8Array(32).fill(1));

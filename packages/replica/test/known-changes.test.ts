@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ConfState, LogIndex } from '@holdfast/raft';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { KnownChanges } from '../src/members/known-changes.ts';
 import { store, TestClient } from './test-client.ts';
 

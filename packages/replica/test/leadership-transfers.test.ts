@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { LeadershipTransfers } from '../src/members/leadership-transfers.ts';
-import { ManualClock } from './manual-clock.ts';
 
 describe('leadership transfers (Raft thesis §3.10)', () => {
   const conf = { voters: [1, 2, 3], votersOutgoing: [], learners: [4], learnersNext: [], autoLeave: false };

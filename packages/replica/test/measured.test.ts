@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { TestClient } from './test-client.ts';
 
 describe('what a replica measures', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Answers, isLinearizable, RequestError, type Session, type StateQuery } from '@holdfast/protocol';
 import type { SessionMachine, SessionRecord } from '@holdfast/sessions';
+import { ManualClock, settled } from '../../../test-kit/src/manual-clock.ts';
 import type { ReadCounter } from '../src/maintenance/read-counter.ts';
 import type { CountedSession } from '../src/maintenance/read-counts.ts';
 import type { Sweeper } from '../src/maintenance/sweeper.ts';
@@ -11,7 +12,6 @@ import type { ViewReads } from '../src/reads/view-reads.ts';
 import type { Watches } from '../src/reads/watches.ts';
 import type { Backups } from '../src/state/backups.ts';
 import type { SystemCommands } from '../src/writes/system-commands.ts';
-import { ManualClock, settled } from './manual-clock.ts';
 import { bytes } from './messages.ts';
 import { RecordingTarget } from './recording-target.ts';
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import type { QueryView } from '@holdfast/protocol';
 import type { SessionRecord } from '@holdfast/sessions';
+import { ManualClock, settled } from '../../../test-kit/src/manual-clock.ts';
 import { Driven, store } from '../../sessions/test/harness.ts';
 import type { ReadCounter } from '../src/maintenance/read-counter.ts';
 import { PageQueue } from '../src/reads/page-queue.ts';
 import { ReadPacer } from '../src/reads/read-pacer.ts';
 import type { WaitingRead } from '../src/reads/read-rounds.ts';
 import { ViewReads } from '../src/reads/view-reads.ts';
-import { ManualClock, settled } from './manual-clock.ts';
 import { RecordingTarget } from './recording-target.ts';
 
 const MEBIBYTE = 1_048_576;

@@ -8,9 +8,9 @@ import {
   recoveryArchivePath,
   settleRecovery,
 } from '@holdfast/storage';
-import { Random } from '../../base/test/random.ts';
+import { Random } from '../../../test-kit/src/random.ts';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { DATA_DIRECTORY as path } from '../../simulation/src/cluster/platform.ts';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { openSurvivor, planRecovery, recover, type StorageBootPorts, salvageSurvivor } from '../src/index.ts';
 import { successorOf } from '../src/recovery/successor.ts';
 import { store, TestClient } from './test-client.ts';

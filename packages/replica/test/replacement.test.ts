@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '@holdfast/raft';
-import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { revisionOf, store, TestClient } from './test-client.ts';
 
 describe('a member that lost its disk', () => {

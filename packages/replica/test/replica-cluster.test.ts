@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import type { VirtualClusterOptions } from '../../simulation/src/cluster/virtual-cluster.ts';
-import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
 import { codeOf, dataOf, get, revisionOf, store, TestClient } from './test-client.ts';
 
 const smallLog = { logKeepBytes: 8_192, logSegmentBytes: 4_096 };

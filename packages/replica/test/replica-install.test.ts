@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Message } from '@holdfast/raft';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { message } from '../../raft/test/message.ts';
-import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
 import { codeOf, dataOf, get, TestClient } from './test-client.ts';
 
 describe('a replica that takes over a state', () => {

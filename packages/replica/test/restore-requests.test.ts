@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import type { ClientCommand } from '@holdfast/protocol';
 import { restoreChunks } from '@holdfast/sessions';
 import { checksum } from '@holdfast/storage';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { additions, edit, effects } from '../../sessions/test/collection-harness.ts';
 import { openAtVersion } from '../../sessions/test/harness.ts';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { codeOf, TestClient } from './test-client.ts';
 
 describe('the commit of a restore', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { TestClient } from './test-client.ts';
 
 describe('a member whose disk went back to an older state', () => {

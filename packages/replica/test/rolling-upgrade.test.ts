@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { MACHINE_VERSION_MAX, RequestError } from '@holdfast/protocol';
-import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { codeOf, TestClient } from './test-client.ts';
 
 /** The simulator treats `touch` as a command of the newest version. */

@@ -3,7 +3,7 @@ import { readdirSync, rmSync, truncateSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { MACHINE_VERSION_MAX } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
-import { Random } from '../../base/test/random.ts';
+import { Random } from '../../../test-kit/src/random.ts';
 import { Driven, openAtVersion } from '../../sessions/test/harness.ts';
 import { backUp, restore } from '../../sessions/test/restore-harness.ts';
 import { TinyEngine } from '../../sessions/test/tiny-engine.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { type Command, decodeValue, encodeStreamRow, encodeValue } from '@holdfast/protocol';
 import { checksum, Keyring, MasterKey, openEngine } from '@holdfast/storage';
-import { Random } from '../../base/test/random.ts';
+import { Random } from '../../../test-kit/src/random.ts';
 import { addition, additions, collectionAt, edit, effects } from '../../sessions/test/collection-harness.ts';
 import { type Driven, store } from '../../sessions/test/harness.ts';
 import { bitmapKey, blockKey } from '../../tables/src/blocks/keys.ts';

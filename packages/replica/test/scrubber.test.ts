@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { Scrubber } from '../src/state/scrubber.ts';
-import { ManualClock } from './manual-clock.ts';
 
 describe('the scrubber', () => {
   it('slows down while the node sends its state, but never stops', async () => {

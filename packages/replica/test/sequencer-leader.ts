@@ -16,8 +16,8 @@ import {
 import type { Message } from '@holdfast/raft';
 import { SessionMachine } from '@holdfast/sessions';
 import { checksum, openEngine } from '@holdfast/storage';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { Sequencer, type SequencerPorts } from '../src/writes/sequencer.ts';
-import { ManualClock } from './manual-clock.ts';
 
 const nothing = new Uint8Array(0);
 export const nowMs = 1_700_000_000_000;

@@ -9,7 +9,7 @@ import {
   stampTime,
   storeCommand,
 } from '@holdfast/protocol';
-import { settled } from './manual-clock.ts';
+import { settled } from '../../../test-kit/src/manual-clock.ts';
 import { batch, forwarded, increment, newLeader, nowMs, set } from './sequencer-leader.ts';
 
 describe('the sequencer', () => {

@@ -9,7 +9,7 @@ import {
   type RequestIdentity,
   verifierOf,
 } from '@holdfast/protocol';
-import type { Random } from '../../base/test/random.ts';
+import type { Random } from '../../../test-kit/src/random.ts';
 import { addition, additions, edit, effects } from '../../sessions/test/collection-harness.ts';
 import { type Driven, type Request, store } from '../../sessions/test/harness.ts';
 

@@ -4,9 +4,9 @@ import { Meters } from '@holdfast/monitoring';
 import { encodeBatch } from '@holdfast/protocol';
 import { SessionMachine } from '@holdfast/sessions';
 import { type Engine, type Log, MemoryDisk, openEngine, SnapshotFiles, StorageError } from '@holdfast/storage';
+import { ManualClock, settled } from '../../../test-kit/src/manual-clock.ts';
 import { StateKeeper } from '../src/state/state-keeper.ts';
 import { bootstrap, bootstrappedLog } from './bootstrapped-log.ts';
-import { ManualClock, settled } from './manual-clock.ts';
 import { bytes } from './messages.ts';
 
 const MEBIBYTE = 1_048_576;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { readNodeRecord } from '@holdfast/storage';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { Incarnation } from '../../simulation/src/cluster/incarnation.ts';
 import { DATA_DIRECTORY, storagePorts } from '../../simulation/src/cluster/platform.ts';
-import { ScriptedCluster, type ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
 import { openStorage } from '../src/state/storage-boot.ts';
 import type { StorageBootPorts } from '../src/state/storage-boot-ports.ts';
 import { TestClient } from './test-client.ts';

@@ -18,7 +18,7 @@ import {
   settleRecovery,
   writeNodeRecord,
 } from '@holdfast/storage';
-import { Random } from '../../base/test/random.ts';
+import { Random } from '../../../test-kit/src/random.ts';
 import { openAtVersion, type Request, store } from '../../sessions/test/harness.ts';
 import { blockKey } from '../../tables/src/blocks/keys.ts';
 import { createLog, openStorage, planRecovery, recover, type StorageBootPorts, type Survivor } from '../src/index.ts';

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
 import { type ExpireCommand, RequestError } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
+import { ManualClock, settled } from '../../../test-kit/src/manual-clock.ts';
 import { Sweeper } from '../src/maintenance/sweeper.ts';
 import type { SystemCommands } from '../src/writes/system-commands.ts';
-import { ManualClock, settled } from './manual-clock.ts';
 
 describe('the sweeper', () => {
   let clock: ManualClock;

@@ -12,7 +12,7 @@ import {
   type StateQuery,
   storeCommand,
 } from '@holdfast/protocol';
-import type { ScriptedCluster, ScriptedNode } from '../../simulation/test/scripted-cluster.ts';
+import type { ScriptedCluster, ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 
 type Outcome = { readonly ok: true; readonly answer: object } | { readonly ok: false; readonly failure: Failure };
 type StoreOptions = Partial<Extract<ClientCommand, { type: 'store' }>>;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import type { VirtualClusterOptions } from '../../simulation/src/cluster/virtual-cluster.ts';
-import { ScriptedCluster } from '../../simulation/test/scripted-cluster.ts';
 import { codeOf, dataOf, get, revisionOf, store, TestClient } from './test-client.ts';
 
 describe('leadership handed over', () => {

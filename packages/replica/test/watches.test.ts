@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { type EventCursor, type EventPage, RequestError, type SessionEvent } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
-import { metadata } from '../../protocol/test/metadata.ts';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { Watches } from '../src/reads/watches.ts';
-import { ManualClock } from './manual-clock.ts';
 import { RecordingTarget } from './recording-target.ts';
 
 describe('watches', () => {

@@ -10,7 +10,7 @@ import {
   type RequestIdentity,
 } from '@holdfast/protocol';
 import fc from 'fast-check';
-import { metadata as unowned } from '../../protocol/test/metadata.ts';
+import { metadata as unowned } from '../../../test-kit/src/metadata.ts';
 import { ClientTable } from '../src/clients/client-table.ts';
 import { TableStore } from '../src/engine/table-store.ts';
 import type { Reply } from '../src/index.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { ListFilter } from '@holdfast/protocol';
 import { type Engine, Keyring, MasterKey, openEngine } from '@holdfast/storage';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { SessionMachine } from '../src/index.ts';
 import { each, LogMaker, options, store, takeSnapshot } from './harness.ts';
 

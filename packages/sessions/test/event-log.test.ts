@@ -12,7 +12,7 @@ import {
 } from '@holdfast/protocol';
 import { BlockIo, keyOf, Pacer, Table } from '@holdfast/tables';
 import fc from 'fast-check';
-import { metadata as unowned } from '../../protocol/test/metadata.ts';
+import { metadata as unowned } from '../../../test-kit/src/metadata.ts';
 import { eventHeadsKey, eventKey, eventKinds } from '../src/engine/keys.ts';
 import { loadEvents } from '../src/events/event-codec.ts';
 import { EventLog } from '../src/events/event-log.ts';

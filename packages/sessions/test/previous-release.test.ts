@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
 import { type Command, encodeCommandBody, encodeStreamRow, operationCodes, sinceVersion } from '@holdfast/protocol';
-import { skip } from '../../base/test/skip.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
 import { proxyWrites } from '../../protocol/src/operations/proxy/writes.ts';
 import { systemWrites, writes } from '../../protocol/src/operations/table.ts';
 import { type LogEntry, legacyRefusal, PREVIOUS_VERSION, SessionMachine } from '../src/index.ts';

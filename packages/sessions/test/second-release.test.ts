@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { decodeValue } from '@holdfast/protocol';
 import { BackupDirectory, checksum, NodeDisk } from '@holdfast/storage';
-import { unpackArchive } from '../../base/test/archive.ts';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { unpackArchive } from '../../../test-kit/src/archive.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { builtInVersions, type MachineVersions, readLogRange, SessionMachine } from '../src/index.ts';
 import { TinyEngine } from './tiny-engine.ts';
 

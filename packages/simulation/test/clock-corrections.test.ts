@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
 import { MACHINE_VERSION_MAX, sinceVersion } from '@holdfast/protocol';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { WALL_START_MS } from '../src/cluster/machine-clock.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
-import { ScriptedCluster } from './scripted-cluster.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { WALL_START_MS } from '../src/cluster/machine-clock.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
-import { ScriptedCluster, type ScriptedNode } from './scripted-cluster.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { MACHINE_VERSION_MAX, sinceVersion } from '@holdfast/protocol';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { WALL_START_MS } from '../src/cluster/machine-clock.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
-import { ScriptedCluster, type ScriptedNode } from './scripted-cluster.ts';
 
 const HOUR_MS = 3_600_000;
 const TTL_MS = 1_800_000;

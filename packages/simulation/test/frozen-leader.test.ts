@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { encodeValue, limits, storeCommand } from '@holdfast/protocol';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
 import { ClientProcess } from '../src/workload/native-client.ts';
-import { ScriptedCluster, type ScriptedNode } from './scripted-cluster.ts';
 
 describe('a write that meets a frozen leader', () => {
   let cluster: ScriptedCluster;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
 import { encodeValue, isShed, storeCommand } from '@holdfast/protocol';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
 import { ClientProcess } from '../src/workload/native-client.ts';
-import { ScriptedCluster } from './scripted-cluster.ts';
 
 const VALUE_BYTES = 20_000;
 const value = 'v'.repeat(VALUE_BYTES);

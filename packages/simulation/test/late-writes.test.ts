@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
-import { ScriptedCluster, type ScriptedNode } from './scripted-cluster.ts';
 
 describe('a write whose client gives up', () => {
   let cluster: ScriptedCluster;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { RedisPeers } from '../../node/src/gateways/redis-peers.ts';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
-import { ScriptedCluster, type ScriptedNode } from './scripted-cluster.ts';
 
 describe('messages through a proxy that changes nodes', () => {
   let cluster: ScriptedCluster;

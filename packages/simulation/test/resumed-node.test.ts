@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
-import { ScriptedCluster } from './scripted-cluster.ts';
 
 describe('a Redis client that closes its sending half', () => {
   it('has its writes executed behind a FLUSHALL that takes longer than any write may wait', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
-import { ScriptedCluster, type ScriptedNode } from './scripted-cluster.ts';
 
 const DAY_MS = 86_400_000;
 

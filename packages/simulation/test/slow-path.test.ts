@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
-import { ScriptedCluster } from './scripted-cluster.ts';
 
 describe('a proxy whose path to its node slows down', () => {
   it('moves although its own process pauses briefly every second', async () => {

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { ByteWriter } from '../src/bytes/bytes.ts';
 import { markerKey } from '../src/engine/engine-markers.ts';
 import { wrapValue } from '../src/engine/engine-values.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { skip } from '../../base/test/skip.ts';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { replaceJsonFile } from '../src/directory/json-file.ts';
 import { DataDirectory, NodeDisk, type StorageError } from '../src/index.ts';
 import { nodeRecord as record } from './log-fixtures.ts';

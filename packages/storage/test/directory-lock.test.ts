@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import { skip } from '../../base/test/skip.ts';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { isHeldElsewhere } from '../src/engine/level-failures.ts';
 import { acquireLock, StorageError } from '../src/index.ts';
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { type Engine, Keyring, MasterKey, openEngine } from '../src/index.ts';
 
 // Imported as the engine is: a test file that is loaded in another way has another instance of its modules.

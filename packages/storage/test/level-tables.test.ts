@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { open as openFile, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { crc32c } from '../src/bytes/crc32c.ts';
 import { type EngineWrite, openEngine } from '../src/index.ts';
 

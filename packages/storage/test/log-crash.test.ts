@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Entry, HardState } from '@holdfast/raft';
 import fc from 'fast-check';
-import { Random } from '../../base/test/random.ts';
+import { Random } from '../../../test-kit/src/random.ts';
 import { type Log, MemoryDisk } from '../src/index.ts';
 import { base, conf, create, describeLog, entry, open, readAll } from './log-fixtures.ts';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Random } from '../../base/test/random.ts';
+import { Random } from '../../../test-kit/src/random.ts';
 import { replaceJsonFile } from '../src/directory/json-file.ts';
 import {
   beginReplacement,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { temporaryDirectory } from '../../base/test/temporary-directory.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { ValuePacker } from '../src/engine/value-packer.ts';
 import { pack } from '../src/envelope/compression.ts';
 import { type EngineWrite, openEngine } from '../src/index.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isLoopback } from '@holdfast/base';
+import { withCode } from '../../../test-kit/src/hosts.ts';
 import { formatAddress, parseAddress } from '../src/index.ts';
-import { withCode } from './hosts.ts';
 
 const peerId = '12D3KooWQ2ZqvD5Wsqib2ZwMvvaiUcRUHqu4NyBoAaHDwEvVctHM';
 

@@ -10,7 +10,7 @@ import {
   listening,
   until,
   withCode,
-} from './hosts.ts';
+} from '../../../test-kit/src/hosts.ts';
 
 const connections = {
   'a channel over libp2p': async (limits = {}) => connect(await dialling(), await listening({ limits })),

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { Connection } from '@libp2p/interface';
+import { addressOf, closeHosts, listening, protocol } from '../../../test-kit/src/hosts.ts';
 import { parseAddress } from '../src/address.ts';
 import { defaultHostLimits } from '../src/index.ts';
 import { startNode } from '../src/libp2p-node.ts';
 import { toMultiaddr } from '../src/multiaddr.ts';
-import { addressOf, closeHosts, listening, protocol } from './hosts.ts';
 
 /** Mocha fails these tests on an uncaught exception, which would end a node. */
 describe('a connection that breaks', () => {

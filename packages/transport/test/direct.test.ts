@@ -2,9 +2,6 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect as connectSocket, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DirectConnections } from '../src/direct-connections.ts';
-import { dialDirectly } from '../src/direct-dial.ts';
-import { createHost, type Host, parseAddress } from '../src/index.ts';
 import {
   addressOf,
   closeHosts,
@@ -16,7 +13,10 @@ import {
   protocol,
   until,
   withCode,
-} from './hosts.ts';
+} from '../../../test-kit/src/hosts.ts';
+import { DirectConnections } from '../src/direct-connections.ts';
+import { dialDirectly } from '../src/direct-dial.ts';
+import { createHost, type Host, parseAddress } from '../src/index.ts';
 
 const anyone = { anyone: true };
 const portOf = (host: Host) => Number(addressOf(host).split(':').at(-1));

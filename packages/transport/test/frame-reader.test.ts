@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { withCode } from '../../../test-kit/src/hosts.ts';
 import { CHUNK_BYTES_MAX, FrameQueue } from '../src/frame-queue.ts';
 import { FrameReader } from '../src/frame-reader.ts';
-import { withCode } from './hosts.ts';
 
 function drain(queue: FrameQueue): Uint8Array[] {
   const chunks: Uint8Array[] = [];

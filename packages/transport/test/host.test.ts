@@ -6,8 +6,6 @@ import { networkInterfaces } from 'node:os';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { skip } from '../../base/test/skip.ts';
-import { type Channel, createHost, generatePrivateKey, peerIdOf } from '../src/index.ts';
 import {
   addressOf,
   closeHosts,
@@ -20,8 +18,10 @@ import {
   takeAll,
   until,
   withCode,
-} from './hosts.ts';
-import { ManualTime } from './manual-time.ts';
+} from '../../../test-kit/src/hosts.ts';
+import { ManualTime } from '../../../test-kit/src/manual-time.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
+import { type Channel, createHost, generatePrivateKey, peerIdOf } from '../src/index.ts';
 
 describe('a host', () => {
   afterEach(closeHosts);

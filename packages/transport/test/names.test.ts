@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
+import { addressOf, closeHosts, dialling, directly, listening, protocol } from '../../../test-kit/src/hosts.ts';
+import { ManualTime } from '../../../test-kit/src/manual-time.ts';
 import { lookUp, type NameSources } from '../src/dns-lookup.ts';
 import type { Family } from '../src/families.ts';
 import { NameResolver, SLOW_LOOKUP_MS } from '../src/names.ts';
-import { addressOf, closeHosts, dialling, directly, listening, protocol } from './hosts.ts';
-import { ManualTime } from './manual-time.ts';
 
 const failure = (code: string): Error => Object.assign(new Error(code), { code });
 const never = new AbortController().signal;

@@ -8,10 +8,20 @@ import { tls } from '@libp2p/tls';
 import { yamux } from '@libp2p/yamux';
 import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p, type Libp2pOptions } from 'libp2p';
+import {
+  addressOf,
+  closeHosts,
+  closing,
+  connect,
+  dialling,
+  frames,
+  listening,
+  protocol,
+  withCode,
+} from '../../../test-kit/src/hosts.ts';
 import { parseAddress } from '../src/index.ts';
 import { withLazyWindows } from '../src/lazy-windows.ts';
 import { quietLogger } from '../src/quiet-logger.ts';
-import { addressOf, closeHosts, closing, connect, dialling, frames, listening, protocol, withCode } from './hosts.ts';
 
 /** A libp2p node as its documentation sets it up, without anything of ours. */
 function plainNode(encrypters: NonNullable<Libp2pOptions['connectionEncrypters']>) {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { until } from '../../../test-kit/src/hosts.ts';
 import { SocketStream } from '../src/socket-stream.ts';
-import { until } from './hosts.ts';
 
 describe('a socket as a stream', () => {
   let server: Server;

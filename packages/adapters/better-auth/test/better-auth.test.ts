@@ -8,7 +8,7 @@ import { betterAuth } from 'better-auth';
 import { memoryAdapter } from 'better-auth/adapters/memory';
 import { createAuthMiddleware } from 'better-auth/api';
 import { toNodeHandler } from 'better-auth/node';
-import { useLocalCluster } from '../../../node/test/local-cluster.ts';
+import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 import { throughOutage } from '../../key-store/test/outage.ts';
 import { secondaryStorage } from '../src/index.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SessionData } from 'express-session';
-import { useLocalCluster } from '../../../node/test/local-cluster.ts';
-import { storesOf } from '../../session-store/test/stores.ts';
+import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
+import { storesOf } from '../../../../test-kit/src/stores/stores.ts';
 import { HoldfastStore } from '../src/index.ts';
 import { code, data, read } from './session-data.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@holdfast/client';
 import { conformanceCases, type Store } from '@holdfast/store-conformance';
-import { useLocalCluster } from '../../../node/test/local-cluster.ts';
+import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 import { HoldfastStore } from '../src/index.ts';
 
 describe('HoldfastStore', () => {

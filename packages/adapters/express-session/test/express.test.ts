@@ -6,10 +6,10 @@ import { type AddressInfo, createServer as createSilentServer } from 'node:net';
 import { Client } from '@holdfast/client';
 import express from 'express';
 import session from 'express-session';
-import { LocalCluster, useLocalCluster } from '../../../node/test/local-cluster.ts';
-import { Browser } from '../../session-store/test/browser.ts';
-import { afterRaces, HeldRequests } from '../../session-store/test/races.ts';
-import { useServers } from '../../session-store/test/servers.ts';
+import { LocalCluster, useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
+import { Browser } from '../../../../test-kit/src/stores/browser.ts';
+import { afterRaces, HeldRequests } from '../../../../test-kit/src/stores/races.ts';
+import { useServers } from '../../../../test-kit/src/stores/servers.ts';
 import { HoldfastStore } from '../src/index.ts';
 
 declare module 'express-session' {

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import type { SessionData } from 'express-session';
-import { useLocalCluster } from '../../../node/test/local-cluster.ts';
-import { absentClient, untakenOf } from '../../session-store/test/absent-client.ts';
-import { storesOf } from '../../session-store/test/stores.ts';
+import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
+import { absentClient, untakenOf } from '../../../../test-kit/src/stores/absent-client.ts';
+import { storesOf } from '../../../../test-kit/src/stores/stores.ts';
 import { HoldfastStore, type HoldfastStoreOptions } from '../src/index.ts';
 import { code, data, read } from './session-data.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SessionData } from 'express-session';
-import { useLocalCluster } from '../../../node/test/local-cluster.ts';
-import { clientOfSlowCluster } from '../../session-store/test/slow-clock.ts';
-import { storesOf } from '../../session-store/test/stores.ts';
+import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
+import { clientOfSlowCluster } from '../../../../test-kit/src/stores/slow-clock.ts';
+import { storesOf } from '../../../../test-kit/src/stores/stores.ts';
 import { HoldfastStore, type HoldfastStoreOptions } from '../src/index.ts';
 import { data, read } from './session-data.ts';
 

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client, RequestOptions } from '@holdfast/client';
 import { RequestError } from '@holdfast/protocol';
 import type { SessionData } from 'express-session';
-import { LocalCluster, useLocalCluster } from '../../../node/test/local-cluster.ts';
+import { LocalCluster, useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 import { HoldfastStore } from '../src/index.ts';
 import { code, data } from './session-data.ts';
 

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type SessionEnv, useSession } from '@hono/session';
 import { Hono } from 'hono';
-import { useLocalCluster } from '../../../node/test/local-cluster.ts';
-import { absentClient, untakenOf } from '../../session-store/test/absent-client.ts';
-import { Browser } from '../../session-store/test/browser.ts';
-import { changeAtOnce, changeDuringLogout, HeldRequests } from '../../session-store/test/races.ts';
-import { storesOf } from '../../session-store/test/stores.ts';
+import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
+import { absentClient, untakenOf } from '../../../../test-kit/src/stores/absent-client.ts';
+import { Browser } from '../../../../test-kit/src/stores/browser.ts';
+import { changeAtOnce, changeDuringLogout, HeldRequests } from '../../../../test-kit/src/stores/races.ts';
+import { storesOf } from '../../../../test-kit/src/stores/stores.ts';
 import { HoldfastSessions } from '../src/index.ts';
 
 describe('a Hono application', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { RequestError } from '@holdfast/protocol';
-import { metadata } from '../../../protocol/test/metadata.ts';
+import { metadata } from '../../../../test-kit/src/metadata.ts';
 import { type AnyClient, KeyStore, readMany } from '../src/index.ts';
 
 describe('bulk calls of a key store', () => {

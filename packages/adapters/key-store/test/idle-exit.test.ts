@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { LocalCluster } from '../../../node/test/local-cluster.ts';
+import { LocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 
 describe('a key store that creates its own client', () => {
   it('lets the process exit without close, once its calls have ended', async () => {

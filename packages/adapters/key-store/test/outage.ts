@@ -1,6 +1,6 @@
 /** An outage under requests, as applications meet it: for the tests of the adapters. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LocalCluster } from '../../../node/test/local-cluster.ts';
+import type { LocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 
 /** Calls one after the other, while two of the three nodes are stopped for a second. Resolves to how each ended. */
 export async function throughOutage(cluster: LocalCluster, call: () => Promise<unknown>): Promise<unknown[]> {

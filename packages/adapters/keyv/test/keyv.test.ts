@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { isRequestError, RequestError } from '@holdfast/protocol';
 import { Keyv } from 'keyv';
 import { Keyv as Keyv6 } from 'keyv6';
-import { useLocalCluster } from '../../../node/test/local-cluster.ts';
+import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
+import { SlowClient } from '../../../../test-kit/src/stores/slow-client.ts';
 import { throughOutage } from '../../key-store/test/outage.ts';
-import { SlowClient } from '../../session-store/test/slow-client.ts';
 import { Keyv5Holdfast, Keyv6Holdfast } from '../src/index.ts';
 import { keyvSuite } from './keyv-suite.ts';
 

@@ -7,7 +7,7 @@ import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import Koa from 'koa';
-import { absentClient } from '../../session-store/test/absent-client.ts';
+import { absentClient } from '../../../../test-kit/src/stores/absent-client.ts';
 import { HoldfastStore } from '../src/index.ts';
 
 const { createSession }: typeof import('koa-session') =

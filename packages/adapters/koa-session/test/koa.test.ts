@@ -7,13 +7,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import Koa from 'koa';
 import { type CreateSessionOptions, createSession } from 'koa-session';
-import { useLocalCluster } from '../../../node/test/local-cluster.ts';
-import { absentClient, clientUntilLost, untakenDuring, untakenOf } from '../../session-store/test/absent-client.ts';
-import { Browser } from '../../session-store/test/browser.ts';
-import { changeAtOnce, changeDuringLogout, HeldRequests } from '../../session-store/test/races.ts';
-import { useServers } from '../../session-store/test/servers.ts';
-import { clientOfSlowCluster } from '../../session-store/test/slow-clock.ts';
-import { storesOf } from '../../session-store/test/stores.ts';
+import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
+import {
+  absentClient,
+  clientUntilLost,
+  untakenDuring,
+  untakenOf,
+} from '../../../../test-kit/src/stores/absent-client.ts';
+import { Browser } from '../../../../test-kit/src/stores/browser.ts';
+import { changeAtOnce, changeDuringLogout, HeldRequests } from '../../../../test-kit/src/stores/races.ts';
+import { useServers } from '../../../../test-kit/src/stores/servers.ts';
+import { clientOfSlowCluster } from '../../../../test-kit/src/stores/slow-clock.ts';
+import { storesOf } from '../../../../test-kit/src/stores/stores.ts';
 import { HoldfastStore } from '../src/index.ts';
 
 describe('a Koa application', () => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createCookie, createSession } from 'react-router';
-import { useLocalCluster } from '../../../node/test/local-cluster.ts';
-import { absentClient } from '../../session-store/test/absent-client.ts';
-import { Browser } from '../../session-store/test/browser.ts';
-import { afterRaces, HeldRequests } from '../../session-store/test/races.ts';
+import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
+import { absentClient } from '../../../../test-kit/src/stores/absent-client.ts';
+import { Browser } from '../../../../test-kit/src/stores/browser.ts';
+import { afterRaces, HeldRequests } from '../../../../test-kit/src/stores/races.ts';
 import {
   createHoldfastSessionStorage,
   type HoldfastSessionStorage,

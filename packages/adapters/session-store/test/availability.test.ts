@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Failure, RequestError } from '@holdfast/protocol';
-import { metadata } from '../../../protocol/test/metadata.ts';
+import { metadata } from '../../../../test-kit/src/metadata.ts';
 import { SessionStore, type StoreClient } from '../src/index.ts';
 
 const noQuorum: Failure = { code: 'NO_QUORUM', problem: 'no majority answers' };

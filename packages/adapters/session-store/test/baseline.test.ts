@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { metadata as unowned } from '../../../protocol/test/metadata.ts';
+import { metadata as unowned } from '../../../../test-kit/src/metadata.ts';
 import { Baseline } from '../src/baseline.ts';
 
 describe('the baseline of a session', () => {

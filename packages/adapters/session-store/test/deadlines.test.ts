@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { SlowClient } from '../../../../test-kit/src/stores/slow-client.ts';
 import { SessionStore } from '../src/index.ts';
-import { SlowClient } from './slow-client.ts';
 
 describe('calls of a session store that take many requests', () => {
   const calls: Record<string, (store: SessionStore, client: SlowClient) => Promise<number>> = {

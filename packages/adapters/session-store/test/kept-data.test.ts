@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { useLocalCluster } from '../../../node/test/local-cluster.ts';
+import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 import { SessionStore, type SessionStoreOptions } from '../src/index.ts';
 
 const fieldsOf = (count: number, value: unknown) =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Failure, type FieldChanges, RequestError } from '@holdfast/protocol';
-import { metadata } from '../../../protocol/test/metadata.ts';
+import { metadata } from '../../../../test-kit/src/metadata.ts';
 import { SaveChain, SaveChains, SessionStore, type SessionStoreOptions, type StoreClient } from '../src/index.ts';
 
 describe('a failed logout', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isRequestError } from '@holdfast/protocol';
+import { absentClient, untakenOf } from '../../../../test-kit/src/stores/absent-client.ts';
 import { checkTtlOptions, SessionStore, type SessionStoreOptions, ttlMsOf, ttlMsOption } from '../src/index.ts';
-import { absentClient, untakenOf } from './absent-client.ts';
 
 /** What an option is refused with: the error must name the value. */
 const refusal = (names: RegExp) => (error: unknown) =>

@@ -5,7 +5,7 @@ import { RedisStore } from 'connect-redis';
 import session, { type SessionData, type Store } from 'express-session';
 import { Keyv } from 'keyv';
 import { createStorage } from 'unstorage';
-import { useLocalCluster } from '../../../node/test/local-cluster.ts';
+import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 import { secondaryStorage } from '../../better-auth/src/index.ts';
 import { HoldfastStore as ExpressStore } from '../../express-session/src/index.ts';
 import { HoldfastStore as FastifyStore } from '../../fastify-session/src/index.ts';

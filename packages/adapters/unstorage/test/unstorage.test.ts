@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@holdfast/client';
 import { createStorage } from 'unstorage';
-import { useLocalCluster } from '../../../node/test/local-cluster.ts';
-import { SlowClient } from '../../session-store/test/slow-client.ts';
+import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
+import { SlowClient } from '../../../../test-kit/src/stores/slow-client.ts';
 import { holdfastDriver } from '../src/index.ts';
 import { driverSuite } from './driver-suite.ts';
 

@@ -1,5 +1,5 @@
 import { describeInBrowser } from '../../../../e2e/src/browser.ts';
-import { authenticatorOf } from '../../../frontend/test/authenticators.ts';
+import { authenticatorOf } from '../../../../test-kit/src/authenticators.ts';
 import { HttpPort } from '../../src/http-port.ts';
 import { startingNode } from '../starting-node.ts';
 

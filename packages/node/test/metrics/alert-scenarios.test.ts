@@ -1,8 +1,8 @@
 /** Deployment situations, given as the series that Prometheus would store. */
 import assert from 'node:assert/strict';
-import { skip } from '../../../base/test/skip.ts';
-import { hasPromtool, promtoolRules } from './promtool.ts';
-import { rulesFile } from './scrapes.ts';
+import { hasPromtool, promtoolRules } from '../../../../test-kit/src/promtool.ts';
+import { rulesFile } from '../../../../test-kit/src/scrapes.ts';
+import { skip } from '../../../../test-kit/src/skip.ts';
 
 const DAY_S = 86_400;
 const healthy = {

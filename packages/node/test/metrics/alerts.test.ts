@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { skip } from '../../../base/test/skip.ts';
-import { hasPromtool, promtool } from './promtool.ts';
-import { rulesFile } from './scrapes.ts';
+import { hasPromtool, promtool } from '../../../../test-kit/src/promtool.ts';
+import { rulesFile } from '../../../../test-kit/src/scrapes.ts';
+import { skip } from '../../../../test-kit/src/skip.ts';
 import { WatchedCluster } from './watched-cluster.ts';
 
 describe('the alerts', function () {

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Overview } from '@holdfast/protocol';
-import { temporaryDirectory } from '../../../base/test/temporary-directory.ts';
-import { ownCertificate } from '../../../http/test/own-certificate.ts';
+import { ownCertificate } from '../../../../test-kit/src/own-certificate.ts';
+import { numberIn } from '../../../../test-kit/src/scraped-nodes.ts';
+import { temporaryDirectory } from '../../../../test-kit/src/temporary-directory.ts';
 import { startNode } from '../../src/index.ts';
-import { numberIn } from './scraped-nodes.ts';
 
 describe('an expired certificate', () => {
   it('is a finding and a metric for each listener, until it is renewed', async () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { skip } from '../../../base/test/skip.ts';
-import { hasPromtool, promtoolRules } from './promtool.ts';
-import { ScrapedNodes, scrape } from './scraped-nodes.ts';
+import { hasPromtool, promtoolRules } from '../../../../test-kit/src/promtool.ts';
+import { ScrapedNodes, scrape } from '../../../../test-kit/src/scraped-nodes.ts';
+import { skip } from '../../../../test-kit/src/skip.ts';
 
 const file = fileURLToPath(new URL('../../../../deploy/grafana/holdfast.json', import.meta.url));
 

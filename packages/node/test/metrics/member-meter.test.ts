@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
-import { ManualClock } from '../../../replica/test/manual-clock.ts';
+import { ManualClock } from '../../../../test-kit/src/manual-clock.ts';
 import { MemberMeter, type MemberMeterPorts } from '../../src/status/member-meter.ts';
 
 describe('how a member stands', () => {

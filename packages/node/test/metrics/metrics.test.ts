@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { skip } from '../../../base/test/skip.ts';
-import { hasPromtool, promtool } from './promtool.ts';
-import { numberIn, ScrapedNodes, scrape } from './scraped-nodes.ts';
+import { hasPromtool, promtool } from '../../../../test-kit/src/promtool.ts';
+import { numberIn, ScrapedNodes, scrape } from '../../../../test-kit/src/scraped-nodes.ts';
+import { skip } from '../../../../test-kit/src/skip.ts';
 
 describe('/metrics', () => {
   let nodes: ScrapedNodes;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
+import { type Firing, Scrapes } from '../../../../test-kit/src/scrapes.ts';
+import { ScriptedCluster, type ScriptedNode } from '../../../../test-kit/src/scripted-cluster.ts';
 import { MetricsPage } from '../../../http/src/metrics/metrics.ts';
-import { ScriptedCluster, type ScriptedNode } from '../../../simulation/test/scripted-cluster.ts';
 import { processGauges } from '../../src/status/process-gauges.ts';
 import { store, TestClient } from '../client-fixtures.ts';
-import { type Firing, Scrapes } from './scrapes.ts';
 
 const EVERY_S = 15;
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { chmod, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { useTemporaryDirectory } from '../../../base/test/temporary-directory.ts';
+import { useTemporaryDirectory } from '../../../../test-kit/src/temporary-directory.ts';
 import { addKey, createKeyFile, readKeyFile } from '../../src/envelope/key-file.ts';
 import { MasterKey } from '../../src/envelope/keyring.ts';
 import { StorageError } from '../../src/index.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client, type RequestOptions } from '@holdfast/client';
 import { type Answers, type Operation, type Request, RequestError } from '@holdfast/protocol';
-import { metadata } from '../../../protocol/test/metadata.ts';
+import { metadata } from '../metadata.ts';
 
 /** A client with ten sessions, whose lists have one on each page and take 20 ms a page. Counting times out. */
 export class SlowClient extends Client {

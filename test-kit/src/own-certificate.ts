@@ -1,6 +1,6 @@
 /** Certificates for tests. */
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
-import { encode, tags } from '../../transport/src/der.ts';
+import { encode, tags } from '../../packages/transport/src/der.ts';
 
 const ecdsaWithSha256 = encode(tags.sequence, encode(tags.objectId, Buffer.from('2a8648ce3d040302', 'hex')));
 const alternativeNames = encode(tags.objectId, Buffer.from('551d11', 'hex'));

@@ -1,4 +1,4 @@
 /** Mocha loads this before any test. */
-import { debugChecks } from '../src/debug-checks.ts';
+import { debugChecks } from '../../packages/base/src/debug-checks.ts';
 
 debugChecks.overwritesFreedMemory = true;

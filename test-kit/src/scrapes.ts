@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { promtoolRules } from './promtool.ts';
 
-export const rulesFile = fileURLToPath(new URL('../../../../deploy/prometheus/alerts.yml', import.meta.url));
+export const rulesFile = fileURLToPath(new URL('../../deploy/prometheus/alerts.yml', import.meta.url));
 
 /** An alert with the node or the peer that it is about; neither: it is about the cluster. */
 export type Firing = readonly [alert: string, about?: { readonly instance?: string; readonly peer?: string }];

@@ -1,4 +1,4 @@
-import type { SessionMetadata } from '../src/index.ts';
+import type { SessionMetadata } from '../../packages/protocol/src/index.ts';
 
 /** The metadata of a session without a user or an expiry. */
 export const metadata: SessionMetadata = {

@@ -1,9 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { Meters } from '@holdfast/monitoring';
 import type { RequestSink } from '@holdfast/protocol';
-import { systemClock } from '../../node/src/system-clock.ts';
-import { type FailoverSink, RequestService, type RequestServicePorts } from '../src/requests/request-service.ts';
-import { retryingRoute } from '../src/requests/retried-request.ts';
+import {
+  type FailoverSink,
+  RequestService,
+  type RequestServicePorts,
+} from '../../packages/frontend/src/requests/request-service.ts';
+import { retryingRoute } from '../../packages/frontend/src/requests/retried-request.ts';
+import { systemClock } from '../../packages/node/src/system-clock.ts';
 
 /** Without a sink it answers like a node that is starting. */
 export function testService(sink?: RequestSink, ports: Partial<RequestServicePorts> = {}): RequestService {

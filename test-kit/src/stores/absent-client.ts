@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RequestError } from '@holdfast/protocol';
-import type { StoreClient } from '../src/index.ts';
+import type { StoreClient } from '../../../packages/adapters/session-store/src/index.ts';
 
 /** A client whose cluster does not answer. */
 export const absentClient: StoreClient = new Proxy({} as StoreClient, {

@@ -1,5 +1,5 @@
 import type { SessionMetadata } from '@holdfast/protocol';
-import type { StoreClient } from '../src/index.ts';
+import type { StoreClient } from '../../../packages/adapters/session-store/src/index.ts';
 
 /** Wraps a client to imitate a local clock that is `aheadMs` ahead of the cluster's. */
 export function clientOfSlowCluster(client: StoreClient, aheadMs: number): StoreClient {

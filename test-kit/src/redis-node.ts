@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis, type RedisOptions } from 'ioredis';
-import { type EmbeddedNode, type NodeConfig, startNode } from '../../node/src/index.ts';
+import { type EmbeddedNode, type NodeConfig, startNode } from '../../packages/node/src/index.ts';
 
 export interface RedisNode extends AsyncDisposable {
   readonly node: EmbeddedNode;

@@ -1,6 +1,6 @@
 import type { Client } from '@holdfast/client';
 import type { SessionMetadata } from '@holdfast/protocol';
-import type { StoreClient } from '../src/index.ts';
+import type { StoreClient } from '../../../packages/adapters/session-store/src/index.ts';
 
 export interface TestStore<S> {
   readonly store: S;

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type EmbeddedNode, type NodeConfig, startNode } from '../../src/index.ts';
+import { type EmbeddedNode, type NodeConfig, startNode } from '../../packages/node/src/index.ts';
 
 /** Two nodes on loopback that take backups and answer HTTP. */
 export class ScrapedNodes {

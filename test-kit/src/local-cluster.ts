@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { type NodeConfig, type RunningNode, startNode } from '../src/index.ts';
+import { type NodeConfig, type RunningNode, startNode } from '../../packages/node/src/index.ts';
 import { DelayLine } from './delay-line.ts';
 
 type Settings = Pick<NodeConfig, 'token' | 'auth' | 'staleReadGraceMs'>;

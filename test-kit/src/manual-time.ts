@@ -1,4 +1,4 @@
-import { injectClock } from '../src/timers.ts';
+import { injectClock } from '../../packages/transport/src/timers.ts';
 
 /** Stops the clock of clients and transport until disposed. Sockets keep working; timeouts fire only in `advance`. */
 export class ManualTime implements Disposable {

@@ -1,8 +1,15 @@
 /** Hosts for tests on loopback, all closed after each test. */
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
-import { createDialler } from '../src/dialler.ts';
-import { type Channel, createHost, type Dialler, type Host, type HostOptions, TransportError } from '../src/index.ts';
+import { createDialler } from '../../packages/transport/src/dialler.ts';
+import {
+  type Channel,
+  createHost,
+  type Dialler,
+  type Host,
+  type HostOptions,
+  TransportError,
+} from '../../packages/transport/src/index.ts';
 
 export const protocol = '/holdfast/test/1';
 const open: Dialler[] = [];

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import type { MemberInternals, Platform } from '@holdfast/node/simulated';
 import type { Message, NodeId } from '@holdfast/raft';
-import type { Machine } from '../src/cluster/machine.ts';
-import { VirtualCluster, type VirtualClusterOptions } from '../src/cluster/virtual-cluster.ts';
+import type { Machine } from '../../packages/simulation/src/cluster/machine.ts';
+import { VirtualCluster, type VirtualClusterOptions } from '../../packages/simulation/src/cluster/virtual-cluster.ts';
 
 const MEBIBYTE = 1_048_576;
 

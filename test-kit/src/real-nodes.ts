@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { useTemporaryDirectory } from '../../base/test/temporary-directory.ts';
-import { type EmbeddedNode, type NodeConfig, startNode } from '../src/index.ts';
+import { type EmbeddedNode, type NodeConfig, startNode } from '../../packages/node/src/index.ts';
+import { useTemporaryDirectory } from './temporary-directory.ts';
 
 /** Nodes in this process, on a real disk and loopback. They are stopped after each test, or after the suite. */
 export function useRealNodes(defaults: Partial<NodeConfig> = {}, scope: 'test' | 'suite' = 'test') {

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
-import { freePort } from '../../../e2e/src/free-port.ts';
+import { freePort } from './free-port.ts';
 
 /** Valkey installs a `redis-server` too, but is no reference for replies: it refuses hexadecimal scores, for example. */
 export const isRedisInstalled = /^Redis server/.test(String(spawnSync('redis-server', ['--version']).stdout));

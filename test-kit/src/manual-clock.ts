@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../src/time/clock.ts';
+import type { Clock, Timer } from '../../packages/replica/src/time/clock.ts';
 
 interface Due {
   readonly atMs: number;

@@ -1,5 +1,5 @@
-import { ManualClock } from '../../replica/test/manual-clock.ts';
-import { Authenticator, type AuthenticatorOptions } from '../src/index.ts';
+import { Authenticator, type AuthenticatorOptions } from '../../packages/frontend/src/index.ts';
+import { ManualClock } from './manual-clock.ts';
 
 export function authenticatorOf(rootSecret?: Uint8Array, options: Partial<AuthenticatorOptions> = {}): Authenticator {
   const authenticator = new Authenticator({
