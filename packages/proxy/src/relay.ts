@@ -69,7 +69,7 @@ function settle(outgoing: OutgoingRequest, { type }: Request, response: Promise<
   );
 }
 
-/** The client operation for one of the front end's internal commands. */
+/** The client operation for one of the front end's internal commands. Others, such as a SET's `store`, pass as is. */
 function publicFormOf(request: Request | RedisCommand): Request {
   if (request.type === 'execute') return { type: 'redis-write', units: request.input };
   if (request.type === 'refresh') return { type: 'redis-expire', id: request.id, ttlMs: request.ttlMs };

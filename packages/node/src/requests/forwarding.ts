@@ -35,7 +35,10 @@ export interface ForwardingPorts {
   readonly queueScale?: number | undefined;
 }
 
-/** Keeps a connection to one peer for forwarding requests, and serves the requests that other members forward. */
+/**
+ * Keeps a connection to one peer for forwarding requests, and serves the requests that other members forward. This is
+ * for `Failover`. A follower's proposals and ReadIndex requests reach the leader as Raft messages instead.
+ */
 export class Forwarding {
   readonly #ports: ForwardingPorts;
   readonly #channels = new Set<Channel>();

@@ -39,9 +39,9 @@ const oneSucceeded = [succeeded];
 const noTime = (): number => 0;
 
 /**
- * Decides where a run (consecutive commands of one connection) executes, for all connections of a node. Read-only runs
- * go to `ClusterAccess.read`. Unconditional SETs and a single EXPIRE are proposed directly. The leader executes all
- * other runs, and logs their effects. Slow or large writes first queue in `SlowRuns`.
+ * Decides where a run (consecutive commands of one connection) executes, for all connections of a node or proxy.
+ * Read-only runs go to `ClusterAccess.read`. Unconditional SETs and a single EXPIRE are proposed directly. The leader
+ * executes all other runs, and logs their effects. Slow or large writes first queue in `SlowRuns`.
  */
 export class RunDispatcher {
   /** Units that wait in the pipelines of all connections. */

@@ -292,6 +292,7 @@ export class Driver {
     raft.stepDown();
   }
 
+  /** Raft requests log writes and applies as messages to two local addresses. Neither is a real thread. */
   #handleReady(ready: Ready): void {
     if (ready.softState !== undefined) this.#noticeRole(ready.softState);
     const outgoing: Message[] = [];
@@ -306,6 +307,7 @@ export class Driver {
     for (const { context, index } of ready.readStates) this.#ports.work.onReadState(context, index);
   }
 
+  /** The message's `responses`, such as a follower's acknowledgment, are delivered only once its entries are durable. */
   #append(message: Message): void {
     const { log } = this.#ports;
     const { entries, snapshot, responses } = message;
