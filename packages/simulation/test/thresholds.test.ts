@@ -96,6 +96,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'frontend.proxyBacklogBytes': { workload: 'late-writes', nodes: 1, proxies: 1 },
   'proxy.getBatchKeysMin': BATCHED_GETS,
   'redis.getBatchBytes': BATCHED_GETS,
+  'proxy.unbatchedReadBytes': { workload: 'strings', nodes: 1, proxies: 1 },
   'proxy.orphanAfterMs': { workload: 'strings', nodes: 1, proxies: 1 },
   'replica.readsAwaitingTimeMax': { workload: 'reads', nodes: 1 },
 };

@@ -8,6 +8,8 @@ import type { Run } from '../execution/unit.ts';
 
 /** A lone GET is not batched: it gains nothing, and the node might leave its key unread. */
 const batchKeysMin = new Threshold('proxy.getBatchKeysMin', 2, [1, 1]);
+/** After a read of this size, a connection's GETs travel as they do to a node that does not support batches. */
+const unbatchedReadBytes = new Threshold('proxy.unbatchedReadBytes', LARGE_READ_BYTES, [1, 16]);
 /** The least that a GET adds to the size of its batch, which limits a batch to 256 keys. */
 const GET_BYTES_MIN = 1_024;
 
@@ -63,7 +65,7 @@ export class GetBatcher {
   /** Undefined if the node is too old for batches, or the connection reads large values. */
   #upstreamFor({ requester: { principal, history } }: Run): object | undefined {
     const upstream = this.#ports.upstreamOf(principal);
-    return upstream?.hasBatchedGets === true && (history.readBytes ?? 0) < LARGE_READ_BYTES ? upstream : undefined;
+    return upstream?.hasBatchedGets && !unbatchedReadBytes.isReachedBy(history.readBytes ?? 0) ? upstream : undefined;
   }
 
   #open(upstream: object): Batch {
