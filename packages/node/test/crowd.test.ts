@@ -21,8 +21,8 @@ function newCrowd(servedPerStep: number) {
     const atNode = service.newWriteQueue();
     const connection = {
       isFree: true,
-      roomBytes: 1,
-      underWay: 0,
+      freeBytes: 1,
+      inFlight: 0,
       writesInFlight: 0,
       liveness: { heardAtMs: 0 },
       send: (batch: OpenRequest[]) => batch.forEach(send),
@@ -30,7 +30,7 @@ function newCrowd(servedPerStep: number) {
     const replies: (() => void)[] = [];
 
     function onReply(request: OpenRequest, failure?: Failure): void {
-      connection.underWay = --connection.writesInFlight;
+      connection.inFlight = --connection.writesInFlight;
       connection.liveness.heardAtMs = clock.monotonicMs();
       ready.onReply(connection as unknown as Connection, request, { ok: !failure, failure } as WireReply);
       if (failure === undefined)
@@ -40,7 +40,7 @@ function newCrowd(servedPerStep: number) {
     }
 
     function send(request: OpenRequest): void {
-      connection.underWay = ++connection.writesInFlight;
+      connection.inFlight = ++connection.writesInFlight;
       request.sequence = 1;
       request.sentAtMs = clock.monotonicMs();
       const { deadlineMs } = request;

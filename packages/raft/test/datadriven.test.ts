@@ -31,7 +31,7 @@ describe('transcript parser', () => {
         ],
         input: '',
         expected: 'ok',
-        answer: { from: 4, to: 5 },
+        outputRange: { from: 4, to: 5 },
       },
       {
         line: 7,
@@ -42,7 +42,7 @@ describe('transcript parser', () => {
         ],
         input: 'v2\n r3',
         expected: 'line one\n  line two',
-        answer: { from: 11, to: 13 },
+        outputRange: { from: 11, to: 13 },
       },
     ]);
   });
