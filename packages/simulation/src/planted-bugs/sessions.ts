@@ -113,7 +113,7 @@ export const sessionBugs: readonly PlantedBug[] = [
       {
         file: 'packages/replica/src/time/cluster-clock.ts',
         find: '  nowMs(): number {\n',
-        replace: '  nowMs(): number {\n    if (this.#isAnchored) return Math.floor(this.#clock.wallMs());\n',
+        replace: '  nowMs(): number {\n    if (this.#term !== 0) return Math.floor(this.#clock.wallMs());\n',
       },
     ],
     // The client table asserts that time does not go back.
