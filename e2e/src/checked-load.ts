@@ -41,9 +41,9 @@ interface LoadCounts {
 }
 
 /**
- * Writers and readers whose every answer can be judged: a session has one writer, so at every moment it is known what a
- * read may say. Neither something older than what was acknowledged or read before it began (a lost write, a stale
- * read, a deleted session that is back), nor what was never written.
+ * A load that checks every response. Each session has one writer, so the values that a read may return are known.
+ * A read must not return a value that was never written, or one older than a value acknowledged or read before it
+ * began (a lost write, a stale read, or a deleted session that has returned).
  */
 export class CheckedLoad implements AsyncDisposable {
   /** What was wrong, a line each. */
@@ -181,7 +181,7 @@ export class CheckedLoad implements AsyncDisposable {
     }
   }
 
-  /** False: there was no answer. */
+  /** Returns false if there was no response. */
   async #read(client: Client, owned: Owned): Promise<boolean> {
     const { least } = owned;
     let data: unknown;
@@ -201,7 +201,7 @@ export class CheckedLoad implements AsyncDisposable {
   }
 }
 
-/** The write that an answer shows, the oldest of those that it may be; undefined when it is none that it may show. */
+/** The oldest permitted write that matches a response, or undefined if none does. */
 function shownBy({ id, sent, refused }: Owned, data: unknown, least: number): number | undefined {
   const text = JSON.stringify(data);
   for (let serial = least; serial <= sent; serial += 1) {

@@ -87,7 +87,7 @@ describe('a node process whose disk fills up', function () {
     });
     await writer.acknowledge(50);
     await mount.free();
-    await until('it has room', async () => (await statusOf(second)).nodes[0]?.disk === 'ok');
+    await until('it has free space', async () => (await statusOf(second)).nodes[0]?.disk === 'ok');
     await writer.acknowledge(20);
     await writer.stop();
     assert.deepEqual(await missingSessions(first.address, writer.ids), []);

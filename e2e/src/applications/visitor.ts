@@ -8,7 +8,7 @@ const servedWithinMs = 60_000;
 export class Findings {
   /** Broken promises, such as `logged out`. */
   readonly faults: string[] = [];
-  /** Requests without an answer, or with an error. */
+  /** Requests without a response, or with an error. */
   readonly failures: string[] = [];
   served = 0;
   logouts = 0;

@@ -61,7 +61,7 @@ export const fullDisk: Fault = {
     }
     await load.acknowledge(100);
     await mount.free();
-    await until('it has room', async () => (await disk()) === 'ok');
+    await until('it has free space', async () => (await disk()) === 'ok');
     const how = isKilled ? 'full, killed and started there, then freed' : 'full, then freed';
     // In the middle of a batch the engine may run out of space.
     return /the node will restart automatically/.test(victim.stderr) ? `${how}; it began anew by itself` : how;

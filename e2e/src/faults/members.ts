@@ -31,7 +31,7 @@ export async function holdTheSame(witness: NodeProcess, count: number): Promise<
   return equal && nodes.length === count && nodes.every(({ shardHashes }) => shardHashes !== null);
 }
 
-/** Undefined when there is no answer. */
+/** Undefined when there is no response. */
 async function tryQuery<T>({ address }: NodeProcess, query: (client: Client) => Promise<T>): Promise<T | undefined> {
   await using client = new Client({ nodes: [address], timeoutMs: TIMEOUT_MS });
   // Awaited here: the client is closed when this returns.

@@ -1,4 +1,4 @@
-/** Three nodes under load, one of which after the other is hurt, while every answer is judged. */
+/** Injects faults into three nodes under load, one node at a time, and checks every response. */
 import assert from 'node:assert/strict';
 import { Random } from '../../../test-kit/src/random.ts';
 import { sleep, until } from '../../../test-kit/src/waiting.ts';

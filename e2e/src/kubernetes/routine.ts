@@ -8,7 +8,7 @@ import { isReady, type Workspace } from './workspace.ts';
 
 /** Long enough for a rollout that did not wait to evict a second pod. */
 const DOWN_MS = 15_000;
-/** After this long without an answer, the rollout regards every unready pod as down. */
+/** After this long without a response, the rollout regards every unready pod as down. */
 const SILENCE_MS = 30_000;
 const tags = [...SPARE_TAGS];
 

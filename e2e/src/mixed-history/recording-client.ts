@@ -4,7 +4,7 @@ import type { Increment } from './counting.ts';
 import { countedField, type Endpoint, type KeyRequest, Unanswered } from './endpoint.ts';
 
 const PAUSE_MS = 4;
-/** After no answer: who asks a dead node all the time adds nothing. */
+/** The pause after a request without a response. More requests to a dead node add nothing to the history. */
 const PAUSE_UNANSWERED_MS = 50;
 const NANOSECONDS_PER_MS = 1_000_000;
 
@@ -53,7 +53,7 @@ export class RecordingClient {
     return { type: choice < 0.85 ? 'store' : 'create', key, value: `${this.#number}.${this.#written}` };
   }
 
-  /** False: there was no answer. */
+  /** Returns false if there was no response. */
   async #execute(request: KeyRequest): Promise<boolean> {
     const callNs = nowNs();
     let status: Operation['status'] = 'ok';

@@ -22,7 +22,7 @@ describe('cached responses', () => {
   afterEach(closeAll);
 
   const lastLowest = () => node.got.at(-1)?.wire.lowestUnanswered;
-  /** Sequence 2, whose answer nobody knows. */
+  /** Sequence 2, whose outcome is unknown. */
   async function giveUp(write: Promise<unknown>): Promise<void> {
     await assert.rejects(write, (error) => error instanceof RequestError && error.failure.code === 'OUTCOME_UNKNOWN');
   }
@@ -73,7 +73,7 @@ describe('cached responses', () => {
   it('of abandoned takes are released when the cluster reports a full cache', async () => {
     node.decide = () => 'silence';
     await giveUp(client.take('unknown', { timeoutMs: 60 }));
-    // Full for as long as it must keep the answer to the take.
+    // The node is full while it must cache the response to the take.
     node.decide = ({ wire }) =>
       wire.lowestUnanswered <= 2 ? { code: 'OVERLOADED', problem: 'full' } : { answer: metadata };
     assert.deepEqual(await client.store('b', 1), metadata);

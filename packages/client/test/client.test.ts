@@ -107,7 +107,7 @@ describe('a client', () => {
     assert.equal(node.got.at(-1)?.wire.sequence, 0);
   });
 
-  it('sends a write on a session only after the one before has its answer', async () => {
+  it('sends a write on a session only after the previous write has its response', async () => {
     const node = await startNode();
     node.decide = () => 'silence';
     const client = clientOf([node]);
@@ -182,7 +182,7 @@ describe('a client', () => {
     const id = await unknownId(client.store('b', 1, { timeoutMs: 60 }));
     node.decide = () => ({ answer: metadata });
     await client.store('c', 1);
-    // The cluster keeps the answer of the one that was given up, so that it can be asked for.
+    // The cluster caches the response to the abandoned write, so that the client can still query it.
     assert.equal(node.got.at(-1)?.wire.lowestUnanswered, 2);
     await client.store('b', 1, { requestId: id });
     const repeated = node.got.at(-1) ?? assert.fail();

@@ -32,7 +32,7 @@ describe('reads after unawaited writes', () => {
     assert.deepEqual(reads().slice(2).sort(), ['deleted', 'in-txn', 'new', 'old', 'stored']);
   });
 
-  it('a read behind a write that gets no answer goes on when that is given up', async () => {
+  it('a read behind a write without a response proceeds when the write is abandoned', async () => {
     const node = await startNode();
     const client = clientOf([node]);
     await client.count();

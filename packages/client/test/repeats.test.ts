@@ -17,7 +17,7 @@ describe('a repeated write', () => {
   });
   afterEach(closeAll);
 
-  /** The id of a write that got no answer. */
+  /** The id of a write that got no response. */
   async function unanswered(id: string): Promise<string> {
     const { decide } = node;
     node.decide = () => 'silence';

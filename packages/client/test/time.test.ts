@@ -43,7 +43,7 @@ describe('deadlines under fake timers and a blocked event loop', () => {
     assert.equal(await clientOf([node]).count(), 1);
   });
 
-  it('an answer that came while the process was busy is taken, although the deadline has passed', async () => {
+  it('accepts a response that arrived while the process was busy, although the deadline has passed', async () => {
     const node = await startNode();
     const client = clientOf([node, '127.0.0.1:1']);
     await client.count();

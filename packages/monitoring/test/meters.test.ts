@@ -30,7 +30,7 @@ describe('the meters of a node', () => {
     assert.equal(requests.writes.count, 1);
   });
 
-  it('count as done what has an answer, though it be no, and not what the cluster could not do', () => {
+  it('count a negative response as done, but not a request that the cluster failed to serve', () => {
     const { requests } = meters;
     requests.count(operationCodes.get, undefined, 1);
     requests.count(operationCodes.get, 'NOT_FOUND', 1);

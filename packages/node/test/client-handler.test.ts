@@ -205,14 +205,14 @@ describe('client handler', () => {
     assert.deepEqual(client.replies.map(code), ['OVERLOADED', 'OVERLOADED', 'OVERLOADED', 'OVERLOADED']);
     sink.submitted[0]?.target.fail(0, { code: 'NOT_FOUND', id: 'x' });
     await client.send(get(9_000));
-    assert.equal(sink.submitted.length, 4_097, 'an answered request makes room');
+    assert.equal(sink.submitted.length, 4_097, 'a response frees capacity');
   });
 
   it('refuses more than 16 MiB of open requests of one client', async () => {
     serve();
     const client = await connect();
     for (let i = 1; i <= 17; i++) await client.send(store(i, { data: bytes(1_048_576) }));
-    assert.equal(sink.submitted.length, 1, 'the others wait for room in the window');
+    assert.equal(sink.submitted.length, 1, 'the others wait for capacity in the window');
     assert.equal(handler.openRequests, 15);
     assert.deepEqual(client.replies.map(code), ['OVERLOADED', 'OVERLOADED']);
   });

@@ -94,7 +94,7 @@ describe('a node whose engine fails', () => {
     await new Promise((resolve) => setTimeout(resolve, 2_500));
     const page = await scrape(node.http);
     assert.equal(numberIn(page, 'holdfast_serving'), 0);
-    assert.equal(numberIn(page, 'holdfast_has_leader'), Number.NaN, 'its last life still counts');
+    assert.equal(numberIn(page, 'holdfast_has_leader'), Number.NaN, 'its last incarnation still counts');
     disk.isFull = false;
     await begun;
     assert.equal((await client.get('s'))?.data, 1);

@@ -1,4 +1,4 @@
-/** A client whose kept answers reach the limits of the cluster, with real nodes. */
+/** A client whose cached responses reach the limits of the cluster, with real nodes. */
 import assert from 'node:assert/strict';
 import { limits } from '@holdfast/protocol';
 import { useLocalCluster } from '../../../test-kit/src/local-cluster.ts';

@@ -298,8 +298,8 @@ describe('peer connections', () => {
       ['a peer of another cluster', 'peer-2', { clusterId: 'other' }, 'WRONG_CLUSTER'],
       ['a peer of another recovery epoch', 'peer-2', { epoch: 1 }, 'WRONG_EPOCH'],
       ['a peer that wants another node', 'peer-2', { to: 3 }, 'WRONG_NODE'],
-      ['a stranger with the id of a member', 'peer-x', {}, 'NOT_A_MEMBER'],
-      ['a stranger with an unknown id', 'peer-x', { from: 8 }, 'NOT_A_MEMBER'],
+      ['a non-member with the id of a member', 'peer-x', {}, 'NOT_A_MEMBER'],
+      ['a non-member with an unknown id', 'peer-x', { from: 8 }, 'NOT_A_MEMBER'],
       ['a member with the id of another', 'peer-2', { from: 1 }, 'NOT_A_MEMBER'],
       ['a removed id', 'peer-5', { from: 5 }, 'REMOVED'],
     ] as const) {

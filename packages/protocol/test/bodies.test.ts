@@ -198,7 +198,7 @@ describe('bodies', () => {
     },
   };
   for (const [operation, response] of Object.entries(responses)) {
-    it(`give the answer to ${operation} back as it was`, () => {
+    it(`round-trip the response to ${operation}`, () => {
       const body = encodeResponse(operation as Operation, response as never);
       assert.deepEqual(plain(decodeResponse(operation as Operation, body)), plain(response));
     });

@@ -67,7 +67,7 @@ describe('the bytes of the first release are those of this one', () => {
     }
   });
 
-  it('for every answer', () => {
+  it('for every response', () => {
     for (const [operation, response, bytes] of encoded.answers) {
       check(
         response,

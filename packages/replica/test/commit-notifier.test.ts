@@ -48,7 +48,7 @@ describe('news of a commit', () => {
     assert.deepEqual(notes.filter([note(2, 7)]), []);
   });
 
-  it('goes with the answer to a read of that peer, before it', () => {
+  it('goes with the response to a read of that peer, before it', () => {
     notes.filter([note(2, 4)]);
     const leaving = notes.filter([createMessage('MsgReadIndexResp', 2, { from: 1, index: 4 })]);
     assert.deepEqual(

@@ -46,7 +46,7 @@ describe('the space on the disk', () => {
       },
       owedBytes: () => owedBytes,
       report: () => {},
-      onLow: () => polls.push('makes room'),
+      onLow: () => polls.push('frees space'),
       onPoll: () => polls.push(space.diskState),
     });
     space.start();
@@ -70,9 +70,9 @@ describe('the space on the disk', () => {
 
   it('is low below the reserve, and enough again only well above it', async () => {
     assert.equal(await stateWith(RESERVE_BYTES), 'ok');
-    assert.ok(!polls.includes('makes room'));
+    assert.ok(!polls.includes('frees space'));
     assert.equal(await stateWith(RESERVE_BYTES - 1), 'low');
-    assert.ok(polls.includes('makes room'));
+    assert.ok(polls.includes('frees space'));
     assert.equal(await stateWith(RESERVE_BYTES * 1.25 - 1), 'low');
     assert.equal(await stateWith(RESERVE_BYTES * 1.25), 'ok');
   });

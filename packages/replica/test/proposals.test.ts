@@ -282,7 +282,7 @@ describe('proposals', () => {
     });
   });
 
-  it('of which nothing was written by their answer are not written later with their batch', () => {
+  it('that were reported as not written are not written later with their batch', () => {
     outcome = 'no-leader';
     submit(1, { timeoutMs: 100 });
     submit(2, { timeoutMs: 5_000 });

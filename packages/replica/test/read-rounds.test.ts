@@ -135,7 +135,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     assert.equal(requested.length, 2);
   });
 
-  it('take no answer to an id that was given up, or was never theirs (etcd#20418)', () => {
+  it('ignore a response to an abandoned or unknown id (etcd#20418)', () => {
     submit(1);
     rounds.flush();
     rounds.onLeader();
@@ -149,7 +149,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     assert.deepEqual(numbers(), [1]);
   });
 
-  it('are asked again under a new id after a second without an answer (etcd#12762)', () => {
+  it('are resent under a new id after a second without a response (etcd#12762)', () => {
     submit(1);
     rounds.flush();
     nowMs = 999;
@@ -232,7 +232,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     assert.deepEqual(served, [{ number: 1, nowMs: 7 }]);
   });
 
-  it('tell why there was no answer in time', () => {
+  it('report why there was no response in time', () => {
     submit(1, 100);
     rounds.flush();
     submit(2, 100);

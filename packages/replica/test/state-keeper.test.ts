@@ -314,7 +314,7 @@ describe('the state keeper', () => {
     await fill(8 * MEBIBYTE);
     assert.ok((await trimmed()) <= held);
     keeper.freeSpace();
-    assert.ok((await trimmed()) > held, 'without room');
+    assert.ok((await trimmed()) > held, 'without free space');
   });
 
   it('notes no checkpoint before the beginning of a log that a snapshot has replaced meanwhile', async () => {

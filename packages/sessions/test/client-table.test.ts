@@ -101,7 +101,7 @@ const request = fc.record({
     { weight: 2, arbitrary: fc.integer({ min: -40, max: 10 }) },
     { weight: 1, arbitrary: fc.constantFrom(900, 1_024, 5_000) },
   ),
-  /** Sequences up to the lowest that has no answer. */
+  /** Sequences up to the lowest that has no response. */
   unanswered: fc.oneof(fc.integer({ min: -1, max: 70 }), fc.constant(1_023)),
   reply,
 });

@@ -147,7 +147,7 @@ describe('exactly once (Raft thesis §6.3)', () => {
       node.apply(1_000, { command: txn, identity: identity(sequence, { lowestUnanswered: 1 }) });
     const taken = [2, 3, 4, 5, 6, 1].map((sequence) => send(sequence).ok);
     assert.deepEqual(taken, [true, true, true, true, false, true]);
-    assert.equal(send(6).ok, false, 'it makes room only for itself');
+    assert.equal(send(6).ok, false, 'it frees space only for itself');
   });
 
   it('a client with as many and as large replies as may be kept fits into a snapshot', async () => {

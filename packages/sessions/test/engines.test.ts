@@ -45,7 +45,7 @@ describe('the machine on real engines', () => {
   const engines: Engine[] = [];
   const keyring = new Keyring([new MasterKey(new Uint8Array(32).fill(1))]);
   const open = async (backend: string, name: string) => {
-    const encryption = backend === 'disk' && name.startsWith('sealed') ? { keyring } : undefined;
+    const encryption = backend === 'disk' && name.startsWith('encrypted') ? { keyring } : undefined;
     const engine = await openEngine({ backend, directory: join(directory, name), sealing: encryption });
     engines.push(engine);
     return engine;
@@ -54,7 +54,7 @@ describe('the machine on real engines', () => {
   it('memory, disk and encrypted disk agree on contents, list order and expired sessions', async () => {
     const log = someLog();
     const found = [];
-    for (const name of ['memory', 'disk', 'sealed disk']) {
+    for (const name of ['memory', 'disk', 'encrypted disk']) {
       const engine = await open(name === 'memory' ? name : 'disk', name);
       const machine = await SessionMachine.open(engine, { ...options, memoryBytes: 20_000 });
       for (const [i, entry] of log.entries.entries()) {
@@ -84,7 +84,7 @@ describe('the machine on real engines', () => {
     assert.ok((found[0]?.due.length ?? 0) > 50);
   });
 
-  for (const name of ['one', 'sealed one'])
+  for (const name of ['one', 'encrypted one'])
     it(`a disk that was closed goes on where it was flushed, and feeds a memory node (${name})`, async () => {
       const log = someLog();
       const first = await open('disk', name);

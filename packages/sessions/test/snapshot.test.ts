@@ -100,7 +100,7 @@ describe('snapshot', () => {
         await refused(bytes, `byte ${at} flipped`);
       }
     }
-    await refused(Buffer.concat([whole, Buffer.from([5, 0, 0, 0, 0])]), 'something after the seal');
+    await refused(Buffer.concat([whole, Buffer.from([5, 0, 0, 0, 0])]), 'something after the trailer');
   });
 
   it('of a newer machine asks for an upgrade', async () => {

@@ -60,7 +60,7 @@ const isDamage = (error: unknown) => error instanceof StorageError && error.code
 
 for (const [title, keyring] of [
   ['a backup', undefined],
-  ['a sealed backup', new Keyring([key])],
+  ['an encrypted backup', new Keyring([key])],
 ] as const) {
   describe(title, () => {
     it('returns its parts as they were written', async () => {

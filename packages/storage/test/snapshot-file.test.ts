@@ -37,7 +37,7 @@ async function chunksOf(files: SnapshotFiles, of = meta): Promise<Uint8Array[]> 
 for (const [title, envelope] of [
   ['snapshot files', undefined],
   ['compressed snapshot files', { ...encrypted(), keyring: undefined }],
-  ['sealed snapshot files', encrypted(old)],
+  ['encrypted snapshot files', encrypted(old)],
 ] as const) {
   describe(title, () => {
     const open = (disk: Disk, clusterId = 'c1') => SnapshotFiles.open(disk, directory, clusterId, envelope);

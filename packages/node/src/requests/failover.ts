@@ -140,7 +140,7 @@ export class Failover implements FailoverSink {
   }
 }
 
-/** Whether every member gives the same answer. Status, statistics and backups belong to one node. */
+/** Whether every member gives the same response. Status, statistics and backups belong to one node. */
 function isReplicated({ type }: Query): boolean {
   const definition = definitionOf(type);
   return definition.kind === 'query' && (definition.isQuick === true || definition.access === 'read');

@@ -68,7 +68,7 @@ export const readBugs: readonly PlantedBug[] = [
   {
     name: 'lease-like stale read',
     source: 'etcd#6005, tikv#964, nebula#2723',
-    breaks: 'a leader answers at once while it has heard a majority since its last look, by its own clock',
+    breaks: 'a leader answers at once while it has heard a majority since its last check, by its own clock',
     patches: [
       {
         file: 'packages/raft/src/read-index.ts',
