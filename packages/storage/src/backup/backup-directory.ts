@@ -18,7 +18,7 @@ export interface BackupPorts {
   /** Encrypts new parts of the backup, and decrypts existing ones. */
   readonly keyring: Keyring | undefined;
   readonly randomBytes: (count: number) => Uint8Array;
-  /** The default uses other threads, which the simulator cannot schedule. */
+  /** The default compresses on other threads. The simulator cannot schedule those, so it must override this. */
   readonly compression?: Compression;
 }
 
@@ -85,7 +85,7 @@ export class BackupDirectory {
     return this.#parts;
   }
 
-  /** The other files found by `open`, except unfinished files that a new part has since replaced. */
+  /** The files that `open` found to belong to no complete part, minus those that a new part has since overwritten. */
   get remaining(): RemainingFiles {
     return this.#remaining;
   }
@@ -123,7 +123,7 @@ export class BackupDirectory {
     try {
       yield* readSnapshot(disk, file, clusterId, envelope, (bytes) => hash.update(bytes));
     } catch (error) {
-      // If the file does not match its manifest, that is the cause to report.
+      // If the file's size or hash differs from its manifest, throw that error instead, because it is the root cause.
       await this.checkBytes(part);
       const isDamage = error instanceof StorageError && /^(SNAPSHOT_|WRONG_CLUSTER|NOT_SEALED)/.test(error.code);
       throw isDamage ? damaged(file, error.message) : error;

@@ -23,7 +23,7 @@ export interface BackupPart {
   /** Restoring through this part recovers every change up to this revision, as of `logTimeMs`. */
   readonly revision: number;
   readonly logTimeMs: number;
-  /** The members' wall clock time minus log time. Absent if it is 0. */
+  /** The cluster's wall clock time minus `logTimeMs`. Absent if the difference is 0. */
   readonly wallOffsetMs?: number;
   /** The last log entry included. The next part begins after it. */
   readonly index: number;
@@ -36,7 +36,7 @@ export interface BackupPart {
   /** The size of the data file. `sha256` is its hash in hexadecimal. */
   readonly bytes: number;
   readonly sha256: string;
-  /** The encryption key, or null if the part is not encrypted. */
+  /** The ID of the encryption key, or null if the part is not encrypted. */
   readonly keyId: string | null;
   /** The hexadecimal salt for the manifest's authentication tag, or null without a key. */
   readonly salt: string | null;
@@ -143,8 +143,8 @@ function parse(json: string): BackupPart | undefined {
 }
 
 /**
- * When a part ends, by the members' wall clocks.
- * @param last the chain's last part. Clock steps are usually corrections, so its offset is the most accurate.
+ * The wall clock time up to which `part` contains the cluster's changes.
+ * @param last the backup's newest part. Its clock offset is used, because a clock change is usually a correction.
  */
 export function wallTimeOf(part: BackupPart, last: BackupPart = part): number {
   return part.logTimeMs + (last.wallOffsetMs ?? 0);

@@ -84,7 +84,7 @@ export class ByteReader {
     this.#at += 1;
     return value;
   }
-  /** A view, not a copy. */
+  /** Reads length-prefixed bytes. Returns a view, not a copy. */
   block(): Uint8Array {
     const length = this.uint32();
     if (this.#at + length > this.#bytes.length) throw new RangeError('a block extends past the end of its buffer');

@@ -6,13 +6,13 @@ import type { InitialMember } from './node-record.ts';
 const FILE = 'founding.json';
 const START_OVER_HINT = 'empty the data directory and restart the node to bootstrap again';
 
-/** A promise to bootstrap this cluster with exactly these initial members. */
+/** A node's durable commitment to bootstrap this cluster with exactly these initial members. */
 export interface Agreement {
   /** Chosen at random by the proposing node. */
   readonly clusterId: string;
   readonly shards: number;
   readonly founders: readonly InitialMember[];
-  /** This node has withdrawn its promise, and waits until no other node holds the agreement. */
+  /** This node has backed out. It enters no new agreement until it knows that no peer still supports this one. */
   readonly isWithdrawn: boolean;
 }
 

@@ -1,10 +1,10 @@
-/** `copy.json` marks a data directory as the copy of one that another process uses. */
+/** `copy.json` marks a data directory that was found to be a copy of another running node's directory. */
 import type { Disk } from '../disk/disk.ts';
 import { readJsonFile, replaceJsonFile } from './json-file.ts';
 
 export const COPY_MARKER_FILE = 'copy.json';
 
-/** The address at which the original was running; undefined without a marker. @throws {StorageError} `DIRECTORY_UNUSABLE` */
+/** The original node's address, or undefined if this directory is not marked. @throws {StorageError} `DIRECTORY_UNUSABLE` */
 export async function readCopyMarker(disk: Disk, directory: string): Promise<string | undefined> {
   const hint = 'this directory was marked as a copy: start the node with an empty one';
   const marker = await readJsonFile(disk, directory, COPY_MARKER_FILE, hint);

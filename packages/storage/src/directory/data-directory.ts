@@ -29,8 +29,8 @@ export class DataDirectory {
   }
 
   /**
-   * Creates the directory if needed, and locks it before any other access. On a full disk, the ballast file is removed
-   * to free space for the lock.
+   * Creates the directory if needed, and locks it before any other access. On a full disk, the ballast (a file that
+   * only reserves space) is removed so that the lock can be created.
    * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `NO_SPACE`
    */
   static async open(path: string): Promise<DataDirectory> {
@@ -46,7 +46,8 @@ export class DataDirectory {
     }
     const disk = new NodeDisk();
     const lock = await acquireLock(path).catch(async (error: unknown) => {
-      // Removing the ballast is safe: if another process held the lock, the error would be `DIRECTORY_LOCKED`.
+      // On a full disk, delete the file that reserves space, and retry. No other process is using that file: if one
+      // held the lock, the error would be `DIRECTORY_LOCKED`.
       if (!(error instanceof StorageError) || error.code !== 'NO_SPACE') throw error;
       await freeSpaceForStartup(disk, path);
       return acquireLock(path);
@@ -122,7 +123,7 @@ export class DataDirectory {
   }
 
   /**
-   * Returns the directory's nonce. The first call stores it, so that an interrupted join is retried under the same
+   * Returns the directory's random ID. The first call stores it, so that an interrupted join is retried under the same
    * identity.
    * @throws {StorageError} `DIRECTORY_UNUSABLE`, `NO_SPACE`, `IO`
    */
@@ -195,8 +196,8 @@ async function readIfExists(disk: Disk, file: string): Promise<Buffer | undefine
 }
 
 /**
- * Only a file's owner may change its mode, and some file systems have no modes. A volume that is shared through its group,
- * as with `fsGroup` in Kubernetes, therefore stays as it is.
+ * Tries to make the file private. That fails if another user owns it, as with `fsGroup` in Kubernetes, or if the file
+ * system has no modes. A failure is logged only if all users can access the file.
  */
 async function restrictToOwner(file: string, log: Logger | undefined): Promise<void> {
   const stats = await stat(file);

@@ -6,9 +6,9 @@ import { decodeHolder, type LockHolder } from './lock-holder.ts';
 import { LOCK_FILE, lockBySystem } from './system-lock.ts';
 
 const LOCK_DIRECTORY = 'lock';
-/** Excludes other threads of this process. Only its holder tries the lock between processes. */
+/** The lock that excludes other threads of this process. It must be acquired before `BETWEEN_PROCESSES`. */
 const IN_PROCESS = 'in-process';
-/** Excludes other processes. A process that tried to take it twice would lose it: see `lockBySystem`. */
+/** The lock that excludes other processes. A second attempt by its holder would release it: see `lockBySystem`. */
 const BETWEEN_PROCESSES = 'between-processes';
 const HOLDER_FILE = 'holder';
 const NOTE = 'do not remove this directory: the lock is released automatically';
@@ -42,7 +42,7 @@ const held = new Set<HeldLock>();
  * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `NO_SPACE`
  */
 export async function acquireLock(directory: string): Promise<DirectoryLock> {
-  // The process tracks its locks by path, so the path must be canonical.
+  // LevelDB tracks this process's locks by path, so the path must be canonical.
   const path = join(await realpath(directory), LOCK_DIRECTORY);
   const inner = await lockBySystem(join(path, IN_PROCESS));
   if (inner === undefined) throw await lockedError(directory, path);
@@ -106,7 +106,7 @@ class HeldDirectory implements DirectoryLock {
   }
 
   async release(): Promise<void> {
-    // Keep the holder file if the lock now belongs to another process.
+    // Remove the file that names the lock's holder, unless the lock was replaced and may belong to another process.
     await this.check().then(
       () => rm(join(this.#path, HOLDER_FILE), { force: true }).catch(() => {}),
       () => {},

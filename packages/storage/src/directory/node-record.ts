@@ -28,11 +28,11 @@ export interface NodeRecord {
   readonly clusterId: string;
   /** Raised by every recovery from a lost quorum. Default 0. */
   readonly epoch?: number;
-  /** Set on the survivor of a recovery. */
+  /** Set on the node from whose data `holdfast recover` rebuilt the cluster. `retired` lists the other former members. */
   readonly recovery?: {
     readonly fromEpoch: number;
     readonly retired: readonly KnownMember[];
-    /** The address of a retired member that was recovered too. While it is set, this node does not start. */
+    /** The address of a former member that was also recovered. To avoid a split brain, this node then refuses to start. */
     readonly rival?: string;
   };
   readonly nodeId: number;
@@ -46,18 +46,21 @@ export interface NodeRecord {
   readonly advertise: string | null;
   /** Raised at every start. */
   readonly bootCounter: number;
-  /** `bootCounter` of the last start that ruled out running members older than 0.6.0. Earlier releases do not raise it. */
+  /**
+   * The `bootCounter` of the last start that checked that no running peer is older than 0.6.0. Older releases do not
+   * update this field, so if it differs from `bootCounter`, the check is repeated.
+   */
   readonly peersCheckedBoot?: number;
-  /** False until the log has been created. After that, a missing log must not be recreated. */
+  /** False until the Raft log has been created. After that, a missing log means data loss, and must not be recreated. */
   readonly hasLog: boolean;
   /** The last known members, as of log index `configurationIndex`. The node contacts them if its data is lost. */
   readonly members: readonly KnownMember[];
   readonly configurationIndex: number;
   /** Other addresses at which members were found, newest last. They may become valid again. */
   readonly addresses?: readonly string[];
-  /** The node has run with the cluster's token. Restarted without it, the node would serve only its own machine. */
+  /** The node has run with the root secret. A restart without it logs a warning that only local connections work. */
   readonly hasToken?: boolean;
-  /** The initial members, including this node. Kept only until the log, which begins with them, has been created. */
+  /** The initial members, including this node. Stored here only until the Raft log has been created with them. */
   readonly founders?: readonly InitialMember[];
 }
 

@@ -1,7 +1,7 @@
 /**
- * Replaces a survivor's data by that of the recovered cluster, atomically.
+ * After a lost quorum, atomically replaces a surviving node's data with that of the recovered cluster.
  *
- * 1. The new data is built in `recovery.new`. A crash leaves the old node.
+ * 1. The new data is built in `recovery.new`. A crash leaves the old data in use.
  * 2. `recovery.json` is written. From here on, whoever opens the directory completes the recovery.
  * 3. The old data moves to `before-recovery-EPOCH`, and `recovery.json` records that.
  * 4. The new data moves in, `node.json` is replaced, and `recovery.json` is removed.
@@ -26,7 +26,7 @@ const data = [
   COPY_MARKER_FILE,
 ];
 
-/** Where the new data is built, and where the survivor's log is replayed. */
+/** A recovery's work directories: the new data is built in `staging`, and the old log is replayed in `replay`. */
 export function recoveryWorkPaths(directory: string): { readonly staging: string; readonly replay: string } {
   return { staging: `${directory}/recovery.new`, replay: `${directory}/recovery.replay` };
 }
@@ -45,8 +45,9 @@ export async function commitRecovery(disk: Disk, directory: string, record: Node
 }
 
 /**
- * Completes a committed recovery, and removes the work files of any other. Call it before reading the directory.
- * @returns whether there was one to complete
+ * Completes a recovery that has written `recovery.json`, and removes leftover work directories. Call it before reading
+ * the data directory.
+ * @returns whether a recovery was completed
  * @throws {StorageError}
  */
 export async function settleRecovery(disk: Disk, directory: string): Promise<boolean> {

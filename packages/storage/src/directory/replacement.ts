@@ -29,13 +29,16 @@ const data = [
 ] as const;
 
 export interface Replacement {
-  /** `damaged` is detected locally at each start. `rolled-back` is known only because peers have reported it. */
+  /**
+   * `damaged`: the files fail the checks at startup. `rolled-back`: peers report that the node lacks data that it
+   * acknowledged.
+   */
   readonly cause: 'damaged' | 'rolled-back';
   /** A description for operators. */
   readonly problem: string;
-  /** The new node's nonce. The cluster always grants the same ID for the same nonce. */
+  /** The random ID sent with the join request. A retry with the same nonce is granted the same node ID. */
   readonly nonce: string;
-  /** Directory inside the data directory that takes the old data. */
+  /** The name of the subdirectory to which the old data is moved. */
   readonly aside: string;
   /** The node's new identity, or null until the cluster has granted it. */
   readonly granted: NodeRecord | null;

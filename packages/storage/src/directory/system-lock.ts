@@ -41,7 +41,7 @@ export async function lockBySystem(directory: string): Promise<ClassicLevel | un
   }
 }
 
-/** Safe even if another process holds the lock: the lock file stays, and a holder never rereads the other files. */
+/** Resets a damaged lock database. This is safe while it is locked: `LOCK` stays, and the holder never rereads the rest. */
 async function emptyDatabase(directory: string): Promise<void> {
   for (const name of await readdir(directory)) {
     if (name !== LOCK_FILE) await rm(join(directory, name), { recursive: true, force: true });

@@ -10,7 +10,7 @@ const FILE = 'ballast';
 /** The space needed at startup, for the first log segment and the storage engine's recovery. */
 const START_BYTES = 8 * 1_048_576;
 
-/** Enough for the next file of the log, and for a start. */
+/** The space to reserve: enough to create one log segment and to start the node. */
 export function ballastSizeBytes(logSegmentBytes: number): number {
   return logSegmentBytes + START_BYTES;
 }
@@ -32,7 +32,7 @@ export class Ballast {
     return this.#isHeld;
   }
 
-  /** Allocates the file, unless an earlier run did. If that fails, it resolves with `isHeld` false. */
+  /** Allocates the file, unless it already has its full size. On failure, it resolves with `isHeld` false. */
   async hold(): Promise<void> {
     const path = `${this.#directory}/${FILE}`;
     try {

@@ -56,7 +56,7 @@ export class FreeSpace {
   async #queryBlockSize(directory: string, blocks: number, bsize: number): Promise<number> {
     const text = await this.#ports.df(directory).catch(() => '');
     const kibibytes = Number(/^.*\s(\d+)\s+\d+\s+-?\d+\s+\S+\s+\/.*$/m.exec(text)?.[1]);
-    // Both inputs are rounded, and a block size is a power of two.
+    // The quotient is inexact, so round it to a power of two, as every block size is.
     const size = 2 ** Math.round(Math.log2((kibibytes * 1_024) / blocks));
     return Number.isFinite(size) && size > 0 && size <= bsize ? size : bsize;
   }

@@ -20,7 +20,7 @@ export type DiskOperation =
 export interface MemoryDiskOptions {
   /** Called before every operation. A returned errno (`EIO`, `ENOSPC`) makes it fail with nothing done. */
   readonly fault?: (operation: DiskOperation, path: string) => string | undefined;
-  /** Called for every asynchronous operation; it takes as long as the promise. Default: it is done at once. */
+  /** Simulates latency: each asynchronous operation waits for the returned promise. Default: no delay. */
   readonly delay?: (operation: DiskOperation, path: string) => Promise<void> | undefined;
   /** Called before a file grows. True causes `ENOSPC`. Space that is already allocated stays writable. */
   readonly isFull?: (sizeBytes: number) => boolean;
@@ -49,7 +49,7 @@ export class MemoryDisk implements Disk {
   #directories = new Set<string>();
   #changes: DirectoryChange[] = [];
   readonly #options: MemoryDiskOptions;
-  /** Incremented at every crash, which invalidates the handles of earlier incarnations. */
+  /** Incremented at every simulated crash, which invalidates all handles opened before it. */
   #incarnation = 0;
 
   constructor(options: MemoryDiskOptions = {}) {
@@ -175,7 +175,7 @@ export class MemoryDisk implements Disk {
     return this.mount().syncDirectory(directory);
   }
 
-  /** Directory changes reach the journal in order, so each directory loses only its newest ones. */
+  /** Undoes each directory's newest unsynced changes, as a journaling file system may. `lostOf` chooses how many. */
   #revertChanges(lostOf: (directory: string, count: number) => number): void {
     const lost = new Map<string, number>();
     for (const { directory } of this.#changes) lost.set(directory, (lost.get(directory) ?? 0) + 1);
@@ -292,7 +292,7 @@ export class MemoryDisk implements Disk {
     if (incarnation !== this.#incarnation) return never();
     this.#fault(operation, path);
     await this.#options.delay?.(operation, path);
-    // Checked in the same turn as the effect: no crash may come between.
+    // The process may have crashed during the delay, so check again immediately before applying the effect.
     return incarnation === this.#incarnation ? effect() : never();
   }
 

@@ -66,7 +66,7 @@ export function beginSync(inode: Inode): { succeed: () => void; fail: () => void
     succeed: () => {
       // All earlier writes are durable now, including those of earlier syncs still in flight.
       const earlier = inode.syncing.splice(0, inode.syncing.indexOf(covered) + 1);
-      // A sector that a failed sync left undecided, and that was written again since, is decided now.
+      // A sector whose sync once failed is durable now if it was rewritten since, so a crash may no longer revert it.
       for (const undo of earlier) for (const sector of undo.keys()) forget(inode.undecided, sector);
       if (inode.size === sizeCovered) inode.undoSize = undefined;
       else if (inode.undoSize !== undefined) inode.undoSize = Math.min(sizeCovered, inode.size);
@@ -94,7 +94,8 @@ export function read(inode: Inode, target: Uint8Array, position: number): number
 export function truncate(inode: Inode, sizeBytes: number): void {
   inode.undoSize ??= inode.size;
   if (sizeBytes > inode.size) reserve(inode, sizeBytes);
-  // The bytes are remembered, since a crash may bring the old size back; growing again must show zeros.
+  // Zero the removed bytes, in case the file grows again. They are saved first, because a crash may undo the
+  // truncation.
   else zeroAfter(inode, sizeBytes);
   inode.size = sizeBytes;
 }

@@ -7,8 +7,8 @@ import { FreeSpace } from './free-space.ts';
 import { makeDirectories } from './make-directories.ts';
 
 /**
- * Writes up to this size are copied into one buffer: 8 µs instead of 19 µs for 130 parts of 300 B, and break-even at
- * three parts of 38 KiB. Larger ones are faster with `writev`.
+ * A write up to this size is copied into one buffer, which beats `writev`: 8 µs instead of 19 µs for 130 parts of 300
+ * B. They break even at three parts of 38 KiB, and larger writes are faster with `writev`.
  */
 const COPY_SIZE_BYTES_MAX = 65_536;
 /** The unit of preallocation, small enough not to delay a concurrent fsync of the log. */
@@ -20,7 +20,7 @@ const noDirectorySync = ['EPERM', 'EISDIR', 'EACCES', 'EINVAL'];
 const heldByOthers = ['EPERM', 'EACCES', 'EBUSY'];
 const renamePausesMs = [10, 20, 50, 100, 200, 500, 1_000];
 const DESCRIPTOR_PAUSE_MS = 50;
-/** After this long, a file that cannot be opened is treated as on a full disk. */
+/** How long to wait for a free file descriptor. After that the error is thrown, and callers treat it like a full disk. */
 const DESCRIPTOR_WAIT_MS = 60_000;
 
 /** Repeats a call while no descriptor is free, which an embedding application or another program can cause. */
@@ -78,7 +78,7 @@ export class NodeDisk implements Disk {
 
   async makeDirectory(directory: string): Promise<void> {
     await makeDirectories(directory);
-    // The directory's own entry must be as durable as its future contents.
+    // Sync the parent, or a power cut could lose the new directory along with the files synced inside it.
     await this.syncDirectory(join(directory, '..'));
   }
 

@@ -54,7 +54,7 @@ export async function filesOf(directory: string): Promise<{ path: string; sizeBy
   return files.sort((one, other) => (one.path < other.path ? -1 : 1));
 }
 
-/** Cuts each file that grew since `durable` was copied, to a length between then and now. */
+/** Simulates a power cut: randomly truncates the bytes that each file has gained since the copy in `durable` was made. */
 export async function tearGrownFiles(
   directory: string,
   durable: string | undefined,

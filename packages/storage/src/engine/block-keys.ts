@@ -1,4 +1,7 @@
-/** Keys that begin with `ff fe` hold blocks: immutable values under an ascending big-endian counter. */
+/**
+ * Keys that begin with `ff fe` hold data blocks, which are immutable. The key ends with an ascending, big-endian block
+ * number.
+ */
 export function isBlockKey(key: Uint8Array): boolean {
   return key[0] === 0xff && key[1] === 0xfe;
 }

@@ -5,9 +5,9 @@ import type { EnginePair, KeyPart, SecretParts } from './engine.ts';
 import type { KeyTable } from './key-table.ts';
 import type { RecordFormat } from './record-format.ts';
 
-/** The header before the ciphertext: u32 epoch, u64 record number. */
+/** The header before the ciphertext: u32 epoch (which selects the encryption key), u64 record number. */
 const HEAD_BYTES = 12;
-/** The length of the truncated HMAC that replaces a secret part of a key. */
+/** The length of the truncated HMAC that replaces a session ID or user name in a record's key. */
 const HIDDEN_BYTES = 16;
 /** The plaintext begins with the key's length, as a u16. */
 const KEY_LENGTH_BYTES = 2;
@@ -20,7 +20,7 @@ export class EncryptedRecords implements RecordFormat {
   readonly keyTable: KeyTable;
   readonly #secretParts: SecretParts;
   readonly #nameKey: KeyObject;
-  /** The number of the last record encrypted in this epoch, which is its nonce. */
+  /** Counts the records encrypted with the current key. The count serves as each record's nonce. */
   #number = 0;
   #epochNumber: number;
 
@@ -31,7 +31,10 @@ export class EncryptedRecords implements RecordFormat {
     this.#epochNumber = keyTable.current.number;
   }
 
-  /** Replaces each secret part with an HMAC of the key up to that part's end, so equal parts under other prefixes differ. */
+  /**
+   * Replaces each secret part of a key, such as a session ID, with an HMAC. The HMAC also covers the preceding bytes,
+   * so that the same secret looks different under different prefixes.
+   */
   storedKey(key: Uint8Array): Uint8Array {
     const parts = this.#secretParts(key);
     if (parts.length === 0) return key;

@@ -22,20 +22,20 @@ export async function finishDiscard(directory: string): Promise<void> {
 }
 
 /**
- * Durably renames a closed, unusable engine to `engine.damaged`. If that exists, it is kept, and this engine, its
- * incomplete replacement, is discarded.
+ * Durably renames a closed, unusable engine to `engine.damaged`. If `engine.damaged` already exists, `directory` holds
+ * only an unfinished rebuild, and is deleted instead.
  */
 export async function setEngineAside(directory: string): Promise<void> {
   if (isEngineAside(directory)) return discardEngine(directory);
   if (existsSync(directory)) await move(directory, asideName(directory));
 }
 
-/** Whether an engine was set aside, and its replacement is incomplete. */
+/** Whether `engine.damaged` exists, which means that the engine's rebuild is unfinished. */
 export function isEngineAside(directory: string): boolean {
   return existsSync(asideName(directory));
 }
 
-/** The engine that was set aside, if its replacement is incomplete. Otherwise `directory`. */
+/** The path of `engine.damaged` during an unfinished rebuild, and otherwise `directory`. */
 export function originalEnginePath(directory: string): string {
   return isEngineAside(directory) ? asideName(directory) : directory;
 }
@@ -47,7 +47,7 @@ export async function putEngineBack(directory: string): Promise<void> {
   await move(asideName(directory), directory);
 }
 
-/** Deletes the engine that was set aside. Call it once the replacement is complete. */
+/** Deletes `engine.damaged`. Call it once the engine has been rebuilt. */
 export async function dropEngineAside(directory: string): Promise<void> {
   await discard(directory, asideName(directory));
 }
@@ -70,7 +70,10 @@ function cannotRename(directory: string, path: string): Error {
   );
 }
 
-/** Replaces an engine by the staged one. Both must be closed, and the staged one durable. The first rename commits. */
+/**
+ * Replaces an engine with the one built at `stagedEnginePath`. Both must be closed, and the new one durable. Renaming
+ * the old engine is the commit point.
+ */
 export async function commitStagedEngine(directory: string): Promise<void> {
   const { current, replaced } = replacementPaths(directory);
   await new NodeDisk().syncDirectory(dirname(current));
@@ -79,9 +82,9 @@ export async function commitStagedEngine(directory: string): Promise<void> {
 }
 
 /**
- * Completes a committed replacement, or removes an uncommitted one.
- * @param hasState whether the engine in `directory` holds a state. Called if an older release created an engine between
- *   the two renames: if that release went on to serve, the staged engine is outdated.
+ * Finishes an engine replacement if the old engine has been renamed. Otherwise deletes the new (staged) engine.
+ * @param hasState whether the engine in `directory` holds data. After a crash in mid-replacement, an older release may
+ *   have created an engine there and served from it. The staged engine is then outdated.
  */
 export async function settleStagedEngine(directory: string, hasState: () => Promise<boolean>): Promise<void> {
   const { current, stem, staged, replaced } = replacementPaths(directory);
@@ -94,14 +97,17 @@ export async function settleStagedEngine(directory: string, hasState: () => Prom
   await discard(stem, replaced);
 }
 
-/** A symlinked engine is replaced on its target disk, under names that cannot be mistaken for an operator's copies. */
+/**
+ * The paths for replacing an engine. If `directory` is a symlink, they are beside its target, and include `.holdfast`
+ * so that they cannot collide with an operator's own copies.
+ */
 function replacementPaths(directory: string): Record<'current' | 'stem' | 'staged' | 'replaced', string> {
   const current = followLinks(resolve(directory));
   const stem = current === resolve(directory) ? current : `${current}.holdfast`;
   return { current, stem, staged: `${stem}.new`, replaced: `${stem}.old` };
 }
 
-/** Unlike `realpath`, it works while the target is missing, as between the two renames. */
+/** Resolves symlinks. Unlike `realpath`, it works if the target is missing, as it briefly is during a replacement. */
 function followLinks(path: string, hopsLeft = LINK_HOPS_MAX): string {
   if (hopsLeft === 0 || !lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) return path;
   return followLinks(resolve(realpathSync(dirname(path)), readlinkSync(path)), hopsLeft - 1);

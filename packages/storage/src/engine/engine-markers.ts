@@ -8,7 +8,7 @@ import { type LevelDatabase, views } from './level-port.ts';
  * gap. Losing only the last batches is harmless: the state records its applied index, and the Raft log has the rest.
  */
 
-/** Keys from here on belong to the engine itself. */
+/** Keys at or above this one are reserved for the engine's own bookkeeping. */
 export const reservedFrom = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
 /**
  * LevelDB has no flush call. But before it compacts a range, it writes its memtable to table files and syncs them, the
@@ -29,7 +29,10 @@ export interface MarkerState {
   readonly sequence: number;
 }
 
-/** A marker's key. The sequence is big-endian, so that markers sort numerically. */
+/**
+ * The key of the marker record that shows that batch `sequence` was written. Big-endian, so that markers sort
+ * numerically.
+ */
 export function markerKey(sequence: number): Uint8Array {
   const key = new Uint8Array(MARKER_PREFIX_BYTES + 8);
   key.set(markersFrom);
@@ -51,9 +54,9 @@ function sequenceOf(key: Uint8Array): number {
 }
 
 /**
- * Durably records that all batches up to `sequence` are durable, and removes earlier markers. The marker of `sequence`
- * stays: it is in the checkpoint's table files, while this record may be in LevelDB's log, so its absence reveals a
- * manifest that has lost those tables.
+ * Durably records that all batches up to `sequence` are durable, and deletes the markers of earlier batches. The marker
+ * of batch `sequence` is kept to detect data loss: if LevelDB loses the table files that hold it, this checkpoint
+ * record may survive in LevelDB's log, and `readMarkers` notices the missing marker.
  */
 export async function writeCheckpoint(database: LevelDatabase, from: number, sequence: number): Promise<void> {
   const value = new Uint8Array(12);
@@ -65,7 +68,10 @@ export async function writeCheckpoint(database: LevelDatabase, from: number, seq
   await batch.write({ sync: true });
 }
 
-/** Validates the markers. Returns undefined for an empty database, or a description of the damage. */
+/**
+ * Checks the per-batch marker records for gaps. Returns a string that describes any damage, or undefined for an empty
+ * database.
+ */
 export async function readMarkers(database: LevelDatabase): Promise<MarkerState | string | undefined> {
   let checkpoint: number | undefined;
   const sequences: number[] = [];

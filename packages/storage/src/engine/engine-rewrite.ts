@@ -39,7 +39,7 @@ export async function rewriteAll(ports: RewritePorts): Promise<void> {
   }
 }
 
-/** @returns the stored keys of the slice */
+/** Rewrites the next few records, starting after the key `after`. @returns their stored keys */
 async function rewriteSlice(ports: RewritePorts, after: Uint8Array | undefined): Promise<Uint8Array[]> {
   const iterator = ports.database.iterator({
     ...(after === undefined ? { gte: new Uint8Array(0) } : { gt: after }),

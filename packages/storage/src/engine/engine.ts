@@ -23,11 +23,11 @@ export interface Engine {
    * @returns an `ENGINE_DAMAGED` error to throw, which also resolves `failed`
    */
   reportDamage(problem: string, cause?: unknown): StorageError;
-  /** The bytes at `key`, or undefined. Synchronous: apply must not wait. */
+  /** The bytes at `key`, or undefined. Synchronous, because applying a log entry cannot await. */
   get(key: Uint8Array): Uint8Array | undefined;
   /**
-   * Batches are atomic and ordered, also across a crash. Blocks (see `isBlockKey`) have a weaker guarantee: they are
-   * written before, and deleted after, the other keys of their batch. A batch is held in memory, so keep it small.
+   * Batches are atomic and ordered, also across a crash. Keys that satisfy `isBlockKey` have a weaker guarantee: they
+   * are written before, and deleted after, the other keys of their batch. A batch is held in memory, so keep it small.
    */
   write(batch: Iterable<EngineWrite>): Promise<void>;
   /**
@@ -64,7 +64,10 @@ export type EngineWrite =
       readonly type: 'put';
       readonly key: Uint8Array;
       readonly value: Uint8Array;
-      /** Compared with the compression threshold, for a value that holds many records. Default: the value's size. */
+      /**
+       * If the value packs many records, their mean size, which is compared with the compression threshold. Default:
+       * `value.length`.
+       */
       readonly recordBytes?: number | undefined;
     }
   | { readonly type: 'del'; readonly key: Uint8Array };
@@ -81,7 +84,10 @@ export interface EngineSnapshot {
 }
 
 export interface EngineRange {
-  /** Neither bound may end inside a secret part (see `SecretParts`), or exactly at its end. */
+  /**
+   * Encryption hashes the secret parts of keys (`SecretParts`), so neither bound may end inside such a part, or at its
+   * end.
+   */
   readonly from: Uint8Array;
   readonly to: Uint8Array;
   /** Resumes after this key in the engine's order, usually the last key of the previous page. It need not exist. */

@@ -101,7 +101,7 @@ export class KeyTable {
     return this.#nameKey;
   }
 
-  /** The epoch of new records. */
+  /** The epoch whose key encrypts new records. */
   get current(): Epoch {
     return this.#current;
   }
@@ -115,7 +115,10 @@ export class KeyTable {
     return [...new Set(this.#stored.map(({ keyId }) => keyId))];
   }
 
-  /** Begins an epoch of the newest key, durably. When that fails, it is not known which epochs are stored. */
+  /**
+   * Durably starts a new epoch, with a key derived from the newest master key. After a failure, it may or may not be on
+   * disk.
+   */
   async renew(): Promise<void> {
     const begun = nextEpoch(this.#stored, this.#keyring);
     const epoch = this.#withCipher(begun);
@@ -136,7 +139,10 @@ export class KeyTable {
     return { number, keyId, cipher: this.#keyring.key(keyId, this.#directory).sealer(salt, 'engine') };
   }
 
-  /** Syncs the table, because a record that survived a crash without its epoch could never be decrypted. */
+  /**
+   * Writes the table with an fsync: a record that survived a crash could never be decrypted if its epoch's salt was
+   * lost.
+   */
   async #save(epochs: readonly StoredEpoch[]): Promise<void> {
     const batch = this.#database.batch();
     const keyTable = encodeKeyTable({ nameKey: this.#nameKey, epochs }, this.#keyring.newest);
@@ -159,7 +165,7 @@ function nextEpoch(epochs: readonly StoredEpoch[], keyring: Keyring): StoredEpoc
   return { number, keyId: keyring.newest.id, salt: new Uint8Array(randomBytes(SALT_BYTES)) };
 }
 
-/** Wraps the name key with a fresh salt each time, so that nonce 0 is never reused under one key. */
+/** Serializes the table. `nameKey` is always encrypted with nonce 0, so each call derives a new key from a fresh salt. */
 function encodeKeyTable({ nameKey, epochs }: Contents, key: MasterKey): Uint8Array {
   const salt = new Uint8Array(randomBytes(SALT_BYTES));
   const wrapped = Buffer.concat(key.sealer(salt, NAME_KEY_PURPOSE).seal(0, nothing, [nameKey]));

@@ -14,7 +14,7 @@ import { ValuePacker } from './value-packer.ts';
 
 /** Pairs per iterator call. The database returns fewer once it reaches `highWaterMarkBytes`. */
 const PAIRS_PER_READ = 1_000;
-/** A large batch is built over many event loop turns. An operation takes about 2 µs, or 20 µs with encryption. */
+/** Building a batch yields to the event loop after this many operations. Each takes about 2 µs, or 20 µs with encryption. */
 const OPERATIONS_PER_TURN = 1_024;
 const ENCRYPTED_OPERATIONS_PER_TURN = 96;
 /** Limits the value bytes that this thread encodes in one event loop turn. */
@@ -29,12 +29,15 @@ export class LevelEngine implements Engine {
   #database: LevelDatabase;
   #records: RecordFormat;
   readonly #packer: ValuePacker;
-  /** Whether batches write markers that reveal lost batches. An in-memory database needs none. */
+  /**
+   * Whether each batch writes a numbered marker record, so that a gap reveals a lost batch. False for an in-memory
+   * database.
+   */
   readonly #hasMarkers: boolean;
   /** The number of the last batch written. */
   #sequence = 0;
   #checkpoint = 0;
-  /** Set by `renewKey`: all records use this key epoch or a later one, but the key table still lists older epochs. */
+  /** Set once `renewKey` has re-encrypted all records. `forgetOlderKeys` may then drop the key epochs before `number`. */
   #renewed: { readonly keyTable: KeyTable; readonly number: number } | undefined;
   /** The tail of the promise chain that serializes writes. */
   #last: Promise<unknown> = Promise.resolve();
@@ -168,7 +171,7 @@ export class LevelEngine implements Engine {
   async forgetOlderKeys(): Promise<void> {
     const renewed = this.#renewed;
     this.#renewed = undefined;
-    // A key table that `clear` has recreated has no older keys.
+    // If `clear` has replaced the key table since `renewKey`, there are no older keys to forget.
     if (renewed === undefined || renewed.keyTable !== this.#records.keyTable) return;
     await this.#inOrder(() => this.#writeThrough(() => renewed.keyTable.forgetBefore(renewed.number)));
   }
@@ -204,7 +207,8 @@ export class LevelEngine implements Engine {
       const records = this.#records;
       const perTurn = records.keyTable !== undefined ? ENCRYPTED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
       const { copiesValues = false, ordersBlocks = false } = this.#database.supports;
-      // Batches of only blocks skip the marker, whose key would make their table files overlap all later ones.
+      // A numbered marker record reveals lost batches. A batch of only data blocks omits it where possible: its key
+      // sorts after all blocks, so the batch's table file would overlap all later ones and cause compactions.
       let needsMarker = !ordersBlocks;
       const packer = this.#packer;
       const put = (key: Uint8Array, packed: readonly Uint8Array[]): void => {
@@ -246,7 +250,7 @@ export class LevelEngine implements Engine {
     }
   }
 
-  /** The database remembers a failed flush, and reports it at the following synced write. */
+  /** Flushes the database to disk. A failure may surface only at the next synced write. */
   async #flush(database: LevelDatabase): Promise<void> {
     if (database.flush !== undefined) await database.flush();
     else await database.compactRange?.(beyondAllKeys, beyondAllKeys, views);
@@ -325,7 +329,7 @@ export class LevelEngine implements Engine {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Runs a write outside a batch. Its failure also makes all further calls fail. */
+  /** Runs a write that bypasses `#write`. As there, a failure makes all further calls to the engine fail. */
   async #writeThrough(work: () => Promise<void>): Promise<void> {
     try {
       await work();

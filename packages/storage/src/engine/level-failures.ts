@@ -31,7 +31,7 @@ export function failed({ directory }: Located, problem: string, cause?: unknown)
 /** The lock errors that mean that the lock is already held (`fcntl(2)`, `LockFile`). */
 const isHeld = /: (already held by process|[^:]*temporarily unavailable|permission denied|[^:]*another process[^:]*)$/i;
 
-/** Whether a database was not opened because somebody has it open, rather than because locks fail there. */
+/** Whether opening failed because the database's lock is already held, rather than because locking does not work. */
 export function isHeldElsewhere(error: unknown): boolean {
   return isLockError(error) && isHeld.test(messageOf(error));
 }
@@ -56,7 +56,7 @@ export function noSpaceErrnoOf(cause: unknown, problem = messageOf(cause)): stri
 
 /** Whether LevelDB found a file corrupt, missing, empty or on a bad sector. */
 export function isDamage(error: unknown): boolean {
-  // A lock error may have the same text, but occurs before any record is read.
+  // A lock error may match the patterns below, but it occurs before any data is read, so it is not damage.
   if (isLockError(error)) return false;
   const problem = messageOf(error);
   return isCorrupt(error) || isGone(problem) || /invalid argument|(input\/output|i\/o) error/i.test(problem);

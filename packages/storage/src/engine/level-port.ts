@@ -9,7 +9,7 @@ export interface LevelDatabase {
     readonly explicitSnapshots?: boolean;
     /** False when nothing outlives the process. */
     readonly permanence?: boolean;
-    /** A batch copies a value as it is put. Not in abstract-level. */
+    /** True if `put` copies its value, so that the caller may reuse the buffer. Not in abstract-level. */
     readonly copiesValues?: boolean;
     /** Writes of block keys (see `isBlockKey`) are durable before any later write of another key. Not in abstract-level. */
     readonly ordersBlocks?: boolean;

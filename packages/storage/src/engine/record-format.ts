@@ -17,7 +17,10 @@ export interface RecordFormat {
 
 export interface EngineSealing {
   readonly keyring: Keyring;
-  /** Only the row layout of version 0.1.0 has secrets in its keys. */
+  /**
+   * Locates session IDs and user names in record keys, so that they are hashed. Only the format of release 0.1.0 has
+   * any.
+   */
   readonly secretParts?: SecretParts;
 }
 

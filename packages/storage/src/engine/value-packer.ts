@@ -9,7 +9,7 @@ import {
 } from '../envelope/compression.ts';
 import { CompressionThread } from '../envelope/compression-thread.ts';
 
-/** A group is full at this many bytes or values. Its results are checksummed or encrypted in one turn. */
+/** Limits on a group of values that are compressed together. The results are checksummed or encrypted without yielding. */
 const GROUP_BYTES = 393_216;
 const GROUP_VALUES = 96;
 /** A smaller group is compressed on this thread, so that a nearly idle node needs no worker. */
@@ -18,7 +18,10 @@ const THREAD_BYTES_MIN = 32_768;
 /** Receives a packed value, which is valid during the call. */
 type Put = (key: Uint8Array, packed: readonly Uint8Array[]) => void;
 
-/** Packs the values of an engine's batches. With `offThread`, it compresses them in groups, in buffers of a fixed size. */
+/**
+ * Compresses an engine's values and adds their headers. With `offThread`, it collects groups of values for a worker
+ * thread.
+ */
 export class ValuePacker {
   readonly #compression: Compression;
   readonly #thread = new CompressionThread();
@@ -39,12 +42,12 @@ export class ValuePacker {
     return this.#keys.length >= GROUP_VALUES || (this.#ends.at(-1) ?? 0) >= GROUP_BYTES;
   }
 
-  /** Packs a value on this thread. It is compressed if the records in it reach the threshold. */
+  /** Adds the header to a value, and compresses it on this thread if `recordBytes` reaches the compression threshold. */
   pack(value: Uint8Array, recordBytes = value.length): Uint8Array[] {
     return pack(value, recordBytes >= this.#compression.thresholdBytes ? this.#compression : noCompression);
   }
 
-  /** Copies a value into the group. @returns false if the caller must use `pack` instead */
+  /** Queues a copy of a value for compression by `drain`. @returns false if the caller must use `pack` instead */
   add(key: Uint8Array, value: Uint8Array, recordBytes = value.length): boolean {
     const compression = this.#compression;
     if (compression.offThread !== true || recordBytes < compression.thresholdBytes) return false;
@@ -57,7 +60,7 @@ export class ValuePacker {
     return true;
   }
 
-  /** Compresses the group, and passes its values on in order. */
+  /** Compresses the values queued by `add`, and passes them to `put` in order. */
   async drain(put: Put): Promise<void> {
     const [keys, ends] = [this.#keys, this.#ends];
     const { codec } = this.#compression;
@@ -84,7 +87,7 @@ export class ValuePacker {
   }
 }
 
-/** Only the pages that are used take memory. */
+/** Allocates for the worst case, which is cheap because untouched pages take no memory. */
 function groupBuffer(): Uint8Array {
   return new Uint8Array(new SharedArrayBuffer(GROUP_BYTES + COMPRESSIBLE_BYTES_MAX));
 }

@@ -11,7 +11,10 @@ export interface CompressionJob {
   /** The function of `node:zlib`, and the options of each call. */
   readonly method: 'brotliCompressSync' | 'deflateRawSync';
   readonly options: readonly object[];
-  /** Shared memory. Payload `i` ends at `ends[i]`, and its result begins at the same offset of `output`. */
+  /**
+   * Shared memory with consecutive payloads. Payload `i` ends at `ends[i]`. Its result is written at its start offset
+   * in `output`.
+   */
   readonly input: Uint8Array;
   readonly output: Uint8Array;
   readonly ends: readonly number[];
@@ -39,8 +42,8 @@ export class CompressionThread {
   #hasFailed = false;
 
   /**
-   * @returns the length of each result, which is in `output` unless it is longer than its payload. Undefined if the
-   * system refuses the thread: the caller must then compress by itself.
+   * @returns each payload's compressed length. A result longer than its payload is not written to `output`. Undefined
+   *   if the worker cannot start or has failed: the caller must then compress the payloads itself.
    */
   run(job: CompressionJob): Promise<readonly number[] | undefined> {
     clearTimeout(this.#idle);
@@ -57,7 +60,7 @@ export class CompressionThread {
     });
   }
 
-  /** No job may be running. A later one starts the thread again. */
+  /** Stops the worker. Do not call it during a job. The next `run` starts a new worker. */
   async close(): Promise<void> {
     clearTimeout(this.#idle);
     const worker = this.#worker;

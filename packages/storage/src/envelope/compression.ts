@@ -23,7 +23,7 @@ export interface Compression {
   readonly offThread?: boolean;
 }
 
-/** Why brotli at quality 1: docs/internals/decisions.md, "Encryption and compression". */
+/** For the choice of brotli at quality 1, see docs/internals/decisions.md, "Encryption and compression". */
 export const defaultCompression: Compression = { codec: 'brotli', thresholdBytes: 1_024 };
 export const noCompression: Compression = { codec: 'none', thresholdBytes: 0 };
 export const codecs: readonly Codec[] = ['none', 'deflate', 'brotli'];
@@ -39,7 +39,7 @@ export const COMPRESSIBLE_BYTES_MAX = 2 * 1_048_576;
 /** No release compresses larger payloads, so a larger size in a header means damage. */
 const PAYLOAD_BYTES_MAX = 16 * 1_048_576;
 const OFF_THREAD_BYTES_MIN = 65_536;
-/** An output buffer that fills up costs another trip to the thread pool and a copy. */
+/** Extra space in zlib's output buffer, because a buffer that fills up costs another thread pool job and a copy. */
 const OUTPUT_SLACK_BYTES = 1_024;
 const DEFLATE_LEVEL = 1;
 const BROTLI_QUALITY = 1;

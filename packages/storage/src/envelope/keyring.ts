@@ -39,7 +39,7 @@ export class MasterKey {
 
   /**
    * Derives the cipher for one file from that file's salt.
-   * @param purpose names the file's kind and owner. A key for one purpose decrypts nothing of another.
+   * @param purpose a label such as `snapshot of CLUSTER_ID`. Different labels give unrelated keys.
    */
   sealer(salt: Uint8Array, purpose: string): Cipher {
     const key = hkdfSync('sha256', this.#secret, salt, `holdfast ${purpose}`, MASTER_KEY_BYTES);

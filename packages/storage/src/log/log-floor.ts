@@ -17,7 +17,7 @@ export class FloorSchedule {
     this.#covered = covered;
   }
 
-  /** Writes the floor if it is due, so that it shares the coming sync. */
+  /** Writes the floor (the last durable sequence) to the header if an update is due, so that the coming sync covers it. */
   beforeSync(active: Segment, floor: number): void {
     this.#syncs += 1;
     if (syncsPerFloor.isReachedBy(this.#syncs)) this.#syncs = 0;
@@ -30,7 +30,10 @@ export class FloorSchedule {
     this.#isDue = false;
   }
 
-  /** @returns whether the floor has waited for a sync since the previous call. The caller then appends an empty record. */
+  /**
+   * Call periodically. Schedules an advanced floor to be written with the next sync.
+   * @returns true if the log is idle and that sync has not come. The caller then forces one with an empty record.
+   */
   poll(floor: number, isIdle: boolean): boolean {
     const isOverdue = this.#isDue && isIdle;
     if (isOverdue) this.#covered = floor + 1;

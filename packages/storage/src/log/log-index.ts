@@ -1,6 +1,6 @@
 import type { LogIndex, Term } from '@holdfast/raft';
 
-/** The location of an entry's data. `segment` is an in-memory ordinal, or 0 until the entry is written. */
+/** The location of an entry's data. `segment` is the file's `Segment.ordinal`, or 0 until the entry is written. */
 export interface EntryLocation {
   readonly segment: number;
   readonly offset: number;
@@ -112,7 +112,7 @@ export class EntryIndex {
     return this.#terms[index & this.#mask] ?? 0;
   }
 
-  /** Doubles the rings; every entry moves to its slot under the wider mask. */
+  /** Doubles the capacity of the ring buffers, and moves each entry to its new slot. */
   #grow(): void {
     const capacity = (this.#mask + 1) * 2;
     const first = this.firstIndex;

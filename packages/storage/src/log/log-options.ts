@@ -6,7 +6,7 @@ const MEBIBYTE = 1_048_576;
 
 export const logDefaults = {
   keepSizeBytes: 64 * MEBIBYTE,
-  // Small, so that entries are freed in the young generation. Promoted ones are freed only by a full GC.
+  // Small, so that cached entries are evicted while still in V8's young generation. Older objects need a full GC.
   cacheBytes: MEBIBYTE,
   queueSizeBytesMax: 256 * MEBIBYTE,
 } as const;
@@ -28,7 +28,7 @@ export interface LogOptions {
   readonly randomBytes: (count: number) => Uint8Array;
   /** Encrypts the log. A log is encrypted either from its creation or never. Default: no encryption. */
   readonly keyring?: Keyring | undefined;
-  /** Log kept behind a checkpoint for members that lag. Default 64 MiB. */
+  /** The amount of log that compaction retains, so that lagging followers need no snapshot. Default 64 MiB. */
   readonly keepSizeBytes?: number | undefined;
   /** Default a quarter of `keepSizeBytes`, between 1 and 16 MiB. At most 1 GiB. */
   readonly segmentSizeBytes?: number | undefined;
@@ -36,7 +36,10 @@ export interface LogOptions {
   readonly cacheBytes?: number | undefined;
   /** Limit on the bytes waiting to be written. Default 256 MiB. */
   readonly queueSizeBytesMax?: number | undefined;
-  /** Truncates the last segment at a damaged record, which loses durable entries. Only for the copy in a salvage. */
+  /**
+   * Truncates the last segment at a damaged record, losing durable entries. Only for rescuing data from a copy of a
+   * damaged log.
+   */
   readonly truncatesDamage?: boolean | undefined;
   /** Called if opening the log has truncated an incomplete write. */
   readonly onTornTail?: ((tail: TornTail) => void) | undefined;
@@ -49,7 +52,7 @@ export interface LogOptions {
 export interface AppendWork {
   readonly hardState?: HardState | undefined;
   readonly entries: readonly Entry[];
-  /** Replaces the whole log. The state it names must be durable already. Entries, if any, follow it. */
+  /** A snapshot that replaces the whole log. Its data must already be durable. `entries`, if any, follow it. */
   readonly snapshot?: SnapshotMeta | undefined;
   /** Forces an fsync. New entries, a new term or vote, and a snapshot always get one. */
   readonly mustSync?: boolean | undefined;

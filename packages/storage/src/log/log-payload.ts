@@ -26,7 +26,7 @@ export interface StateRecord {
 /** Entries and hard state share one record, so they are stored atomically. */
 export interface AppendRecord {
   readonly hardState: HardState;
-  /** The position before `entries`. If `conf` is set, it is a snapshot that replaces the earlier log. */
+  /** The position before `entries`. If `conf` is set, a snapshot at this position replaces the earlier log. */
   readonly previous: LogPosition;
   readonly conf: ConfState | undefined;
   readonly entries: readonly EntryHead[];

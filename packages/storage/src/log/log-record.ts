@@ -13,7 +13,7 @@ export const RECORD_MAGIC = 0x43524648;
 
 /** The header bytes that the checksum and the authentication tag cover. */
 export const CHECKED_HEADER_BYTES = 44;
-/** No longer record is ever written, so a larger size in a header means damage. */
+/** The writer never produces a record above this size, so a larger size in a header means damage. */
 const RECORD_SIZE_BYTES_MAX = 2 ** 30;
 
 /** The kind determines the format of a record's metadata; see log-payload.ts. */
@@ -26,7 +26,7 @@ export interface RecordHeader {
   readonly dataBytes: number;
   /** The random 8-byte ID of the record's segment. */
   readonly segmentId: Uint8Array;
-  /** Counts records over all segments. */
+  /** The record's number, which keeps increasing across segments. */
   readonly sequence: number;
   /** Every record up to this sequence was known to be durable when this one was written. */
   readonly floor: number;
@@ -90,7 +90,7 @@ export function readRecordHeader(bytes: Uint8Array): RecordHeader | undefined {
   }
 }
 
-/** Whether a record of this segment was begun at the start of `bytes`, however little of it is intact. */
+/** Whether `bytes` has this segment's ID where a record header would. This recognizes even a partly written record. */
 export function beginsRecordOf(bytes: Uint8Array, segmentId: Uint8Array): boolean {
   return sameBytes(bytes.subarray(16, 24), segmentId);
 }

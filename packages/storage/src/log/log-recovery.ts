@@ -27,7 +27,7 @@ import {
 } from './log-segment.ts';
 import { SegmentCipher } from './segment-cipher.ts';
 
-/** How much of the tail is written again at a time. */
+/** The chunk size in which `makeDurable` rewrites the records at the end of the log. */
 const REWRITE_BYTES = 1_048_576;
 
 export interface LogIdentity {
@@ -108,7 +108,10 @@ async function openSegment(file: DiskFile, path: string, keyring: Keyring | unde
   return { segment, window, headerBytes, header };
 }
 
-/** Explains why a missing record should exist. It names the next file, which may belong to another log. */
+/**
+ * The part of an error message that says why a missing record should exist. It names the next segment, because that
+ * file may be a stray from another log.
+ */
 function gapBefore(sequence: number, floor: number, nextSequence: number | undefined): string {
   if (nextSequence === undefined || sequence <= floor) return `but record ${sequence} had been synced to disk`;
   return `and records ${sequence} to ${nextSequence - 1} are missing before ${segmentName(nextSequence)}`;
@@ -130,7 +133,7 @@ async function readSegment(
   replay.segments.push(segment);
   checkHeader(path, header, identity, segment.firstSequence, replay.sequence);
   replay.sequence = header.firstSequence - 1;
-  // A segment gets its name only after its header and first record are durable.
+  // The first record is known to be durable, because a segment is synced before it is renamed into place.
   replay.floor = Math.max(replay.floor, header.firstSequence, decodeFloor(headerBytes, header.segmentId));
 
   const ends: RecordEnd[] = [];
@@ -144,7 +147,8 @@ async function readSegment(
       const laterFloor = await floorBeyond(window, offset, segment.id);
       const floor = Math.max(replay.floor, laterFloor);
       if (nextSequence === undefined && expected.sequence > floor) {
-        // An intact log ends in zeros, or in the old records of a recycled file.
+        // This is the end of the log. Zeros or a recycled file's old records are normal here, so report a torn write
+        // only if part of a record of this segment follows.
         const head = await window.view(offset, Math.min(RECORD_HEADER_BYTES, window.sizeBytes - offset));
         const isTorn = laterFloor > 0 || (head !== undefined && beginsRecordOf(head, segment.id));
         if (isTorn) replay.tornTail = { file: path, offset, problem: record, lastIndex: replay.index.lastIndex };
@@ -230,7 +234,7 @@ class Replay {
   readonly index = new EntryIndex({ index: 0, term: 0 });
   #hardState: HardState = { term: 0, vote: 0, commit: 0 };
   #checkpoint: Checkpoint | undefined;
-  /** Whether the index's base results from trimmed segments, rather than from a snapshot record. */
+  /** True if the entries before `index.base` were removed by compaction, false if a snapshot replaced them. */
   #isBaseTrimmed = true;
   /** The sequence number of the last record read. Undefined before the first segment. */
   sequence: number | undefined;
@@ -277,7 +281,8 @@ class Replay {
     } else if (entries.length === 0) {
       return;
     } else if (previous.index < this.index.base.index && this.#isBaseTrimmed) {
-      // These entries overwrite the last entries of segments that have since been trimmed.
+      // This append replaced conflicting entries in a segment that has since been deleted, so the log restarts at
+      // `previous`.
       this.index.reset(previous);
     } else if (this.index.term(previous.index) !== previous.term) {
       throw new RangeError(`entries after ${previous.index} are not contiguous with the log`);
@@ -310,8 +315,8 @@ class Replay {
     }
     await makeDurable(last, this.provenBytes);
     const { term, vote, commit } = this.#hardState;
-    // The commit index is written lazily, and Raft learns it again. But it may never be behind what was applied, nor
-    // ahead of the log.
+    // The stored commit index may be outdated, which Raft tolerates. But it must not be below the checkpoint's applied
+    // index, or beyond the end of the log.
     const known = Math.min(Math.max(commit, checkpoint.index), this.index.lastIndex);
     return {
       segments: this.segments,

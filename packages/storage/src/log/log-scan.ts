@@ -18,7 +18,7 @@ import type { SegmentCipher } from './segment-cipher.ts';
 
 const WINDOW_BYTES = 1_048_576;
 
-/** Reads a file front to back through a window, off the event loop. */
+/** Reads a file sequentially and asynchronously, through a read-ahead buffer. */
 export class FileWindow {
   readonly #file: DiskFile;
   readonly sizeBytes: number;
@@ -104,7 +104,10 @@ function entriesProblem(meta: Uint8Array, data: Uint8Array): string | undefined 
   return undefined;
 }
 
-/** Malformed metadata with a valid checksum is not a torn write. Recovery reports it later, with its offset. */
+/**
+ * Returns no entries for malformed metadata. Its checksum was valid, so it is no torn write, and replay reports it as
+ * damage.
+ */
 function entryHeads(meta: Uint8Array): readonly EntryHead[] {
   try {
     return decodeAppend(meta).entries;
@@ -137,7 +140,10 @@ export async function floorBeyond(window: FileWindow, offset: number, segmentId:
   return floor;
 }
 
-/** The floor of the record at `position`, or 0 unless its header and metadata are intact. Its data may be torn. */
+/**
+ * The last durable sequence according to the record at `position`, or 0 if its header or metadata is invalid. Its data
+ * may be torn.
+ */
 async function provenFloor(window: FileWindow, position: number, segmentId: Uint8Array): Promise<number> {
   const head = await window.view(position, RECORD_HEADER_BYTES);
   const header = head === undefined ? undefined : readRecordHeader(head);

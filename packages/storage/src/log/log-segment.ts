@@ -22,7 +22,7 @@ const SALT_OFFSET = 304;
 
 /** One file of the log, open. */
 export interface Segment {
-  /** Counts the segments of this process, from 1. */
+  /** The segment's number in memory, from 1 each time the log is opened. It is not stored. */
   readonly ordinal: number;
   readonly path: string;
   readonly file: DiskFile;
@@ -41,14 +41,14 @@ export interface Segment {
 export interface SegmentHeader {
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  /** 8 random bytes; they tie the records to the file. */
+  /** 8 random bytes that every record repeats, which distinguishes it from leftovers in a recycled file. */
   readonly segmentId: Uint8Array;
   readonly firstSequence: number;
   /** Undefined without encryption. */
   readonly keyDerivation: KeyDerivation | undefined;
 }
 
-/** Marks the entries at and after `from` as superseded in all segments. */
+/** Lowers each segment's `indexMax`, because the entries at and after `from` have been replaced. */
 export function supersede(segments: readonly Segment[], from: LogIndex): void {
   for (const segment of segments) segment.indexMax = Math.min(segment.indexMax, from - 1);
 }
@@ -63,7 +63,7 @@ export function firstSequenceOf(name: string): number | undefined {
   return digits === undefined ? undefined : Number(digits);
 }
 
-/** The initial floor is the record before the segment, because all earlier segments are durable. */
+/** The new header marks all records before `firstSequence` as durable, because earlier segments are already synced. */
 export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
   const view = viewOf(bytes);
@@ -117,12 +117,12 @@ export function decodeSegmentHeader(file: string, bytes: Uint8Array): SegmentHea
   };
 }
 
-/** Updates the floor in the header, without a sync. A torn update is harmless. */
+/** Stores `floor`, the last durable record sequence, in the header without a sync. `decodeFloor` tolerates a torn update. */
 export function writeFloor(segment: Segment, floor: number): void {
   segment.file.writeSync([encodeFloor(segment.id, floor)], SECTOR_BYTES);
 }
 
-/** Reads the header's floor. Returns 0 if its checksum fails, because its write may have been torn. */
+/** Reads the last durable record sequence from the header. Returns 0 if its checksum fails, as after a torn write. */
 export function decodeFloor(header: Uint8Array, segmentId: Uint8Array): number {
   const slot = header.subarray(SECTOR_BYTES, SECTOR_BYTES + 12);
   const view = viewOf(slot);

@@ -27,7 +27,7 @@ export class SpareSegments {
   #number = 0;
   #making: Promise<void> | undefined;
   #noSpace: StorageError | undefined;
-  /** The last rename or removal of a trimmed segment, until it is durable. */
+  /** The rename or removal that `recycle` has made but not yet synced, so that a retry does not repeat it. */
   #moved: Moved | undefined;
   #closed = false;
 
@@ -37,7 +37,7 @@ export class SpareSegments {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** Reuses the complete spares of an earlier run, and removes incomplete ones. */
+  /** Reuses the full-size spare files left by an earlier process, and removes smaller ones. */
   async adopt(names: readonly string[]): Promise<void> {
     for (const name of names) {
       const number = spareNamePattern.exec(name)?.[1];
@@ -55,7 +55,7 @@ export class SpareSegments {
     }
   }
 
-  /** Why the last attempt to make a spare failed; undefined when there is one or none was needed. */
+  /** The error of the last attempt to preallocate a segment file. Cleared once a file is available. */
   get noSpace(): StorageError | undefined {
     return this.#noSpace;
   }
@@ -89,7 +89,7 @@ export class SpareSegments {
     return this.#making;
   }
 
-  /** A spare of the given size, made now. @throws {StorageError} `NO_SPACE`, `IO` */
+  /** Preallocates a segment file for the caller, without adding it to the pool. @throws {StorageError} `NO_SPACE`, `IO` */
   async makeNow(sizeBytes: number): Promise<Spare> {
     this.#number += 1;
     const path = `${this.#directory}/spare-${this.#number}`;

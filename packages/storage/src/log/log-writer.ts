@@ -23,7 +23,7 @@ export interface LogWork {
   readonly kind: number;
   readonly dataBytes: number;
   readonly entries: readonly Entry[];
-  /** The hard state after this record. `last` is then the end of the log. */
+  /** `hardState` and `last` are the hard state and the last log position once this record is written. */
   readonly hardState: HardState;
   readonly last: LogPosition;
   /** Set only by checkpoint and snapshot records. */
@@ -71,7 +71,7 @@ export class LogWriter {
   readonly #tagBytes: number;
   #written: WrittenState;
   #sequence: number;
-  /** Every record up to here is durable. */
+  /** The sequence number of the last durable record. */
   #floor: number;
   /** Checksum of the last record in the active segment. */
   #previous = 0;
@@ -106,7 +106,7 @@ export class LogWriter {
   get written(): WrittenState {
     return this.#written;
   }
-  /** Bytes handed in and not yet written. */
+  /** The bytes that are queued and not yet written. */
   get queuedBytes(): number {
     return this.#queuedBytes;
   }
@@ -155,12 +155,12 @@ export class LogWriter {
     this.#fail(error);
   }
 
-  /** See `FloorSchedule.poll`. */
+  /** Whether the caller must append an empty record, to get the last durable sequence synced to the segment header. */
   pollFloor(): boolean {
     return this.#floors.poll(this.#floor, this.isIdle);
   }
 
-  /** Writes the floor to the segment header and syncs it, for the next start. */
+  /** Syncs the last durable sequence to the segment header, so that the next start can tell damage from a torn write. */
   async syncFloor(): Promise<void> {
     const active = this.#active();
     this.#floors.write(active, this.#floor);
@@ -189,7 +189,7 @@ export class LogWriter {
     const path = `${directory}/${segmentName(firstSequence)}`;
     try {
       spare.file.writeSync([header, record, ...encrypted], 0);
-      // The name comes last: a file of this name always has its header and first record.
+      // Sync before renaming, so that a file with a segment's name always has its header and first record.
       await spare.file.sync();
       await disk.rename(spare.path, path);
       await disk.syncDirectory(directory);
@@ -237,7 +237,7 @@ export class LogWriter {
     }
     const active = this.#active();
     this.#isBusy = true;
-    // A record larger than a whole segment gets one of its own, which grows.
+    // Start a new segment if the record does not fit. A segment that is still unused grows to hold the record instead.
     if (active.usedBytes + this.#sizeOf(next) > active.capacityBytes && this.#sequence > active.firstSequence) {
       this.#rotateThenPump();
       return;
@@ -253,7 +253,7 @@ export class LogWriter {
     }
     const sequence = this.#sequence;
     if (!isWritten) {
-      // Cheaper than `queueMicrotask`, which keeps an asynchronous context.
+      // Nothing needs a sync. A resolved promise is cheaper than `queueMicrotask`, which tracks the async context.
       void nextMicrotask.then(() => this.#durable(batch, sequence));
       return;
     }
@@ -303,7 +303,10 @@ export class LogWriter {
     return true;
   }
 
-  /** Completes the record for `offset`. Returns the entries' bytes to write after it, encrypted if the log is. */
+  /**
+   * Fills in the header of the record at `offset`. Returns the entry data to write after it, encrypted if encryption is
+   * on.
+   */
   #complete(active: Segment, work: LogWork, record: Uint8Array, offset: number): Uint8Array[] {
     this.#sequence += 1;
     writeRecordHeader(record, {

@@ -12,7 +12,7 @@ import { SpareSegments } from './log-spares.ts';
 import { LogTail } from './log-tail.ts';
 import { type LogWork, LogWriter, type WrittenState } from './log-writer.ts';
 
-/** A segment created at startup is small, so that preallocation does not delay the start. Spares have the full size. */
+/** A segment created at startup is small, so that preallocation does not delay the start. Later ones have the full size. */
 const FIRST_SEGMENT_BYTES = 1_048_576;
 const empty = new Uint8Array(0);
 
@@ -98,9 +98,9 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 
   /**
-   * Opens the log and recovers it after whatever ended the last run.
-   * @throws {StorageError} `LOG_MISSING`, `LOG_DAMAGED`, `WRONG_CLUSTER`, `WRONG_NODE`, `NEWER_VERSION`, `NO_SPACE`, `IO`,
-   *   `LOG_FAILED`, `KEY_MISSING`, `NOT_SEALED`
+   * Opens an existing log, and recovers it if the last process crashed.
+   * @throws {StorageError} `LOG_MISSING`, `LOG_DAMAGED`, `WRONG_CLUSTER`, `WRONG_NODE`, `NEWER_VERSION`, `NO_SPACE`,
+   *   `IO`, `LOG_FAILED`, `KEY_MISSING`, `NOT_SEALED`
    */
   static async open(disk: Disk, options: LogOptions): Promise<Log> {
     const from = await recoverLog(disk, options.directory, options, options.keyring, options.truncatesDamage);
@@ -139,12 +139,12 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#writer.failure;
   }
 
-  /** Set while there is no disk space for the next segment. The node should refuse new data: see `makeSpare`. */
+  /** Set while there is no disk space for the next segment. The node should refuse new data until `makeSpare` succeeds. */
   get noSpace(): StorageError | undefined {
     return this.#spares.noSpace;
   }
 
-  /** Compacted segments are kept for reuse until the owner removes them. */
+  /** The files of compacted segments, which are kept for reuse until the caller removes them with `shrinkTo`. */
   get spares(): Pick<SpareSegments, 'count' | 'shrinkTo'> {
     return this.#spares;
   }
@@ -156,7 +156,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#spares.noSpace === undefined;
   }
 
-  /** Bytes handed in and not yet written. */
+  /** The bytes that are queued and not yet written. */
   get queuedBytes(): number {
     return this.#writer.queuedBytes;
   }
@@ -187,7 +187,10 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#checkpoint;
   }
 
-  /** Includes appends since opening. The configuration is the checkpoint's; the state machine may know a newer one. */
+  /**
+   * The latest hard state passed to `append`, and the membership at the last checkpoint. The state machine's may be
+   * newer.
+   */
   initialState(): { readonly hardState: HardState; readonly conf: ConfState } {
     return { hardState: this.#hardState, conf: this.#checkpoint.conf };
   }
@@ -259,8 +262,8 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 
   /**
-   * Call periodically. Within two calls, the log records where its durable part ends. Only an idle log needs an extra
-   * sync.
+   * Call periodically. Within two calls, the segment header records which records are durable, so that recovery cannot
+   * mistake their corruption for a torn write. This costs an extra sync only if the log is idle.
    */
   recordDurableEnd(): void {
     if (this.#writer.pollFloor()) this.append({ entries: [], mustSync: true }, () => {});
@@ -289,9 +292,9 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 
   /**
-   * Trims whole segments up to `toIndex` and the last durable checkpoint. It retains `keepSizeBytes` of log, except in
-   * segments encrypted with an older key. `firstIndex` advances immediately; the promise resolves when the files are
-   * gone.
+   * Removes whole segments up to `toIndex` or the last durable checkpoint, whichever is lower. It retains
+   * `keepSizeBytes` of log, except in segments encrypted with an older key. `firstIndex` advances immediately; the
+   * promise resolves when the files are gone.
    */
   compact(toIndex: LogIndex, keepSizeBytes: number = this.#keepSizeBytes): Promise<void> {
     const limit = Math.min(toIndex, this.#checkpoint.index);

@@ -11,9 +11,9 @@ import {
   type SnapshotHeader,
 } from './snapshot-header.ts';
 
-/** Syncing at this interval limits the writer to the disk's speed. */
+/** The file is synced after this many bytes, so that the writer cannot get far ahead of the disk. */
 const SYNC_EVERY_BYTES = 4 * 1_048_576;
-/** Chunks that the thread pool works on while the caller continues. */
+/** How many chunks the thread pool may be compressing or decompressing while the caller continues. */
 const CHUNKS_AHEAD = 3;
 
 /** Writes one snapshot to a file that gets its name only when it is whole and durable. */

@@ -101,7 +101,10 @@ export class SnapshotFiles {
     }
   }
 
-  /** Like `keep`, and passes the chunks on. The file is durable when they end, and removed if the caller stops early. */
+  /**
+   * Writes a snapshot while yielding its chunks. The file is durable when the iteration ends, and removed if it stops
+   * early.
+   */
   async *tee(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,

@@ -2,9 +2,9 @@ import { checksum, getCounter, setCounter, viewOf } from '../bytes/bytes.ts';
 import { CHUNK_ENVELOPE_BYTES_MAX, totalBytes } from './chunk-codec.ts';
 
 /**
- * A snapshot's frames (docs/reference/files-on-disk.md, "Snapshot"): a header, chunks, and a footer with totals.
- * Checksums are chained, which reveals lost, duplicated or reordered frames, and makes the footer's cover the whole
- * snapshot.
+ * A snapshot's frames (docs/reference/files-on-disk.md, "Snapshot"): a header, chunks, and a footer with totals. Each
+ * checksum continues from the previous one, which reveals lost, duplicated or reordered frames. The footer's checksum
+ * thus covers the whole snapshot.
  */
 export const FRAME_HEADER_BYTES = 20;
 export const CHUNK_BYTES_MAX = 262_144;

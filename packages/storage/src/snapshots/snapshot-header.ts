@@ -4,7 +4,7 @@ import { readConf, writeConf } from '../bytes/conf-bytes.ts';
 import type { KeyDerivation } from '../envelope/keyring.ts';
 
 export const SNAPSHOT_FORMAT_VERSION = 1;
-/** Largest header frame: a configuration of thousands of members, and the caller's own bytes. */
+/** The limit on a header's size: enough for thousands of cluster members, plus `metaBytes`. */
 export const SNAPSHOT_HEADER_BYTES_MAX = 1_048_576;
 /** "HFSN" */
 const SNAPSHOT_MAGIC = 0x4e534648;

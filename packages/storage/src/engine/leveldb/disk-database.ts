@@ -23,14 +23,14 @@ const options = {
   writeBufferSize: 4 * 1_048_576,
   maxFileSize: 4 * 1_048_576,
   maxOpenFiles: 4_096,
-  // Smaller than Holdfast's own blocks, so that a read fetches only one of those.
+  // Smaller than the values that Holdfast stores, so that reading one value does not also fetch its neighbors.
   blockSize: 4_096,
   compression: false,
 } as const;
 
 /**
- * Grows by one byte at each start, and is removed by a scrub or a clean stop. A damaged table can crash LevelDB before
- * the scrub finds it, so after several such starts all tables are verified first.
+ * This file's size counts the starts since the last clean stop or full verification (`scrub`). A damaged table can
+ * crash LevelDB before `scrub` finds it, so after `UNVERIFIED_STARTS_MAX` starts, `open` verifies all tables first.
  */
 const STARTS_FILE = 'STARTS';
 const UNVERIFIED_STARTS_MAX = 3;
@@ -38,7 +38,7 @@ const UNVERIFIED_STARTS_MAX = 3;
 const DIAGNOSTICS_FILE = 'LOG';
 const DIAGNOSTICS_BYTES_MAX = 8 * 1_048_576;
 
-/** The database of the `disk` backend: LevelDB, tuned for blocks. */
+/** The database of the `disk` backend: LevelDB, tuned for immutable values under ascending keys (see `isBlockKey`). */
 export class DiskDatabase implements LevelDatabase {
   readonly supports = { permanence: true, copiesValues: true, ordersBlocks: true };
   readonly #leveldb: ClassicLevel<Uint8Array, Uint8Array>;
@@ -52,7 +52,10 @@ export class DiskDatabase implements LevelDatabase {
     this.#writer = new TableWriter(leveldb);
   }
 
-  /** Verifies tables, but leaves those of blocks to `scrub`: a reader detects a corrupt or missing block by itself. */
+  /**
+   * Verifies the table files, then opens LevelDB. Files that hold only data blocks are normally left to `scrub`,
+   * because a corrupt or missing block is also detected when it is read.
+   */
   static async open(directory: string, yieldTurn: () => Promise<void>): Promise<DiskDatabase> {
     const LevelDb = await loadLevelDb();
     const tables = await tablesOf(directory);
@@ -93,7 +96,7 @@ export class DiskDatabase implements LevelDatabase {
   async scrub(pause: () => Promise<void>): Promise<void> {
     const directory = this.#leveldb.location;
     try {
-      // The MANIFEST has the same list, but also every change since startup.
+      // Ask LevelDB for its table files. Parsing the MANIFEST would be slower, as it holds every change since startup.
       const tables = this.#leveldb.getProperty('leveldb.sstables').matchAll(/^ (\d+):/gm);
       for (const [, number] of tables) await checkTable(directory, Number(number), pause);
     } catch (error) {
@@ -144,7 +147,10 @@ export class DiskDatabase implements LevelDatabase {
     return this.#leveldb.getProperty(name);
   }
 
-  /** LevelDB keeps writing at its old offset, so the file becomes sparse. Windows would fill the gap with zeros. */
+  /**
+   * Truncates LevelDB's diagnostic log when it is large. LevelDB keeps writing at its old offset, which leaves a sparse
+   * file. Windows would fill the gap with zeros, so it is skipped.
+   */
   async #trimDiagnostics(): Promise<void> {
     const path = join(this.#leveldb.location, DIAGNOSTICS_FILE);
     const { size } = await stat(path);
@@ -153,7 +159,7 @@ export class DiskDatabase implements LevelDatabase {
     await truncate(path);
   }
 
-  /** A failure only makes a later start slower. */
+  /** Resets the count of unverified starts. Errors are ignored, because a high count only makes `open` verify more files. */
   async #resetStarts(): Promise<void> {
     await rm(join(this.#leveldb.location, STARTS_FILE)).catch(() => {});
   }

@@ -14,8 +14,8 @@ export class LevelLogReader {
   #fragments: Uint8Array[] = [];
 
   /**
-   * Yields the records that end in these blocks, and undefined for each block whose rest is unreadable.
-   * @param blocks the next whole blocks of the file, or its end
+   * Yields each record that ends within `blocks`. At a damaged record, it yields undefined and skips to the next block.
+   * @param blocks the next bytes of the file: whole blocks, except at the end of the file
    */
   *read(blocks: Uint8Array): Generator<Uint8Array | undefined> {
     const view = viewOf(blocks);

@@ -31,9 +31,10 @@ interface Put {
 }
 
 /**
- * Keeps the newest readable value of each key, even if it was deleted: if the last root is lost, the one before it may
- * still need that value. The source is only read.
- * @param rootKey the key that commits a checkpoint. Only blocks are copied from after its newest readable value.
+ * Copies the newest readable value of each key, without changing `source`. Deletions are ignored: if the last
+ * checkpoint is unreadable, the previous one may still need the deleted values.
+ * @param rootKey the key whose write commits a checkpoint. Of later writes, only data blocks and the key table are
+ *   copied.
  * @throws {StorageError} if the source cannot be listed or the copy cannot be written
  */
 export async function copyReadableRecords(source: string, target: string, rootKey: Uint8Array): Promise<void> {
@@ -66,12 +67,16 @@ export async function copyReadableRecords(source: string, target: string, rootKe
   }
 }
 
-/** The last checkpoint's metadata records, from LevelDB's files or the redundant copy, whichever is newer. */
+/**
+ * The last checkpoint's metadata records, from LevelDB's files (`metadata`) or the METADATA file (`copy`), whichever is
+ * newer.
+ */
 function newestCheckpoint(metadata: readonly Put[], copy: readonly Put[], rootKey: Uint8Array): Put[] {
   const isRoot = ({ key }: Put) => Buffer.compare(key, rootKey) === 0;
   const committed = metadata.reduce((last, put) => (isRoot(put) ? Math.max(last, put.sequence) : last), -1);
   const batchesOf = (puts: readonly Put[]) => puts.flatMap(({ key }) => batchOf(key) ?? []).sort((a, b) => a - b);
-  // A batch ends with a marker that holds its number, so the first marker after the root identifies the root's batch.
+  // Find the batch that last wrote `rootKey`. Each batch ends with a record of its number, so take the first one after
+  // that write.
   const [rootBatch = 0] = committed < 0 ? [] : batchesOf(metadata.filter(({ sequence }) => sequence > committed));
   const usesCopy = copy.some(isRoot) && (batchesOf(copy).at(-1) ?? 0) >= rootBatch;
   const puts = usesCopy ? copy : metadata.filter(({ sequence }) => sequence <= committed);

@@ -16,7 +16,7 @@ const FOOTER_BYTES = 48;
 const TRAILER_BYTES = 5;
 /** Every 16th entry of a block is a restart point. */
 const RESTART_INTERVAL = 16;
-/** Verifying this many bytes takes less than a millisecond. */
+/** Verification pauses after this many bytes, which take less than a millisecond. */
 const BYTES_PER_TURN = 524_288;
 
 interface BlockHandle {
@@ -24,7 +24,11 @@ interface BlockHandle {
   readonly sizeBytes: number;
 }
 
-/** Skips a missing table: either it was compacted, or LevelDB reports it. @throws {StorageError} `ENGINE_DAMAGED` */
+/**
+ * Verifies one table file. A missing file is skipped: either a compaction removed it, or LevelDB itself reports the
+ * loss.
+ * @throws {StorageError} `ENGINE_DAMAGED`
+ */
 export async function checkTable(directory: string, number: number, pause: () => Promise<void>): Promise<void> {
   const name = `${`${number}`.padStart(6, '0')}.ldb`;
   const table = await readFile(join(directory, name)).catch((error) => {
@@ -95,7 +99,10 @@ function entryAt(reader: FieldReader, table: Uint8Array): { shared: number; suff
   return { shared, suffix: table.subarray(valueAt - suffixBytes, valueAt), value: table.subarray(valueAt, reader.at) };
 }
 
-/** The entries of all blocks that pass their checksum. Keys include LevelDB's trailer. */
+/**
+ * Yields the entries of all blocks that pass their checksum. Each key still ends with LevelDB's type and sequence
+ * number.
+ */
 export function* intactTableEntries(table: Uint8Array): Generator<EnginePair> {
   for (const block of unlessDamaged(() => indexedBlocks(table)) ?? leadingBlocks(table)) {
     if (unlessDamaged(() => checkBlock(table, block)) === undefined) continue;

@@ -8,7 +8,8 @@ import { messageOf } from '../level-failures.ts';
  */
 export async function loadLevelDb(): Promise<typeof ClassicLevel> {
   try {
-    // Import it directly: if an ES module imports it and it throws, Node.js 20 also reports an unhandled rejection.
+    // Do not import this through a wrapper ES module: if loading fails, Node.js 20 would also report an unhandled
+    // rejection.
     return (await import('classic-level')).default.ClassicLevel;
   } catch (cause) {
     const [reason] = messageOf(cause).split('\n');

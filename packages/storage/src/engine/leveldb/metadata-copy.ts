@@ -1,6 +1,6 @@
 /**
- * A second copy of all records except data blocks: the checkpoint's root record, its bitmaps and the encryption key
- * table. They share a few small table files, and no block is usable without them. Only a salvage reads the copy.
+ * A redundant copy of the records without which no data block is usable: the checkpoint's root record and bitmaps, and
+ * the encryption key table. LevelDB keeps them in a few small files. Only `holdfast recover --salvage` reads the copy.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { unwrapValue, wrapValue } from '../engine-values.ts';
 const FILE = 'METADATA';
 /** The first key after all blocks. */
 const metadataFrom = Uint8Array.of(0xff, 0xff);
-/** Enough for 100 GiB of blocks. The row layout of version 0.1.0 has other records in this range, and can exceed it. */
+/** Larger metadata is not copied. This suffices for 100 GiB of data, but the format of release 0.1.0 can exceed it. */
 const COPY_BYTES_MAX = 32 * 1_048_576;
 
 /** Not synced, and failures are ignored: the copy is redundant, and its reader checks whether it is whole and current. */
@@ -26,7 +26,7 @@ export async function saveMetadataCopy(leveldb: ClassicLevel<Uint8Array, Uint8Ar
     await writeFile(`${path}.new`, wrapValue(metadataFrom, writer.finish()), { mode: 0o600 });
     await rename(`${path}.new`, path);
   } catch {
-    // The disk may be full.
+    // The copy is optional, so ignore errors such as a full disk.
   }
 }
 
@@ -43,7 +43,7 @@ async function metadataOf(
   return pairs;
 }
 
-/** Empty if it is missing or damaged. */
+/** Returns the records saved by `saveMetadataCopy`, or none if the file is missing or damaged. */
 export async function readMetadataCopy(directory: string): Promise<EnginePair[]> {
   const file = await readFile(join(directory, FILE)).catch(() => new Uint8Array(0));
   const bytes = unwrapValue(metadataFrom, file);

@@ -1,7 +1,7 @@
 /**
- * Keeps blocks, deletions of blocks and all other keys in separate table files, by flushing the memtable between them.
- * Tables of blocks then overlap nothing, so LevelDB moves them between levels without rewriting them. The flushes also
- * make blocks durable before the root that refers to them.
+ * Keeps data blocks (immutable values under ascending keys), their deletions, and metadata in separate table files, by
+ * flushing the memtable between them. Files of blocks then overlap nothing, so LevelDB moves them between levels
+ * without rewriting them. The flushes also make blocks durable before the metadata that refers to them.
  */
 import type { ClassicLevel } from 'classic-level';
 import { blockNumberOf, isBlockKey } from '../block-keys.ts';
@@ -9,13 +9,13 @@ import type { LevelBatch } from '../level-port.ts';
 import { flushMemtable } from './flush-memtable.ts';
 import { saveMetadataCopy } from './metadata-copy.ts';
 
-/** Limits what one compaction unlinks. LevelDB does that while holding the mutex that reads need. */
+/** The most deleted blocks in one compaction. LevelDB removes their files while holding the mutex that reads need. */
 const RANGE_BLOCKS_MAX = 1_024;
-/** A compaction rewrites the live blocks in its range, so a larger gap starts a new range. */
+/** Deleted blocks this far apart are compacted separately, to avoid rewriting the live blocks between them. */
 const RANGE_GAP_MAX = 128;
 const RECLAIM_PAUSE_MS = 50;
 
-/** The internal interface allows reuse. A public batch holds its native memory until it is garbage collected. */
+/** classic-level's internal batch methods, which allow reuse. Otherwise each batch would hold native memory until a GC. */
 interface NativeBatch {
   _put(key: Uint8Array, value: Uint8Array): void;
   _del(key: Uint8Array): void;
@@ -33,12 +33,12 @@ type Contents = 'blocks' | 'deletions' | 'metadata';
 
 export class TableWriter {
   readonly #leveldb: ClassicLevel<Uint8Array, Uint8Array>;
-  /** Only one batch with blocks may be open at a time. */
+  /** Shared by all calls of `batch`, so only one batch that puts data blocks may be open at a time. */
   readonly #blocks: NativeBatch;
   readonly #others: NativeBatch;
   readonly #deletedRanges: KeyRange[] = [];
   #memtable: Contents | undefined;
-  /** Work is serialized, so it occupies one thread of the pool that the WAL's fsync shares. */
+  /** The tail of the work queue. Serial work occupies only one pool thread, leaving the others for the Raft log's fsync. */
   #last: Promise<void> = Promise.resolve();
   #reclaimTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -69,7 +69,7 @@ export class TableWriter {
             else this.#others._put(key, value);
           }
           if (metadata.length > 0) await this.#write(this.#others, 'metadata');
-          // The old metadata copy may refer to the blocks that are about to be deleted.
+          // Refresh the redundant METADATA file first, because it may refer to the blocks that are about to be deleted.
           if (deletions.length > 0) await saveMetadataCopy(this.#leveldb);
           await this.#deleteBlocks(deletions.sort(Buffer.compare));
         }),
@@ -101,7 +101,7 @@ export class TableWriter {
     this.#reclaimTimer = undefined;
     const range = this.#deletedRanges.shift();
     if (range === undefined || this.#isClosed) return;
-    // LevelDB reports a failed compaction through the next write.
+    // A failed compaction can be ignored here, because LevelDB reports it at the next write.
     const next = () => this.#reclaimNext();
     this.#reclaimTimer = setTimeout(() => this.compact(range).then(next, next), RECLAIM_PAUSE_MS).unref();
   }
