@@ -16,8 +16,8 @@ export function isConfChange(type: EntryType): boolean {
 }
 
 /**
- * u8 transition, u16 count, per change u8 type and f64 node id, then the context. A change that only leaves a joint
- * configuration has no bytes at all.
+ * The format is u8 transition, u16 count, a u8 type and f64 node ID for each change, then the context. A request to
+ * leave joint consensus is encoded as zero bytes.
  */
 export function encodeConfChange({ transition, changes, context }: ConfChange): Uint8Array {
   if (transition === 'auto' && changes.length === 0 && context.length === 0) return new Uint8Array(0);

@@ -83,7 +83,7 @@ export class ConfChanger {
     return finish(draft);
   }
 
-  /** The configuration of a snapshot or of a restart. */
+  /** Rebuilds the configuration from its stored form, after a snapshot or a restart. */
   restore(state: ConfState): Configuration {
     const draft: Draft = {
       voters: new Set(state.voters),
@@ -113,7 +113,7 @@ export class ConfChanger {
 
   #apply(draft: Draft, changes: readonly ConfChangeSingle[]): void {
     for (const { type, nodeId } of changes) {
-      // Node ID 0 marks a change that was already refused.
+      // As in etcd, node ID 0 marks a change that the application has cancelled.
       if (nodeId === 0 || type === 'ConfChangeUpdateNode') continue;
       if (type === 'ConfChangeAddNode') this.#makeVoter(draft, nodeId);
       else if (type === 'ConfChangeAddLearnerNode') this.#makeLearner(draft, nodeId);
@@ -139,7 +139,7 @@ export class ConfChanger {
     }
     if (progress.isLearner) return;
     remove(draft, id);
-    // A voter of the outgoing half stays one until the joint configuration is left.
+    // A demoted voter of the old configuration keeps voting, and becomes a learner only when joint consensus ends.
     const isOutgoing = draft.votersOutgoing.has(id);
     if (isOutgoing) draft.learnersNext.add(id);
     else draft.learners.add(id);

@@ -5,17 +5,18 @@ import type { LogIndex, LogView, NodeId } from './types.ts';
  * monotonic, and the leader's must advance at least 0.8 times as fast as any follower's.
  */
 export interface LeaseTiming {
-  /** How long a follower refuses to vote after a heartbeat that asks for it. Must be the same on all members. */
+  /** How long a follower refuses to vote after a heartbeat that requests a lease. Must be the same on all members. */
   readonly promiseMs: number;
   /** The tick interval. */
   readonly tickMs: number;
-  /** The clock that expires the leader's lease. A forward jump is safe. */
+  /** The clock that expires the leader's lease. A forward jump is safe, because it only ends the lease early. */
   readonly leaderNowMs: () => number;
-  /** The clock that expires a follower's promise not to vote. Standing still is safe. */
+  /** The clock that times `promiseMs` on a follower. A stall is safe, because the follower only refuses votes for longer. */
   readonly followerNowMs: () => number;
   /**
-   * Whether every member has `leaseTiming`; once true, it must stay true. Until then, this node takes no lease, and
-   * with `readPolicy: 'lease'` it promises a whole election timeout, as a leader that counts ticks expects.
+   * Whether every member has `leaseTiming`; once true, it must stay true. Until then, this node takes no lease. With
+   * `readPolicy: 'lease'`, it also refuses votes for a whole election timeout after each heartbeat, because the leader
+   * may hold a tick-based lease.
    */
   readonly isSupportedByAll: () => boolean;
 }
@@ -46,7 +47,10 @@ export interface RaftConfig {
    * policy and `electionTicks`. Default `readIndex`.
    */
   readonly readPolicy?: 'readIndex' | 'lease';
-  /** With this, followers grant leases on request, whatever their own `readPolicy`. Default: leases count ticks. */
+  /**
+   * Enables clock-based leases, which followers grant whatever their own `readPolicy`. Default: leases are measured in
+   * ticks.
+   */
   readonly leaseTiming?: LeaseTiming;
   /**
    * Skips the ReadIndex heartbeat round when the requesting voter and the leader form a quorum, as in a three-node
@@ -66,7 +70,10 @@ export interface RaftConfig {
   readonly disableProposalForwarding?: boolean;
   /** Appends configuration changes without validating them. For tests; default false. */
   readonly disableConfChangeValidation?: boolean;
-  /** Set if the driver writes each `Ready`'s new entries before applying its committed entries. Default false. */
+  /**
+   * Allows applying committed entries that are not yet durable locally. The driver must then write each `Ready`'s new
+   * entries before applying its committed ones. Default false.
+   */
   readonly applyUnstableEntries?: boolean;
 }
 

@@ -42,7 +42,7 @@ export class Core {
   readonly log: RaftLog;
   readonly tracker: Tracker;
   readonly reads = new ReadRequests();
-  /** Leader only, with lease reads. */
+  /** The leader's read lease. `promise` is the follower's side of it: a period in which this node refuses to vote. */
   readonly lease: Lease;
   readonly promise: VotePromise;
 
@@ -116,14 +116,17 @@ export class Core {
     return this.log.term(this.log.committed) === this.term;
   }
 
-  /** Vote messages specify their own term, forwarded requests have none, and all others get the current term. */
+  /**
+   * Queues a message. Votes take their term from `fields`, forwarded requests have none, and all others get the current
+   * term.
+   */
   send(type: MessageType, to: NodeId, fields: Partial<Message> = {}): void {
     const hasOwnTerm = isVote(type) || type === 'MsgProp' || type === 'MsgReadIndex';
     const message = createMessage(type, to, fields, fields.from ?? this.id, hasOwnTerm ? fields.term : this.term);
-    // These responses assert that this node's term, vote or entries are durable.
+    // These responses vouch for this node's term, vote or entries, so they must wait until those are durable.
     const isPromise = type === 'MsgAppResp' || type === 'MsgVoteResp' || type === 'MsgPreVoteResp';
-    // A crash may lose a candidate's term and unstable entries. If it then campaigned in the same term, a late vote for
-    // the longer log would elect it with the shorter one.
+    // A vote request waits for unsynced entries too. Otherwise the candidate could lose them and its term in a crash,
+    // campaign in the same term again, and win with a delayed vote that was granted for its longer log.
     const isUnsure = type === 'MsgVote' && this.log.unstable.entries.length > 0;
     if (isPromise || isUnsure) {
       this.messagesAfterAppend.push(message);
@@ -174,7 +177,8 @@ export class Core {
       state: this.state,
       electionElapsed: this.electionElapsed,
       heartbeatElapsed: this.heartbeatElapsed,
-      // A leader does not campaign, and draws a new timeout when it steps down.
+      // A leader never uses this timeout, and draws a new one when it steps down. Saving 0 keeps equivalent states
+      // equal.
       randomizedElectionTicks: isLeader ? 0 : this.randomizedElectionTicks,
       leadTransferee: this.leadTransferee,
       pendingConfIndex: this.pendingConfIndex,

@@ -14,14 +14,14 @@ const SCAN_BYTES = 1_048_576;
 /** Starts a campaign, unless this node may not become leader now. */
 export function startCampaign(core: Core, campaign: Campaign): void {
   if (core.state === 'StateLeader' || !core.isPromotable || hasUnappliedConfChange(core)) return;
-  // Voting for itself would also break the promise on which the leader's lease depends.
+  // While this node has promised not to vote, to protect the leader's lease, it may not vote for itself either.
   if (campaign !== 'transfer' && core.promise.isBinding) return;
   runCampaign(core, campaign);
 }
 
 /**
- * A committed but unapplied change may have made other nodes the voters: counting by the old ones could elect a second
- * leader (etcd#7280).
+ * A node must not campaign while a membership change is committed but unapplied: counting votes in the outdated
+ * configuration could elect a second leader (etcd#7280).
  */
 function hasUnappliedConfChange(core: Core): boolean {
   const { applied, committed } = core.log;
@@ -79,10 +79,11 @@ export function handleVoteRequest(core: Core, message: Message): void {
 /**
  * Membership changes take effect when applied, so nodes may disagree on who votes, which can deadlock elections:
  * - A demoted leader with the longest log rejects all candidates that still need its vote.
- * - A learner that is unaware of its promotion rejects them, and does not campaign (etcd#12359).
- * - A voter with the longest log, unaware that a change is committed, waits for a removed node and rejects the others.
- * So a non-voter, or a node with a possibly committed change, attaches its commit index to a rejection. A candidate
- * with a higher one sends that back. Whichever node lags can then apply the change.
+ * - A learner that is unaware of its promotion rejects candidates, but does not campaign (etcd#12359).
+ * - A voter with the longest log, unaware that a removal is committed, needs the removed node's vote and rejects
+ *   others.
+ * So a non-voter, or a node with a possibly committed change, attaches its commit index when it rejects a vote. A
+ * candidate with a higher commit index replies with its own. Whichever node lags can then apply the change.
  */
 function commitHint(core: Core): Partial<Message> {
   const { committed } = core.log;
@@ -101,7 +102,7 @@ export function countVote(core: Core, { from, reject, commit, logTerm }: Message
     learnCommit(core, commit, logTerm);
     const index = core.log.committed;
     if (commit < index) {
-      // A nonzero `commit` means that this message only announces the commit index, and requests no vote.
+      // Tell the lagging peer this node's commit index. A `MsgPreVote` with a nonzero `commit` requests no vote.
       const hint = { index, logTerm: core.log.term(index) ?? 0, commit: index };
       core.send('MsgPreVote', from, { term: core.term, ...hint });
     }

@@ -1,8 +1,8 @@
 import type { Entry } from './types.ts';
 
 /**
- * An entry's size for the limits on messages and on applying. It follows etcd's encoding, so that the limits split
- * batches as in etcd's test transcripts.
+ * An entry's size as counted toward `messageBytesMax` and `applyingBytesMax`. It follows etcd's encoding, so that
+ * batches split exactly as in etcd's test transcripts.
  */
 export function entrySizeBytes({ term, index, data }: Entry): number {
   const payload = data.length === 0 ? 0 : 1 + varintBytes(data.length) + data.length;

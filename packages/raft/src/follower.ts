@@ -23,7 +23,8 @@ export function stepFollower(core: Core, message: Message): StepProblem | undefi
       if (core.lead !== NONE) core.send('MsgTransferLeader', core.lead, { from: message.from });
       return;
     case 'MsgForgetLeader':
-      // With tick-based leases, forgetting gains nothing: votes are refused for a whole election timeout anyway.
+      // Forgetting the leader lets this node vote sooner. Skip it with tick-based leases, which forbid an early vote
+      // anyway.
       if (core.config.readPolicy !== 'lease' || core.config.leaseTiming !== undefined) core.lead = NONE;
       return;
     case 'MsgTimeoutNow':

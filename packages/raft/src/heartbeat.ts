@@ -3,7 +3,8 @@ import type { NodeId } from './types.ts';
 
 /** Sends every peer a heartbeat with the commit index and the newest open ReadIndex round. */
 export function broadcastHeartbeat(core: Core): void {
-  // A lease needs a round, because only the round ID in a response shows when its heartbeat was sent.
+  // To renew the lease, open a ReadIndex round without a read. Responses echo its ID, which shows when the heartbeat
+  // was sent.
   if (core.lease.isWanted) core.reads.open(undefined, 0, core.lease.nextEnd());
   for (const id of core.tracker.progress.keys()) if (id !== core.id) sendHeartbeat(core, id);
 }
@@ -14,7 +15,8 @@ export function sendHeartbeat(core: Core, id: NodeId): void {
   // Never commit beyond the peer's match index: its later entries may differ from the leader's.
   const commit = Math.min(progress.match, core.log.committed);
   const context = core.reads.lastRound;
-  // A response confirms all earlier rounds too, so every heartbeat with a round requests the lease's no-vote period.
+  // `index` asks the follower not to vote for that many ms. Every heartbeat with a ReadIndex round must ask, because
+  // its response also confirms earlier rounds, which may extend the lease.
   core.send('MsgHeartbeat', id, { commit, context, index: context === 0 ? 0 : core.lease.requestMs });
   progress.sentCommit(commit);
 }

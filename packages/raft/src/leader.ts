@@ -100,7 +100,7 @@ function onAppendAccepted(core: Core, { from, index }: Message, progress: Progre
   } else if (progress.state === 'StateReplicate') {
     progress.inflights.freeUpTo(index);
   } else if (progress.match + 1 >= core.log.firstIndex()) {
-    // The peer's log reaches the leader's first entry again, with or without the snapshot.
+    // The peer was waiting for a snapshot, but can now catch up from the leader's log, so resume replication.
     progress.becomeProbe();
     progress.becomeReplicate();
   }
@@ -117,7 +117,8 @@ function onAppendAccepted(core: Core, { from, index }: Message, progress: Progre
 function onHeartbeatResponse(core: Core, { from, context }: Message, progress: Progress): void {
   progress.recentActive = true;
   progress.isFlowPaused = false;
-  // With a full window this sends an empty append, whose response reveals lost appends.
+  // If the in-flight limit is reached, this sends an empty append, whose response reveals whether earlier ones were
+  // lost.
   if (progress.match < core.log.lastIndex() || progress.state === 'StateProbe') sendAppend(core, from);
   confirmReads(core, from, context);
 }

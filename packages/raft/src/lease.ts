@@ -6,12 +6,12 @@
  */
 import type { CheckedConfig, LeaseTiming } from './config.ts';
 
-/** The share of a promise that the leader relies on. The rest allows for clocks that run at different rates. */
+/** The lease lasts this share of the time for which followers refuse to vote. The remainder allows for clock drift. */
 const LEASE_SHARE = 0.8;
 /** A lease with `leaseTiming` is renewed for this many ticks after the last read that needed it. */
 const IDLE_TICKS = 20;
 
-/** The leader's side. A lease starts when its heartbeat was sent, because the response may be arbitrarily late. */
+/** The leader's read lease. It is timed from when the heartbeat was sent, because the responses may be arbitrarily late. */
 export class Lease {
   readonly #isEnabled: boolean;
   readonly #timing: LeaseTiming | undefined;
@@ -24,7 +24,7 @@ export class Lease {
   constructor({ readPolicy, leaseTiming, electionTicks }: CheckedConfig) {
     this.#isEnabled = readPolicy === 'lease';
     this.#timing = leaseTiming;
-    // A tick less, since heartbeats are sent and received between two ticks, and a tenth for clock drift.
+    // The election timeout, minus one tick because heartbeats arrive between ticks, and minus a tenth for clock drift.
     const lengthTicks = electionTicks - 1 - Math.floor(electionTicks / 10);
     this.#length = leaseTiming === undefined ? lengthTicks : LEASE_SHARE * leaseTiming.promiseMs;
   }
@@ -33,17 +33,23 @@ export class Lease {
     return this.#remaining() > 0;
   }
 
-  /** With `leaseTiming`, the lease is kept only while there are reads, because promises delay a failover. */
+  /** Whether to renew the lease. With `leaseTiming`, only after recent reads, because a lease delays a failover. */
   get isWanted(): boolean {
     return this.#isAvailable() && (this.#timing === undefined || this.#nowTicks < this.#wantedUntilTicks);
   }
 
-  /** The promise that heartbeats ask for; 0 for none. Without `leaseTiming`, every heartbeat implies one. */
+  /**
+   * How long heartbeats ask followers not to vote, or 0. Tick-based leases use 0, because every heartbeat implies the
+   * request.
+   */
   get requestMs(): number {
     return this.#timing !== undefined && this.#isAvailable() ? this.#timing.promiseMs : 0;
   }
 
-  /** Called for a read that needs confirmation. `expiring`: the lease covers it, but should be renewed now. */
+  /**
+   * Records a read, and returns the lease's state. `expiring` means that the lease covers the read, but should be
+   * renewed now.
+   */
   use(): 'held' | 'expiring' | 'none' {
     if (!this.#isAvailable()) return 'none';
     this.#wantedUntilTicks = this.#nowTicks + IDLE_TICKS;
@@ -52,7 +58,7 @@ export class Lease {
     return this.#timing !== undefined && remaining < this.#length / 2 ? 'expiring' : 'held';
   }
 
-  /** When the lease would end if a quorum acknowledged a heartbeat sent now; undefined if that would grant none. */
+  /** When the lease would end if a quorum acknowledged a heartbeat sent now. Undefined if leases are unavailable. */
   nextEnd(): number | undefined {
     return this.#isAvailable() ? this.#now() + this.#length : undefined;
   }
@@ -61,14 +67,15 @@ export class Lease {
     this.#end = Math.max(this.#end, end);
   }
 
-  /** The voters changed, so those who promised may no longer be a quorum. */
+  /** Ends the lease. Needed after a membership change, because the voters that granted it may no longer form a quorum. */
   expire(): void {
     this.#end = Number.NEGATIVE_INFINITY;
   }
 
   /**
-   * A follower was asked to campaign, and promises do not apply to that election. The request may arrive at any later
-   * time, even after the transfer was aborted, so there is no further lease in this term (etcd-io/raft#99).
+   * Disables leases for the rest of this term. Call it when sending `MsgTimeoutNow`: the election that it starts
+   * ignores leases, and the message may arrive at any later time, even after the transfer was aborted
+   * (etcd-io/raft#99).
    */
   revoke(): void {
     this.#isRevoked = true;
@@ -78,7 +85,7 @@ export class Lease {
     if (this.#isEnabled) this.#nowTicks += 1;
   }
 
-  /** The role or term changed. */
+  /** Call when this node's role or term changes. */
   reset(): void {
     this.#nowTicks = 0;
     this.#wantedUntilTicks = 0;
@@ -115,7 +122,10 @@ export class Lease {
   }
 }
 
-/** The follower's side. It outlasts changes of term and role, since the leader that relies on it may not know of them. */
+/**
+ * A follower's promise not to vote or campaign while the leader may hold a lease. It survives changes of this node's
+ * term and role, because the leader may not know of them.
+ */
 export class VotePromise {
   readonly #config: CheckedConfig;
   /** The promise's remaining duration, used without `leaseTiming`. */
@@ -140,8 +150,8 @@ export class VotePromise {
   }
 
   /**
-   * Promises are not stored, so a node assumes that it made one just before it started. With `leaseTiming`, this holds
-   * whatever the read policy and the stored term, because such promises depend on neither.
+   * A promise not to vote is not persisted, so a starting node assumes that it has just made one. With `leaseTiming`,
+   * it does so whatever its read policy and stored term, because any follower may have granted a clock-based lease.
    */
   onStart(hasTerm: boolean): void {
     const { leaseTiming } = this.#config;

@@ -36,7 +36,7 @@ function afterChange(core: Core): void {
     // Fewer voters may mean that more is committed now.
     broadcastAppend(core);
   } else {
-    // New members need not wait for a heartbeat to be probed.
+    // Probe new members now, instead of at the next heartbeat.
     for (const id of core.tracker.progress.keys()) if (id !== core.id) maybeSendAppend(core, id, false);
   }
   if (core.leadTransferee !== NONE && !core.tracker.isVoter(core.leadTransferee)) core.leadTransferee = NONE;

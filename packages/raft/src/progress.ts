@@ -21,7 +21,7 @@ export class Progress {
   #wasActive = false;
   /** Appends are paused until the peer responds to an append or a heartbeat. */
   isFlowPaused = false;
-  /** A large probe may still be in transit, so further probes carry no entries. */
+  /** A large append sent in `StateProbe` may still be in transit, so further probes carry no entries. */
   hasLargeProbe = false;
   /** Index of the snapshot in flight, or 0. */
   pendingSnapshot: LogIndex = 0;
@@ -66,7 +66,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // After a snapshot the peer may have more than what it acknowledged before.
+    // After a snapshot was sent, probe from its index, which may be beyond the last index that the peer acknowledged.
     const base = this.state === 'StateSnapshot' ? Math.max(this.match, this.pendingSnapshot) : this.match;
     this.#reset('StateProbe');
     this.#moveNextTo(base + 1);

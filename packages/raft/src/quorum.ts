@@ -17,7 +17,7 @@ export function majorityCommittedIndex(voters: Voters, acked: (id: NodeId) => Lo
   return indexes[position] ?? 0;
 }
 
-/** Whether a majority voted yes, can no longer vote yes, or still may. Won without voters. */
+/** Whether a majority has voted yes, can no longer do so, or still may. An empty set of voters counts as won. */
 export function majorityVote(voters: Voters, votes: (id: NodeId) => boolean | undefined): VoteResult {
   if (voters.size === 0) return 'VoteWon';
   let yes = 0;
@@ -41,7 +41,7 @@ export function jointCommittedIndex(
   return Math.min(majorityCommittedIndex(incoming, acked), majorityCommittedIndex(outgoing, acked));
 }
 
-/** Won when both halves won, lost when one lost. */
+/** A joint vote is won if both the old and the new voters grant it, and lost if either group rejects it. */
 export function jointVote(incoming: Voters, outgoing: Voters, votes: (id: NodeId) => boolean | undefined): VoteResult {
   const first = majorityVote(incoming, votes);
   const second = majorityVote(outgoing, votes);

@@ -182,7 +182,7 @@ export class RaftLog {
     return stable.concat(unstable);
   }
 
-  /** Excludes the stable log. */
+  /** Returns this object's state as plain data, without the durable entries in the `LogView`. */
   save() {
     return {
       unstable: this.unstable.save(),

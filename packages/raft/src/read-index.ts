@@ -25,7 +25,7 @@ export function requestRead(core: Core, request: ReadRequest): void {
   if (lease === 'expiring') renewLease(core);
 }
 
-/** Extends the lease with a round that serves no read, unless a round is open already. */
+/** Extends the lease by starting a heartbeat round without a read, unless a round is already in flight. */
 export function renewLease(core: Core): void {
   if (core.reads.lastRound === 0) openRound(core, undefined);
 }
@@ -35,17 +35,17 @@ function openRound(core: Core, request: ReadRequest | undefined): void {
 }
 
 /**
- * A heartbeat round shows that a majority had no later term at some moment after the read began. The leader has no
- * later term now, and the requester ignores the response if it has one. So if these two form a majority, no round is
- * needed.
+ * Whether a read can skip the heartbeat round, whose purpose is to show that a majority had no higher term after the
+ * read began. The leader knows this of itself, and a requester with a higher term ignores the response. So if those two
+ * form a majority, no round is needed.
  */
 function isConfirmedByRequester(core: Core, { from }: ReadRequest): boolean {
   return core.config.askerConfirmsRead && core.tracker.quorumOf((id) => (id === core.id || id === from ? 1 : 0)) === 1;
 }
 
 /**
- * Contacts just enough peers for a majority, choosing the last round's fastest: each heartbeat wakes two nodes, which
- * is the main cost of a linearizable read. If one is silent, the next periodic heartbeat reaches all peers.
+ * Sends heartbeats to just enough peers for a majority, choosing those that responded first last time. Heartbeats are
+ * the main cost of a linearizable read. If a chosen peer is silent, the next periodic heartbeat reaches all peers.
  */
 function requestConfirmation(core: Core): void {
   const { tracker, reads } = core;

@@ -17,7 +17,7 @@ export interface Round {
   readonly leaseEnd: number | undefined;
 }
 
-/** The driver batches reads, so this many requests are pending only under overload. */
+/** Further read requests are dropped. The driver batches reads, so only overload reaches this limit. */
 const PENDING_MAX = 4_096;
 
 /**
@@ -35,12 +35,15 @@ export class ReadRequests {
   /** Requests that arrived before the leader's first commit in its term, when its commit index was unreliable. */
   #postponed: ReadRequest[] = [];
 
-  /** The ID that heartbeats carry: the newest open round, or 0. */
+  /** The ID of the newest unconfirmed ReadIndex round, or 0. Heartbeats carry it. */
   get lastRound(): number {
     return this.#rounds.at(-1)?.id ?? 0;
   }
 
-  /** Drops the request if too many are pending. Its sender retries. */
+  /**
+   * Queues a request until the leader's first commit in its term. If too many wait, it is dropped, and its sender
+   * retries.
+   */
   postpone(request: ReadRequest): void {
     if (this.#postponed.length < PENDING_MAX) this.#postponed.push(request);
   }
@@ -51,7 +54,7 @@ export class ReadRequests {
     return postponed;
   }
 
-  /** Returns false and drops the request if too many are pending. Its sender retries. */
+  /** Starts a ReadIndex round. If too many are pending, it returns false and drops the request, whose sender retries. */
   open(request: ReadRequest | undefined, index: LogIndex, leaseEnd: number | undefined): boolean {
     if (this.#rounds.length >= PENDING_MAX) return false;
     this.#rounds.push({ id: this.#nextRound, request, index, leaseEnd });

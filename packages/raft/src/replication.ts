@@ -5,7 +5,10 @@ import type { Progress } from './progress.ts';
 import { releasePostponedReads } from './read-index.ts';
 import type { Entry, EntryType, NodeId, Term } from './types.ts';
 
-/** A probe above this share of `inflightBytesMax` is not repeated at each heartbeat, which would congest a slow network. */
+/**
+ * In `StateProbe`, entries above this share of `inflightBytesMax` are not resent at each heartbeat, to spare a slow
+ * network.
+ */
 const LARGE_PROBE_SHARE = 1 / 64;
 
 /** Appends proposals to the leader's own log; false when too much is uncommitted already. */
@@ -28,7 +31,10 @@ export function appendEntries(
   return true;
 }
 
-/** An empty payload always passes: a new leader's first entry must not be refused. */
+/**
+ * Returns false if `uncommittedBytesMax` refuses the payload. Empty ones always pass, as a new leader's first entry
+ * must.
+ */
 function increaseUncommitted(core: Core, sizeBytes: number): boolean {
   const isOver = core.uncommittedBytes + sizeBytes > core.config.uncommittedBytesMax;
   if (core.uncommittedBytes > 0 && sizeBytes > 0 && isOver) return false;
@@ -54,7 +60,8 @@ export function maybeSendAppend(core: Core, to: NodeId, sendIfEmpty: boolean): b
   const previousTerm: Term | undefined = core.log.term(previousIndex);
   if (previousTerm === undefined) return maybeSendSnapshot(core, to, progress);
 
-  // A full window still lets empty appends through, so that a lost one does not stop the peer for ever.
+  // At the in-flight limit, send an empty append. Otherwise replication would stall forever if all in-flight appends
+  // were lost.
   const hasWindow = progress.state === 'StateReplicate' ? !progress.inflights.isFull : !progress.hasLargeProbe;
   const entries = hasWindow ? core.log.entries(progress.next, core.config.messageBytesMax) : [];
   if (entries === undefined) return maybeSendSnapshot(core, to, progress);

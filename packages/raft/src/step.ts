@@ -59,21 +59,21 @@ function tickLeader(core: Core): void {
   if (core.electionElapsed >= core.config.electionTicks) {
     core.electionElapsed = 0;
     if (core.config.checkQuorum) stepLeader(core, createMessage('MsgCheckQuorum', core.id, { from: core.id }));
-    // A transfer that took this long has failed: go on leading (thesis §3.10).
+    // Abort any leadership transfer that has not completed within an election timeout (thesis §3.10).
     core.leadTransferee = NONE;
   }
   if (core.state === 'StateLeader' && core.heartbeatElapsed >= core.config.heartbeatTicks) {
     core.heartbeatElapsed = 0;
     stepLeader(core, createMessage('MsgBeat', core.id, { from: core.id }));
   }
-  // A clock-based lease is so short that it would expire between two heartbeats.
+  // Renew a clock-based lease at every tick, because it is so short that it would expire between two heartbeats.
   if (core.config.leaseTiming !== undefined && core.lease.isWanted) renewLease(core);
 }
 
 /**
- * Whether a vote request must be ignored to protect a leader's lease. This includes the current term, which a late
- * response may have raised while the lease still holds. Transfers are exempt, because the leader revokes its lease
- * first.
+ * Whether a vote request must be ignored to protect a leader's lease. This includes requests in this node's current
+ * term, because a delayed message may have raised that term above the leader's. Leadership transfers are exempt,
+ * because the leader revokes its lease first.
  */
 function breaksPromise(core: Core, { type, term, context }: Message): boolean {
   const isVoteRequest = (type === 'MsgVote' || type === 'MsgPreVote') && term >= core.term;
@@ -96,13 +96,15 @@ function enterTerm(core: Core, { type, term, from, reject, context }: Message): 
 function handleOldTerm(core: Core, { type, from, snapshot }: Message): void {
   const isFromOldLeader = type === 'MsgHeartbeat' || type === 'MsgApp';
   if (isFromOldLeader && (core.config.checkQuorum || core.config.preVote)) {
-    // A rejoining node may have a higher term but be unable to win. This response makes the leader adopt that term.
+    // This node may have raised its term in a partition, yet be unable to win an election. Responding makes the leader
+    // adopt the higher term, so that this node can rejoin.
     core.send('MsgAppResp', from);
   } else if (type === 'MsgPreVote') {
-    // Else a candidate with a lower term and a newer log could wait for ever.
+    // Tell the candidate the current term. Otherwise one with a lower term but the newest log might never be elected.
     core.send('MsgPreVoteResp', from, { term: core.term, reject: true });
   } else if (type === 'MsgStorageAppendResp' && snapshot !== undefined) {
-    // The entries may have been replaced in a later term; the snapshot is durable all the same.
+    // This local write began in an older term. Its entries may have been replaced since, but its snapshot is still
+    // valid.
     onSnapshotDone(core, snapshot);
   }
 }

@@ -1,11 +1,11 @@
-/** Builds the messages that request log writes and applies. Each carries the responses to send when its work is done. */
+/** Builds the messages that ask the driver to write or apply entries. Each carries the responses to deliver afterwards. */
 import type { Core } from './core.ts';
 import { entriesSizeBytes, payloadsSizeBytes } from './entry-size.ts';
 import { createMessage } from './message.ts';
 import { reduceUncommitted } from './replication.ts';
 import { APPEND_THREAD, APPLY_THREAD, type Entry, type HardState, type Message, type SnapshotMeta } from './types.ts';
 
-/** The write of one `Ready`. Undefined if there is nothing to write and no message waits for earlier writes. */
+/** Builds a `Ready`'s `MsgStorageAppend`. Undefined if there is nothing to write and no message waits for earlier writes. */
 export function createAppendWork(
   core: Core,
   entries: readonly Entry[],
@@ -34,7 +34,10 @@ function isOutdatedAck(core: Core, { type, reject, term }: Message): boolean {
   return type === 'MsgAppResp' && !reject && term < core.term;
 }
 
-/** Tells the core, after a write, how far its log is durable; names the term, since entries may be replaced meanwhile. */
+/**
+ * Builds the response that reports how far the log is durable. It includes the term, in case entries are replaced
+ * during the write.
+ */
 function createAppendDone(core: Core, snapshot: SnapshotMeta | undefined): Message | undefined {
   const hasUnstable = core.log.unstable.entries.length > 0;
   if (!hasUnstable && snapshot === undefined) return undefined;

@@ -5,7 +5,7 @@
 
 /** Member id, assigned through the replicated log and never reused. 0 means none. */
 export type NodeId = number;
-/** Position in the log; the first entry after a bootstrap snapshot at index 1 is 2. Safe integers. */
+/** A position in the log, as a safe integer. The bootstrap snapshot has index 1, so the first entry has index 2. */
 export type LogIndex = number;
 /** Raft term. Incremented for each election. */
 export type Term = number;
@@ -40,7 +40,7 @@ export interface ConfState {
   readonly voters: readonly NodeId[];
   readonly votersOutgoing: readonly NodeId[];
   readonly learners: readonly NodeId[];
-  /** Voters of the outgoing half that become learners when the joint configuration is left. */
+  /** Voters of the old configuration that become learners when joint consensus ends. */
   readonly learnersNext: readonly NodeId[];
   readonly autoLeave: boolean;
 }
@@ -89,9 +89,12 @@ export interface Message {
   readonly to: NodeId;
   readonly from: NodeId;
   readonly term: Term;
-  /** Term of the entry before `entries` (MsgApp), of the last entry (votes), of the hint (rejections). */
+  /**
+   * The term of the entry before `entries` (MsgApp), of the candidate's last entry (votes), or at `rejectHint`
+   * (MsgAppResp).
+   */
   readonly logTerm: Term;
-  /** In MsgHeartbeat: for how many milliseconds the follower is asked not to vote, for a lease. */
+  /** A log index, except in MsgHeartbeat: there, the milliseconds for which the follower must not vote, to grant a lease. */
   readonly index: LogIndex;
   readonly entries: readonly Entry[];
   /**
@@ -104,7 +107,10 @@ export interface Message {
   readonly snapshot: SnapshotMeta | undefined;
   readonly reject: boolean;
   readonly rejectHint: LogIndex;
-  /** ReadIndex: the request id. Votes: 1 marks an election started by a leadership transfer. Otherwise 0. */
+  /**
+   * The request ID in ReadIndex messages, the round ID in heartbeats, or 1 in the vote requests of a leadership
+   * transfer.
+   */
   readonly context: number;
   /** Only in storage messages: to be delivered once the work is durable (append) or applied (apply). */
   readonly responses: readonly Message[];
@@ -126,9 +132,9 @@ export interface SoftState {
 }
 
 /**
- * Pending work for the driver, all of which is in `messages`. Messages to {@link APPEND_THREAD} and {@link
- * APPLY_THREAD} are storage operations whose `responses` must wait for completion; all others may be sent
- * immediately. The remaining fields repeat this information for observers and tests.
+ * Pending work for the driver, in `messages` and `readStates`. Messages to {@link APPEND_THREAD} and {@link
+ * APPLY_THREAD} are storage operations whose `responses` must wait for completion; all others may be sent immediately.
+ * The remaining fields are for observers and tests.
  */
 export interface Ready {
   readonly softState: SoftState | undefined;

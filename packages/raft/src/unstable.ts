@@ -7,7 +7,7 @@ import type { Entry, LogIndex, SnapshotMeta, Term } from './types.ts';
 export class Unstable {
   snapshot: SnapshotMeta | undefined;
   entries: Entry[] = [];
-  /** Index of `entries[0]`, whether or not there is one. */
+  /** The log index of `entries[0]`, or of the next entry if `entries` is empty. */
   offset: LogIndex;
   /** Entries below this were handed to the log writer already. */
   #offsetInProgress: LogIndex;
