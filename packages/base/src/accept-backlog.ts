@@ -1,15 +1,19 @@
 /**
- * Node.js accepts one connection per listener in each turn of the event loop. With turns of 100 ms, a full backlog would
- * take a minute. So deferred work waits while connections keep arriving, which makes the turns short.
+ * Node.js accepts only one connection per listener in each event loop iteration. If iterations take 100 ms, emptying a
+ * full listen backlog takes a minute. So `afterAccepts` postpones other work while connections keep arriving, which
+ * keeps the iterations short.
  */
 
 /** Captured now, because the tests of applications install fake timers. */
 const { setImmediate } = globalThis;
 const monotonicMs = performance.now.bind(performance);
 
-/** The longest delay of deferred work: one heartbeat interval, because heartbeats are deferred too. */
+/**
+ * The longest that `afterAccepts` postpones work. It is one Raft heartbeat interval, because that work includes
+ * heartbeats.
+ */
 const DRAIN_MS_MAX = 100;
-/** This many consecutive accepts count as a flood. */
+/** After this many consecutive accepted connections, `isAcceptFlood` returns true. */
 const FLOOD_ACCEPTS = 32;
 
 let isDraining = false;
@@ -26,7 +30,7 @@ export function noteAccepted(): void {
   isDraining = true;
 }
 
-/** False once a turn has passed without a connection to accept. */
+/** Whether connections are arriving. False once an event loop iteration has accepted none. */
 export function isAccepting(): boolean {
   return acceptsInRow > 0;
 }
@@ -36,13 +40,16 @@ export function isAcceptFlood(): boolean {
   return isDraining && acceptsInRow >= FLOOD_ACCEPTS;
 }
 
-/** Runs `work` now, or after the connections that are arriving. */
+/** Runs `work` now, unless connections are being accepted. It then waits for them, for at most `DRAIN_MS_MAX`. */
 export function afterAccepts(work: () => void): void {
   if (isDraining) waiting.push(work);
   else work();
 }
 
-/** Accepting lasts no longer than other work has had since the last drain, so a flood takes at most half the time. */
+/**
+ * Runs the postponed work once connections stop arriving, or at `untilMs`. The wait is no longer than the time since
+ * the previous wait ended, so a connection flood takes at most half of the thread's time.
+ */
 function drain(untilMs = monotonicMs() + Math.min(DRAIN_MS_MAX, monotonicMs() - drainedAtMs)): void {
   const nowMs = monotonicMs();
   if (hasAccepted && nowMs < untilMs) {

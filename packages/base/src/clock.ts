@@ -10,13 +10,16 @@ export interface Clock {
    * a sleep appears as a process pause.
    */
   monotonicMs(): number;
-  /** The sleep that `monotonicMs` has counted. */
+  /** The total time of machine sleep (suspend) that `monotonicMs` includes. */
   sleptMs?(): number;
-  /** The sleep that `monotonicMs` has left out, because the wall clock did not confirm it. */
+  /** Apparent machine sleep that `monotonicMs` excludes, because the system uptime jumped but the wall clock did not. */
   unconfirmedSleepMs?(): number;
   /** Milliseconds since 1970 by this machine's clock; may jump. */
   wallMs(): number;
-  /** CPU time that this thread, or else this process, has used. Without it, all elapsed time counts as CPU time. */
+  /**
+   * CPU time used by this thread, or by the process if that is unavailable. If absent, all elapsed time counts as CPU
+   * time.
+   */
   cpuMs?(): number;
   /** Time that the event loop has spent waiting for events. Without it, the loop counts as idle. */
   idleMs?(): number;

@@ -1,6 +1,6 @@
 /** The machine's clocks, each in ms since its own origin. */
 export interface MachineTime {
-  /** Exact, and never goes back; stands still while the machine sleeps, on some systems. */
+  /** A precise monotonic clock. On some systems, it stops while the machine sleeps. */
   awakeMs(): number;
   /** Time since boot, including sleep. Expensive to read, and may have a resolution of one second. */
   uptimeMs(): number;
@@ -10,9 +10,12 @@ export interface MachineTime {
 
 /** The uptime is read this often, to detect sleeps that the wall clock does not show. */
 const POLL_INTERVAL_MS = 1_000;
-/** A wall clock jump of this size suggests that the machine has slept. */
+/** A wall clock jump of this size suggests that the machine has slept, so the uptime is read at once. */
 const JUMP_MS = 500;
-/** The shortest sleep that counts. It must exceed the uptime's resolution: 10 ms on Linux, a second on some systems. */
+/**
+ * Shorter sleeps are ignored as noise. The limit must exceed the uptime's resolution: 10 ms on Linux, a second on some
+ * systems.
+ */
 const SLEEP_MIN_MS = 200;
 const COARSE_SLEEP_MIN_MS = 2_000;
 
@@ -28,7 +31,7 @@ export class ElapsedTime {
   /** The awake time just before the uptime was last read. */
   #polledAtMs: number;
   #uptimeMs: number;
-  /** Every uptime so far was a whole number of seconds. */
+  /** True while every uptime reading has been a whole number of seconds, so that `COARSE_SLEEP_MIN_MS` applies. */
   #isCoarse = true;
   #wallOffsetMs: number;
 
@@ -39,12 +42,12 @@ export class ElapsedTime {
     this.#wallOffsetMs = time.wallMs() - this.#polledAtMs;
   }
 
-  /** The sleep that `nowMs` has counted. */
+  /** The total time of machine sleep (suspend) that `nowMs` includes. */
   get sleptMs(): number {
     return this.#asleepMs;
   }
 
-  /** The sleep that only the uptime has shown, as of the last call of `nowMs`. */
+  /** Apparent sleep that `nowMs` has excluded so far, because the system uptime jumped but the wall clock did not. */
   get unconfirmedSleepMs(): number {
     return this.#unconfirmedSleepMs;
   }
@@ -60,7 +63,10 @@ export class ElapsedTime {
     return nowMs;
   }
 
-  /** Reads the awake time again after the uptime, so that a process pause between the reads does not count as sleep. */
+  /**
+   * Measures new machine sleep. `awakeMs` is read both before and after the uptime, so that a process pause is not
+   * taken for sleep.
+   */
   #poll(beforeMs: number): number {
     const uptimeMs = this.#time.uptimeMs();
     const awakeMs = this.#time.awakeMs();

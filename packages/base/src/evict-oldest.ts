@@ -1,10 +1,13 @@
-/** Evicts in order of age with two scans and constant memory. Redis caches and quotas use it. */
+/**
+ * Evicts the oldest items in constant memory: one scan builds a histogram of ages, and a second removes items above a
+ * cutoff.
+ */
 
-/** Each bucket is this much wider than the previous one. */
+/** Each bucket of the age histogram is this much wider than the previous one. */
 const GROWTH = 1.1;
 const STEP_MS = 100;
 
-/** The items that may be evicted. A weight is in the limit's unit: bytes, or 1 for each item. */
+/** The items that may be evicted. An item's weight is its size under a limit on bytes, or 1 under a limit on the count. */
 export interface EvictionCandidates<Item> {
   /** The first scan: calls `add` for every candidate. */
   visit(add: (ageMs: number, weight: number) => void): Promise<unknown>;
@@ -17,9 +20,9 @@ export interface EvictionCandidates<Item> {
 }
 
 /**
- * Ages that differ by less than a tenth may count as equal.
- * @param excessOf how much weight to evict, given that of all candidates
- * @returns how many were removed
+ * Evicts items, oldest first. Ages that differ by less than 10% may count as equal.
+ * @param excessOf returns the weight to evict, given the total weight of all candidates
+ * @returns the number of items removed
  */
 export async function evictOldest<Item>(
   candidates: EvictionCandidates<Item>,
@@ -32,7 +35,7 @@ export async function evictOldest<Item>(
     buckets[step] = (buckets[step] ?? 0) + weight;
     totalWeight += weight;
   });
-  // The excess that remains after the loop is evicted from the youngest affected bucket.
+  // Find the cutoff bucket, `step`. Older buckets are evicted entirely, and the remaining `excess` comes from this one.
   let excess = Math.min(totalWeight, excessOf(totalWeight));
   if (excess <= 0) return 0;
   let step = buckets.length - 1;

@@ -5,14 +5,17 @@ export interface Cache {
   resize(sizeBytesMax: number): void;
 }
 
-/** The node's memory budget, as seen by components that hold no client buffers. */
+/** The part of the node's memory budget that caches and internal queues use. */
 export interface MemoryPressure {
   /** Writes that add data must be refused. */
   readonly isExhausted: boolean;
-  /** At most 1. Multiplies the limits of queues that the budget cannot empty, such as those of replication. */
+  /**
+   * A factor of at most 1 for the size limits of queues that cannot be dropped to free memory, such as replication
+   * queues.
+   */
   readonly queueScale: number;
-  /** Call after about this much was allocated, so that the budget is also checked within a turn of the event loop. */
+  /** Reports an allocation of about this size, so that memory use is also checked during long synchronous work. */
   allocated(sizeBytes: number): void;
-  /** The budget sizes the cache from now on, up to `sizeBytesMax`. @returns a function that ends this */
+  /** Lets the memory budget resize the cache, up to `sizeBytesMax`. @returns a function that unregisters the cache */
   addCache(cache: Cache, sizeBytesMax: number): () => void;
 }

@@ -1,4 +1,7 @@
-/** Matches a URL, even with merged slashes. A one-letter scheme is a Windows drive instead. */
+/**
+ * Matches a URL, even if its `//` was normalized to `/`. One-letter schemes are excluded, because they are Windows
+ * drives.
+ */
 const url = /^([\w.+@-]{2,}:\/|(s3|gs|arn):)/i;
 /** Matches rclone's `:backend:…` and `remote:bucket/…`, and scp's `user@host:…`, but not a time such as `12:30`. */
 const remote = /^(:\w+[:,]|[\w.+-]{2,}:[a-z].*\/|[\w.-]+@[\w.-]+:(?!\d))/i;

@@ -9,10 +9,10 @@ const declared = new Map<string, Threshold>();
 export class Threshold {
   readonly name: string;
   readonly defaultValue: number;
-  /** The lowest and highest value that a seed may choose. The code must be correct for all of them. */
+  /** The lowest and highest value that the simulator may choose. The code must be correct for the whole range. */
   readonly simulatedRange: readonly [min: number, max: number];
   value: number;
-  /** How often a comparison returned true. */
+  /** How often the threshold was reached, so that tests can check that its branch is covered. */
   hits = 0;
 
   /** Declare each threshold once, at the top level of its module. */
@@ -41,7 +41,7 @@ export function allThresholds(): Threshold[] {
   return [...declared.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** For tests and the simulator: runs `action` with other values, by name, and then restores the previous ones. */
+/** For tests and the simulator: overrides the named thresholds while `action` runs. */
 export async function withThresholds<T>(
   values: Readonly<Record<string, number>>,
   action: () => T | Promise<T>,

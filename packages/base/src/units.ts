@@ -12,7 +12,7 @@ export function formatDuration(durationMs: number): string {
   return `${durationMs}ms`;
 }
 
-/** 512 B, 1.5 KiB, 3.0 MiB. */
+/** Formats a size for people, such as `512 B` or `1.5 KiB`. */
 export function formatBytes(sizeBytes: number): string {
   if (sizeBytes < 1024) return `${sizeBytes} B`;
   let size = sizeBytes / 1024;
