@@ -1,20 +1,26 @@
 /**
- * Node.js accepts one connection per listening descriptor in each turn of the event loop. A busy node has few turns, so
- * a flood would keep members and administrators in the backlog until they give up. Copies of the descriptor multiply
- * the rate.
+ * Node.js accepts one connection per listening descriptor in each event loop iteration. On a busy node iterations are
+ * slow, so a connection flood would keep peers and administrators in the listen backlog until they time out.
+ * Duplicating the descriptor multiplies the accept rate.
  */
 import cluster from 'node:cluster';
 import { createServer, type Server, type ServerOpts } from 'node:net';
 import { isAcceptFlood, tcpKeepAlive } from '@holdfast/base';
 
-/** Linux's default maximum. Beyond it, the kernel drops connection attempts, and each is repeated only after seconds. */
+/**
+ * The listen backlog, at Linux's default maximum. When it is full, connection attempts are dropped, and retried only
+ * seconds later.
+ */
 export const BACKLOG = 4_096;
 const COPIES = 15;
 
 /** Like `dup`, which Node.js lacks. Undefined if it fails. */
 export type CopyDescriptor = (descriptor: number) => number | undefined;
 
-/** Adds listening descriptors to a server during its first connection flood. The server emits their connections. */
+/**
+ * Duplicates a server's listening descriptor during its first connection flood. The copies pass their connections to
+ * the server.
+ */
 export class Acceptors {
   readonly #server: Server;
   readonly #copyDescriptor: CopyDescriptor;
@@ -23,7 +29,7 @@ export class Acceptors {
   constructor(server: Server, copyDescriptor: CopyDescriptor) {
     this.#server = server;
     this.#copyDescriptor = copyDescriptor;
-    // The listeners of a cluster worker belong to its primary process.
+    // A `node:cluster` worker has no descriptor to copy, because the primary process owns its listeners.
     if (cluster.isPrimary) server.on('connection', this.#copyInFlood);
   }
 

@@ -150,7 +150,8 @@ export class StreamChannel implements Channel {
   #streamClosed(error: Error | undefined): void {
     if (error !== undefined) this.#finish(this.#broken(error));
     else if (this.#state === 'closing') this.#finish(undefined);
-    // After an orderly end the receiver may still hold frames back; it closes the channel when they are handed out.
+    // If the peer closed gracefully, frames may still be undelivered. The receiver closes the channel after delivering
+    // them.
     else if (!this.#receiver.farEnded) this.#finish(this.#broken(undefined));
   }
 

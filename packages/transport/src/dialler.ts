@@ -1,4 +1,4 @@
-/** How clients reach nodes: by direct connections, which need nothing of libp2p. */
+/** The dialler that clients use. It connects to nodes directly over TLS, without loading libp2p. */
 import { formatAddress, parseAddress } from './address.ts';
 import { DirectConnections } from './direct-connections.ts';
 import { dialDirectly } from './direct-dial.ts';

@@ -36,7 +36,7 @@ export async function dialDirectly(
     secured = connectTls({
       socket,
       secureContext: context,
-      // The peer ID inside the certificate is verified instead.
+      // Certificates are self-signed, so skip the CA check. The peer ID inside the certificate is verified below.
       rejectUnauthorized: false,
       ...tuning,
       ALPNProtocols: [protocol],
@@ -58,7 +58,7 @@ export async function dialDirectly(
   }
 }
 
-/** A node that listens on `[::]` is dialled there by programs on its own host, which may have IPv6 disabled. */
+/** Maps the wildcard host `::` to both loopback addresses, so that a local node is reachable even if IPv6 is disabled. */
 function hostOptions(host: string): { readonly host: string; readonly lookup?: LookupFunction } {
   if (host !== '::') return { host };
   const loopbacks = ['::1', '127.0.0.1'].map((address) => ({ address, family: isIP(address) }));
@@ -72,7 +72,8 @@ function refusalOf(cause: unknown, address: string, protocol: string): Error {
   if (code.endsWith('_ALERT_NO_APPLICATION_PROTOCOL')) {
     return new TransportError({ code: 'PROTOCOL_NOT_SUPPORTED', address, protocol }, { cause });
   }
-  // A node sends only these two alerts, so any other TLS error comes from another kind of server.
+  // A node sends only the alerts `no_application_protocol` and `internal_error`, so any other comes from a different
+  // server.
   const problem = code.endsWith('_ALERT_INTERNAL_ERROR')
     ? 'the node is not accepting more connections'
     : 'the server is not a Holdfast node';

@@ -22,7 +22,7 @@ const REFUSAL_TIMEOUT_MS = 500;
  * other work, such as leading the cluster.
  */
 const HANDSHAKES_PER_TURN = 4;
-/** One extra handshake is allowed per this much of the turn's duration, so that the rate does not fall under load. */
+/** A batch gains one handshake for each interval of this length that it waited, so that a slow event loop keeps up. */
 const TURN_MS_PER_HANDSHAKE = 10;
 
 /** An accepted socket that has not finished its handshake. */
@@ -61,7 +61,7 @@ export class DirectListener {
     this.#connections = new DirectConnections(options.limits.frameBytesMax);
   }
 
-  /** Channels of this protocol may be opened by anyone. */
+  /** Registers a handler for direct TLS connections that request `protocol`. Their clients are not authenticated yet. */
   handle(protocol: string, onChannel: (channel: Channel) => void): void {
     this.#handlers.set(protocol, onChannel);
   }
@@ -95,7 +95,7 @@ export class DirectListener {
     // An error without a listener would end the process.
     socket.on('error', () => {});
     if (this.#pending.size >= pendingConnectionsMax && !this.#dropSilent()) {
-      // Close immediately, because no pending slot is free.
+      // Too many handshakes are pending, so refuse and close without waiting for the client.
       socket.end(refusalAlert).destroySoon();
       return;
     }
@@ -125,7 +125,7 @@ export class DirectListener {
     });
   }
 
-  /** Closes the oldest socket that has sent nothing, so that idle sockets keep no member or administrator out. */
+  /** Closes the oldest socket that has sent nothing, so that idle sockets cannot lock out peers or administrators. */
   #dropSilent(): boolean {
     for (const [socket, { secured }] of this.#pending) {
       if (secured !== undefined || socket.bytesRead > 0) continue;

@@ -13,11 +13,14 @@ import { type Family, routableFamilies } from './families.ts';
 import { type SearchPlan, searchPlan, wordsOf } from './resolv-conf.ts';
 import { clearTimeout, monotonicMs, setTimeout } from './timers.ts';
 
-/** The first search gives each server only this long, so that a dead server or a lost packet costs little. */
+/** The timeout per name server on the first attempt (`searchQuickly`), so that a dead server or lost packet costs little. */
 const QUICK_TIMEOUT_MS = 1_000;
-/** Some name servers never answer queries for one address family. The other family's answer waits this long. */
+/** After the A or AAAA response, how long to wait for the other. Some name servers never answer one of the two types. */
 const OTHER_FAMILY_MS = 100;
-/** If DNS took longer to find nothing, `getaddrinfo` would wait as long again, so it is not called. */
+/**
+ * If DNS finds nothing within this time, `getaddrinfo` is tried too. After a slower failure, it would block just as
+ * long.
+ */
 const PROMPT_RESPONSE_MS = 1_000;
 
 interface Query {
@@ -42,7 +45,8 @@ export interface NameSources {
 const systemSources: NameSources = {
   read(path) {
     try {
-      // On other systems, these files do not describe how names are resolved. An asynchronous read would queue behind the disk.
+      // Only on Linux do these files determine name resolution. Read synchronously, because an asynchronous read could
+      // wait behind disk I/O in the thread pool.
       return process.platform === 'linux' ? readFileSync(path, 'latin1') : undefined;
     } catch {
       return undefined;
@@ -52,10 +56,10 @@ const systemSources: NameSources = {
   hostname,
   families: routableFamilies,
   query({ name, server, timeoutMs }, family, signal) {
-    // A new resolver can be cancelled without affecting other queries. It gets one server, as it treats SERVFAIL as
-    // final.
+    // Each query has its own resolver, so that it can be cancelled alone. The resolver gets a single server, because it
+    // would not try the next one after a SERVFAIL.
     const resolver = new dns.promises.Resolver({ timeout: timeoutMs, tries: 1 });
-    // `setServers` drops the interface of a link-local address, which the resolver's own copy of the list has.
+    // `setServers` would drop the `%interface` of a link-local address, so keep the system's server list in that case.
     if (!server.includes('%')) resolver.setServers([server]);
     const cancel = (): void => resolver.cancel();
     signal.addEventListener('abort', cancel);
@@ -76,7 +80,7 @@ const systemSources: NameSources = {
  */
 export async function lookUp(name: string, signal: AbortSignal, sources = systemSources): Promise<readonly string[]> {
   const config = sources.read('/etc/resolv.conf');
-  // The C library takes short forms such as `127.1` for addresses.
+  // Use `getaddrinfo` if there is no resolv.conf, or for numeric forms such as `127.1`, which it parses as addresses.
   if (config === undefined || /^[\d.]+$/.test(name)) return sources.system(name);
   const families = sources.families();
   const listed = inHostsFile(name, sources.read('/etc/hosts') ?? '');
@@ -107,7 +111,7 @@ function inHostsFile(name: string, text: string): readonly string[] {
     });
 }
 
-/** Why there is no address. Only `absent` says anything about the name. */
+/** Why a query returned no address. `absent` means that the name has none; the others are server or network failures. */
 type Miss = 'absent' | 'failed' | 'refused' | 'timeout' | 'unreachable';
 type Outcome = readonly string[] | Miss;
 type Send = (query: Query) => Promise<Outcome>;
@@ -123,7 +127,7 @@ const missByCode: Readonly<Record<string, Miss>> = {
   [dns.CONNREFUSED]: 'unreachable',
 };
 
-/** @returns undefined if a server that is given more time, or another attempt, might still find the name */
+/** Searches once with a short timeout. @returns undefined if a longer timeout or a retry might still find the name */
 async function searchQuickly({ candidates, servers }: SearchPlan, send: Send): Promise<Outcome | undefined> {
   let hasTimedOut = false;
   for (const name of candidates) {
@@ -137,7 +141,7 @@ async function searchQuickly({ candidates, servers }: SearchPlan, send: Send): P
   return hasTimedOut ? undefined : 'absent';
 }
 
-/** Searches with the timeout, the attempts and the rules of glibc. */
+/** Tries each candidate name as glibc does, with the timeout and number of attempts from resolv.conf. */
 async function search(plainName: string, plan: SearchPlan, send: Send): Promise<Outcome> {
   const { candidates, servers, attempts, timeoutMs } = plan;
   const turns = Array.from({ length: attempts }, () => servers).flat();
@@ -149,13 +153,17 @@ async function search(plainName: string, plan: SearchPlan, send: Send): Promise<
     if (typeof outcome !== 'string') return outcome;
     if (outcome === 'absent') continue;
     miss = outcome;
-    // A later search domain might hold another host of the same name.
+    // If a search domain's query timed out or was refused, skip the later domains: they might resolve to a different
+    // host.
     skipsDomains ||= name !== plainName && outcome !== 'failed';
   }
   return miss;
 }
 
-/** Goes on until a server knows whether the name exists. If none does, the last one that responded decides. */
+/**
+ * Tries each server until one knows whether the name exists. If none does, returns the error of the last one that
+ * responded.
+ */
 async function queryInTurn(servers: readonly string[], query: (server: string) => Promise<Outcome>): Promise<Outcome> {
   let miss: Miss = 'unreachable';
   for (const server of servers) {
@@ -177,10 +185,10 @@ async function queryBoth(
   const misses: Miss[] = [];
   const enough = new AbortController();
   const stop = (): void => enough.abort();
-  // The resolver notices its own timeout up to a second late.
+  // Use a separate timer, because the resolver's own timeout fires up to a second late.
   const timers = [setTimeout(stop, query.timeoutMs)];
   signal.addEventListener('abort', stop);
-  // On a machine with one family, any answer for that family decides, even that the name does not exist.
+  // If this machine has only IPv4 or only IPv6, errors in the query for the other family are ignored.
   const onlyFamily = usable.length === 1 ? usable[0] : undefined;
   const queries = ([4, 6] as const).map(async (family) => {
     try {
@@ -197,7 +205,8 @@ async function queryBoth(
   const failure = misses.find((miss) => miss !== 'absent');
   if (addresses.length > 0 && !(onlyFamily && failure)) return addresses;
   if (failure === undefined) return 'absent';
-  // A server that mishandles one family must not end the search.
+  // If one of the A and AAAA queries found nothing and the other failed, return `failed`, so that `search` tries the
+  // next domain.
   return misses.includes('absent') ? 'failed' : failure;
 }
 

@@ -13,7 +13,7 @@ export type TransportFailure =
   | { readonly code: 'FRAME_TOO_LARGE'; readonly sizeBytes: number; readonly sizeBytesMax: number }
   /** The connection broke, or the caller cancelled. */
   | { readonly code: 'ABORTED'; readonly problem: string }
-  /** The host is closed. */
+  /** The local transport has been closed. */
   | { readonly code: 'CLOSED'; readonly problem: string };
 
 export type TransportFailureCode = TransportFailure['code'];
@@ -79,7 +79,8 @@ export function dialProblemOf(error: unknown): string {
   const text = problemOf(error);
   const [errno, problem = text] = dialProblems.find(([known]) => text.includes(known)) ?? [];
   const host = /connect E[A-Z]+ (\S+):\d+/.exec(text)?.[1];
-  // A host name hides the family. A peer that listens only on IPv4 refuses IPv6, and a host may lack either family.
+  // Name the IP version, which a host name does not show. The peer may listen only on IPv4, or this machine may lack
+  // one version.
   if (errno !== undefined && host?.includes(':')) return `${problem} (IPv6)`;
   return host !== undefined && errno === 'ENETUNREACH' ? `${problem} (IPv4)` : problem;
 }

@@ -1,11 +1,11 @@
-/** Smaller parts are copied into a shared chunk. Larger ones are written without a copy. */
+/** Parts of frames below this size are copied into a shared chunk. Larger parts are written without a copy. */
 const COPY_BYTES_MAX = 16_384;
 /** Limits one write, so that a large frame cannot delay other streams for long. */
 export const CHUNK_BYTES_MAX = 131_072;
 
 /** Queues outgoing frames, and returns their bytes as a few chunks of bounded size. */
 export class FrameQueue {
-  /** A number is the length of a frame, to be written before its parts. */
+  /** For each queued frame, its length as a number, followed by its parts. */
   #items: (number | Uint8Array)[] = [];
   #index = 0;
   /** Bytes of the item at `#index` that have been taken. */
@@ -80,7 +80,7 @@ export class FrameQueue {
     return chunk;
   }
 
-  /** Bytes of an item if it is to be copied, else 0. */
+  /** The bytes that an item adds to a shared chunk, or 0 if it is too large to copy. */
   #copySize(item: number | Uint8Array, index: number): number {
     if (typeof item === 'number') return 4;
     const rest = item.length - (index === this.#index ? this.#taken : 0);

@@ -7,8 +7,8 @@ const LEAP_BYTES_MAX = 262_144;
 const LEAP_FACTOR = 16;
 
 /**
- * Splits a stream of chunks into length-prefixed frames. A frame within one chunk is a view of it. Other frames are
- * assembled in a buffer that grows as data arrives, so a false length allocates nothing.
+ * Splits a stream of chunks into length-prefixed frames. A frame within one chunk is returned without a copy. Others
+ * are assembled in a buffer that grows as data arrives, so a bogus length cannot cause a large allocation.
  */
 export class FrameReader {
   /** A change applies to frames whose length has not been read yet. */

@@ -89,8 +89,8 @@ export class FrameReceiver {
     try {
       this.#deliver();
       if (this.#streamPaused && !this.#held()) {
-        // On resume, the stream emits its buffer before it unblocks the peer, and would forget a pause in between. So
-        // `#delivering` makes `#receive` only buffer that data.
+        // `resume` emits the stream's buffered data before it unblocks the peer, so a pause by a frame handler would be
+        // lost. `#delivering` is still set, so that data is only queued, and is delivered after `resume` returns.
         this.#resumeStream();
         this.#deliver();
       }

@@ -3,7 +3,7 @@ import { FrameQueue } from './frame-queue.ts';
 import { queueMicrotask } from './timers.ts';
 import { atTurnEnd } from './turn.ts';
 
-/** Half the flow control window. `onDrain` fires when the queue is below this, after reaching `DRAIN_BYTES_MIN`. */
+/** `onDrain` fires when the queue is below this size (half the flow control window), if it had reached `DRAIN_BYTES_MIN`. */
 const DRAIN_BYTES = 524_288;
 const DRAIN_BYTES_MIN = 65_536;
 
@@ -27,7 +27,7 @@ export class FrameSender {
     this.#stream = stream;
     this.#onError = onError;
     stream.addEventListener('drain', () => {
-      // The stream first flushes its own buffer, in an earlier microtask.
+      // Wait for a microtask, so that the stream flushes its own buffer first.
       queueMicrotask(this.#flush);
     });
   }

@@ -7,10 +7,10 @@ import type { Gossip } from './ports.ts';
 import { clearTimeout, monotonicMs, setTimeout } from './timers.ts';
 
 const REPAIR_EVERY_MS = 2_000;
-/** How long a refused stream may stay silent. */
+/** A gossip stream from a non-member is reset when it first sends data, or after this long. */
 const REFUSE_AFTER_MS = 10_000;
 
-/** Signed messages, no peer exchange. */
+/** Gossipsub with its default message signing, and without peer exchange (PX). */
 const createGossipsub = gossipsub({
   allowPublishToZeroTopicPeers: true,
   emitSelf: false,
@@ -57,7 +57,7 @@ export class GossipsubGossip implements Gossip {
     for (const [id, peer] of this.#peers) {
       if (peerIds.includes(id)) continue;
       this.#peers.delete(id);
-      // Gossipsub closes only its writing half, and would go on reading.
+      // Abort the removed peer's streams, because gossipsub would only stop writing to them, and keep reading.
       const streams = this.#components.connectionManager.getConnections(peer).flatMap(({ streams }) => streams);
       for (const stream of streams) if (stream.protocol.startsWith('/meshsub/')) stream.abort(restricted());
       void this.#topology?.onDisconnect?.(peer);
@@ -84,8 +84,8 @@ export class GossipsubGossip implements Gossip {
   }
 
   /**
-   * Gossipsub opens its stream and announces its topics only when a connection is established. If that connection breaks
-   * while another one to the same peer stays open, as after a short partition, it would stay silent forever.
+   * Reopens missing gossip streams and announces the topics again. Gossipsub does so only for a new connection. If its
+   * connection breaks while another to the same peer stays open, as after a short partition, gossip would stop forever.
    */
   #repair(): void {
     this.#repairedAtMs = monotonicMs();
@@ -126,8 +126,9 @@ export class GossipsubGossip implements Gossip {
 }
 
 /**
- * Resets the stream at its first bytes, which are not read. Gossipsub misses a reset that arrives together with the
- * protocol negotiation, and the peer would then stay silent after it has become a member.
+ * Resets a non-member's stream when its first bytes arrive. An immediate reset could arrive with the protocol
+ * negotiation, where the peer's gossipsub misses it. That peer would then never reopen the stream, even after joining
+ * the cluster.
  */
 function refuse(stream: Stream): void {
   const reset = (): void => stream.abort(restricted());

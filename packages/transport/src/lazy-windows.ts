@@ -39,12 +39,13 @@ function lazy(stream: YamuxInternals): YamuxInternals {
   const update = stream.sendWindowUpdate.bind(stream);
   let announced = false;
   stream.sendWindowUpdate = () => {
-    // The first window update also opens or accepts the stream.
+    // Always send the first window update, because it also opens or accepts the stream.
     if (announced && stream.recvWindowCapacity > stream.recvWindow / 2) return;
     announced = true;
     update();
   };
-  // yamux widens a window only if it is used within a few round trips of an idle connection, so never on a busy node.
+  // yamux grows a window only if it is used up within a few idle round-trip times. A busy node never reads that fast,
+  // so let callers force it.
   stream.widenWindow = () => {
     stream.recvWindow = stream.maxStreamWindowSize;
   };

@@ -191,7 +191,7 @@ class Libp2pHost implements Host {
     const timer = setTimeout(() => {
       if (this.#closed !== undefined || this.#libp2p.getConnections(peer).length > 0) return;
       this.#libp2p.peerStore.delete(peer).catch(() => {
-        // The peer had no record.
+        // Ignore the error: the peer store may have no record of this peer.
       });
     }, FORGET_PEER_MS);
     timer.unref();
@@ -210,9 +210,9 @@ class Libp2pHost implements Host {
   }
 }
 
-/** Closes a connection, unless others use it. */
+/** Closes a connection, unless it still has streams. */
 function closeUnused(connection: Connection): void {
-  // A stream is removed from its connection only after its close event.
+  // Defer the check, because libp2p removes a stream from `connection.streams` only after its close event.
   setImmediate(() => {
     if (connection.status !== 'open' || connection.streams.length > 0) return;
     connection

@@ -1,4 +1,4 @@
-/** The libp2p node under a host, with the settings a cluster needs. */
+/** Creates and configures the libp2p node that a `Host` wraps. */
 
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
@@ -34,7 +34,7 @@ export interface HostOptions {
   /** Take part in gossip; only a listening host can. Default false. */
   readonly gossip?: boolean;
   readonly limits?: Partial<HostLimits>;
-  /** Lets the listener accept a flood of connections faster. */
+  /** Duplicates the listening descriptor, so that a flood of connections is accepted faster (see `Acceptors`). */
   readonly copyDescriptor?: CopyDescriptor;
 }
 
@@ -72,7 +72,8 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
           yamux({
             maxInboundStreams: 1_024,
             maxOutboundStreams: 1_024,
-            // A paused stream is sent one more window, which must fit its buffer, or it is reset.
+            // A paused stream may still receive a full window of data. The read buffer must hold that, or the stream is
+            // reset.
             streamOptions: { maxStreamWindowSize: 1_048_576, maxReadBufferLength: 8 * 1_048_576 },
           }),
         ),
@@ -125,7 +126,7 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
   }
 }
 
-/** Gossip and what it needs are loaded only by hosts that use it: they are a third of all code here. */
+/** Imports the gossip modules on demand, because they are a third of the code that this package would load. */
 async function startWithGossip(options: Libp2pOptions): Promise<Pick<RunningNode, 'libp2p' | 'gossip'>> {
   const [{ GossipsubGossip }, { identify }] = await Promise.all([import('./gossip.ts'), import('@libp2p/identify')]);
   let gossip: Gossip | undefined;
@@ -139,8 +140,8 @@ async function startWithGossip(options: Libp2pOptions): Promise<Pick<RunningNode
 }
 
 /**
- * A name to listen on must stand for an address of this machine. As for the other listeners, the system chooses among
- * several. `names.ts` is not needed here: a node has nothing else to resolve until it listens.
+ * Resolves the host name to listen on. If it has several addresses, the system chooses, as for the node's other
+ * listeners. A slow `getaddrinfo` is harmless here, because a node resolves nothing else before it listens.
  */
 async function resolveListen(listen: string): Promise<Pick<Address, 'host' | 'port'>> {
   const { host, port } = parseAddress(listen);

@@ -4,7 +4,10 @@ export interface HostLimits {
   readonly frameBytesMax: number;
   /** Open connections in all; more are refused. */
   readonly connectionsMax: number;
-  /** Connections that have not finished their handshake. Must be high enough to admit members in a flood of idle sockets. */
+  /**
+   * Limit on connections still in their handshake. It must be high enough that a flood of idle sockets cannot lock out
+   * peers.
+   */
   readonly pendingConnectionsMax: number;
   /** New connections from one IP address in a second. */
   readonly connectionsPerSecondMax: number;
@@ -29,7 +32,7 @@ export const defaultHostLimits: HostLimits = {
   streamsPerProtocolMax: 256,
 };
 
-/** A node's gossip message normally has a few hundred bytes. */
+/** The size limit of a gossip message. A typical one has a few hundred bytes. */
 export const GOSSIP_BYTES_MAX = 65_536;
 
 /** @throws {RangeError} */

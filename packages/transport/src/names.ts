@@ -23,7 +23,7 @@ interface Pending {
 export class NameResolver {
   readonly #lookup: Lookup;
   readonly #pending = new Map<string, Pending>();
-  /** The least recently resolved name comes first. */
+  /** The last known addresses of each name, least recently resolved first. */
   readonly #known = new Map<string, readonly string[]>();
   readonly #users = new Set<object>();
 
@@ -85,7 +85,7 @@ export class NameResolver {
         },
         (error: unknown) => {
           finish();
-          // The address of a name that was deleted may belong to another host by now.
+          // If the name no longer exists, forget its cached addresses, which may belong to another host by now.
           const isDeleted = Object(error).code === 'ENOTFOUND';
           if (isDeleted) this.#known.delete(name);
           if (isDeleted || known === undefined) reject(error);

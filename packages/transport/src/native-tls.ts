@@ -95,7 +95,7 @@ class NativeTls implements ConnectionEncrypter {
       const certificate = secured.getPeerX509Certificate();
       if (certificate === undefined) throw new Error('the peer sent no certificate');
       const remotePeer = await peerOf(certificate);
-      // The stream below would never report a close that has already happened.
+      // Check now, because the `TlsStream` created below would miss a close event that has already fired.
       if (connection.status !== 'open') throw new Error('the socket closed during the handshake');
       if (options.remotePeer?.equals(remotePeer) === false) throw new UnexpectedPeerError();
       secured.setTimeout(INACTIVITY_TIMEOUT_MS, () => secured.destroy(new Error('the connection is unresponsive')));

@@ -6,7 +6,7 @@
 /** The remote end of a channel, as authenticated by the encrypted connection. */
 export interface Remote {
   /**
-   * The peer's Ed25519 identity in libp2p's text form. A direct client has no identity, and gets the TLS channel
+   * The peer's Ed25519 identity in libp2p's text form. For a client that connects without libp2p, it is the TLS channel
    * binding instead: a value that is unique to this connection and known to both ends.
    */
   readonly peerId: string;
@@ -20,11 +20,14 @@ export interface Remote {
 export interface Channel {
   readonly remote: Remote;
   /**
-   * Longest frame that may come from now on; a longer one closes the channel. At first it is the host's limit. A higher value
-   * also applies to `send`.
+   * The size limit of incoming frames; a larger frame closes the channel. It starts at the host's limit. Raising it
+   * above that also raises the limit of `send`.
    */
   frameBytesMax?: number;
-  /** This end's ID, which the peer sees as `remote.peerId`. Auth codes include it so that they cannot be relayed. */
+  /**
+   * This end's ID, which the peer sees as `remote.peerId`. Authentication covers it, so a man in the middle cannot
+   * relay a login.
+   */
   readonly selfId?: string;
   /**
    * Queues one frame made of `parts`; they are not copied, so do not change them. All frames of one turn of the event
@@ -35,13 +38,13 @@ export interface Channel {
   readonly queuedBytes: number;
   /** Called when `queuedBytes` has fallen below half of the channel's window again. */
   onDrain: (() => void) | undefined;
-  /** Frames arrive in order, each a view that stays valid. Frames that came before it was set are kept for it. */
+  /** Called with each frame, in order. The bytes stay valid. Frames that arrive before this handler is set are buffered. */
   onFrame: ((frame: Uint8Array) => void) | undefined;
   /** Called when part of a frame has arrived, with the memory that it takes so far. */
   onPartialFrame?: ((sizeBytes: number) => void) | undefined;
   /** Called once. `error` is undefined after a graceful close. */
   onClose: ((error: Error | undefined) => void) | undefined;
-  /** Gives the incoming frames a larger share of a connection that has other channels too. */
+  /** Raises the receive window, which gives this channel more of the bandwidth of a shared connection. */
   widenWindow?(): void;
   /** Stops `onFrame` calls until `resume`. Flow control then stops the sender. */
   pause(): void;
@@ -54,7 +57,7 @@ export interface Channel {
 
 /** Opens channels. */
 export interface Dialler {
-  /** Undefined for an anonymous dialler, whose channels each have a `selfId` instead. */
+  /** This end's identity. Undefined for a client, which has only a separate `selfId` for each channel. */
   readonly peerId?: string;
   /**
    * Opens a channel. `address` is `host:port` or a multiaddr, with or without a peer id.

@@ -3,7 +3,7 @@ import type { PrivateKey } from '@libp2p/interface';
 import { makeCertificate } from './certificate.ts';
 import { tlsSettings } from './direct-connections.ts';
 
-/** The certificate of a host, ready for TLS. */
+/** Returns the TLS context with this host's certificate. */
 export type OwnContext = () => Promise<SecureContext>;
 
 /** Creates a host's certificate on first use and reuses it, because creating one costs more than a handshake. */

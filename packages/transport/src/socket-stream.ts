@@ -21,7 +21,7 @@ export class SocketStream implements ByteStream {
     socket.on('error', (error) => {
       this.#error ??= error;
     });
-    // Only pending writes time out. TCP keepalive checks idle peers.
+    // The timeout aborts the socket only if writes are pending. TCP keepalive detects dead peers on idle sockets.
     socket.setTimeout(STALLED_MS);
     socket.on('timeout', () => {
       if (socket.writableLength > 0) this.abort(new Error('the connection is no longer writable'));

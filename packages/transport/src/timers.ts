@@ -1,6 +1,6 @@
 /**
- * The clock of clients and transport. Node's timers are captured at load time: application tests install fake global
- * timers, and network code must keep working under them. They come from their module, because jsdom replaces the globals.
+ * The timers of the client and transport. They are captured at load time, so that network code keeps working when an
+ * application's tests install fake timers. They are imported from `node:timers`, because jsdom replaces the globals.
  */
 import timers from 'node:timers';
 

@@ -28,7 +28,7 @@ export class TlsStream extends AbstractMessageStream {
     if (socket.closed) void this.#closeBelow();
   }
 
-  /** Never fails. */
+  /** Closes the underlying TCP connection, or aborts it if that fails. Never rejects. */
   #closeBelow(): Promise<void> {
     this.#belowClosed ??= this.#below.close().catch((error: Error) => this.#below.abort(error));
     return this.#belowClosed;

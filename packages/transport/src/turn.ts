@@ -10,13 +10,16 @@ let uncorks: (() => void)[] = [];
 let scheduled = false;
 const FLUSH_ROUNDS_MAX = 6;
 
-/** Runs `flush` when this turn ends. Calls are not deduplicated, so register it only once per turn. */
+/**
+ * Runs `flush` at the end of this event loop iteration. Calls are not deduplicated, so register it only once per
+ * iteration.
+ */
 export function atTurnEnd(flush: () => void): void {
   flushes.push(flush);
   schedule();
 }
 
-/** Runs `uncork` when this turn ends, after every flush, so that what they wrote goes out together. */
+/** Runs `uncork` after all `atTurnEnd` callbacks of this event loop iteration, so that their writes are sent together. */
 export function afterTurnEnd(uncork: () => void): void {
   uncorks.push(uncork);
   schedule();
@@ -29,7 +32,7 @@ function schedule(): void {
 }
 
 function endTurn(): void {
-  // A flush may schedule another in a lower layer, which moves its frame on toward the socket.
+  // Repeat, because a callback may pass its data to a lower layer, which then registers a flush of its own.
   for (let round = 0; flushes.length > 0 && round < FLUSH_ROUNDS_MAX; round++) {
     const flushing = flushes;
     flushes = [];
