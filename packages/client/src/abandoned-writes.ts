@@ -14,9 +14,9 @@ interface AbandonedWrite {
 }
 
 /**
- * Writes that ended with an unknown outcome. A frozen node may propose one at any later time, which would recreate a
- * session that this client has deleted since. So such a deletion carries a lowest pending sequence number above that of the
- * write, and from then on the cluster refuses the write.
+ * Tracks writes that ended with an unknown outcome. A frozen node may still propose one, and so recreate a session that
+ * this client has since deleted. To prevent that, the deletion fences the write: it carries a `lowestUnanswered` above
+ * the write's sequence number, and the cluster refuses writes below that watermark.
  */
 export class AbandonedWrites {
   readonly #fencesAll: boolean;
@@ -30,7 +30,7 @@ export class AbandonedWrites {
   add(request: OpenRequest): void {
     const { identity, sequence, operation } = request;
     if (identity === undefined || isDeletion(operation)) return;
-    // Older writes have left the identity's window of sequence numbers.
+    // Bound the list by dropping writes whose sequence numbers have left the client's window.
     if (this.#writes.length >= 2 * limits.clientWindow) this.#prune(identity);
     if (this.#writes.some((write) => write.sequence === sequence && write.identity === identity)) return;
     const ids = updates.includes(operation) ? [] : request.ids;
@@ -38,7 +38,7 @@ export class AbandonedWrites {
   }
 
   /**
-   * Gives up the abandoned writes that could undo a request.
+   * Raises the `lowestUnanswered` watermark past the abandoned writes that could undo this request.
    * @returns false if the request must wait, because an older write is still pending
    */
   fence(request: OpenRequest, identity: Identity): boolean {
@@ -71,7 +71,7 @@ function deletedIds(commands: readonly ClientCommand[]): string[] {
   return commands.flatMap((command) => (command.type === 'delete' ? command.ids : []));
 }
 
-/** The users to whom a command gives a session. */
+/** The users that a command assigns as owners of sessions. */
 function usersOf(command: ClientCommand): string[] {
   if (command.type === 'txn') return [...command.thenDo, ...command.elseDo].flatMap(usersOf);
   const labels = 'labels' in command ? command.labels : command;

@@ -46,13 +46,13 @@ export class Client extends Operations implements AsyncDisposable {
     super(closing.signal, settings.environment.clock);
     this.#settings = settings;
     this.#closing = closing;
-    // The timer of the deadlines keeps the process alive while requests are pending.
+    // Unreferenced sockets are safe: while requests are pending, the timer in `Deadlines` keeps the process alive.
     const dialler = options.host ?? createDialler({ unref: options.allowExitOnIdle === true });
     this.#dialler = options.host === undefined ? dialler : undefined;
     this.#dispatcher = new Dispatcher(this.#settings, options.clusterId, dialler);
     this.#earlier = new EarlierClients((id) => {
       const { clusterId } = this.#dispatcher.known;
-      // Few writes are retried this way, so a second connection to the leader would not pay.
+      // An earlier client's writes are rarely retried, so they get no second connection to the leader.
       return new Dispatcher({ ...this.#settings, leaderWrites: false }, clusterId, dialler, new EarlierIdentity(id));
     });
   }
@@ -66,8 +66,8 @@ export class Client extends Operations implements AsyncDisposable {
   }
 
   /**
-   * Add this to a session timestamp to get the time on the members' wall clocks. It is 0 unless those were stepped, and is
-   * updated with each new connection.
+   * Add this to a session timestamp to get the time on the nodes' wall clocks. It is 0 unless those clocks have jumped,
+   * and is updated with each new connection.
    */
   wallOffsetMs(): number {
     return this.#dispatcher.time.wallOffsetMs;
@@ -128,7 +128,7 @@ export class Client extends Operations implements AsyncDisposable {
       );
     }
     const id = parseRequestId(requestId);
-    // Otherwise the retry would create a dispatcher that is never closed.
+    // Without this check, a retry after `close` would create a dispatcher that is never closed.
     if (this.#closing.signal.aborted) throw this.#closing.signal.reason;
     if (this.#dispatcher.hasClientId(id.clientId)) return this.#dispatcher.repeat(request, id.sequence, signal);
     return this.#earlier.repeat(request, id, signal);
@@ -155,7 +155,8 @@ export class Client extends Operations implements AsyncDisposable {
 
 /** The session that a linearizable query reads. The query waits for this client's earlier writes to it. */
 function readIds(query: Query): readonly string[] {
-  // One ID routes a batch like a single read. A proxy orders the commands of each connection itself.
+  // One ID is enough to route a batch of GETs like a single read. The other IDs are not needed for ordering, because a
+  // proxy orders each connection's commands itself.
   if (query.type === 'redis-get') return query.ids.slice(0, 1);
   const isCurrent = query.type === 'touch-due' || ((query.type === 'get' || query.type === 'meta') && !query.stale);
   return isCurrent ? [query.id] : [];

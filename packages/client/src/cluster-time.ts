@@ -11,7 +11,7 @@ export class ClusterTime {
   /** The members' wall clock time minus the cluster's time, as of the latest connection. */
   wallOffsetMs = 0;
   readonly #steadyMs: () => number;
-  /** Cluster time minus steady time. */
+  /** Cluster time minus `#steadyMs()`. */
   #offsetMs: number | undefined;
   /** When a response was last sampled, on the monotonic clock. */
   #learnedAtMs = Number.NEGATIVE_INFINITY;
@@ -32,8 +32,8 @@ export class ClusterTime {
   }
 
   /**
-   * Records a time that a node reported within the last `waitedMs`. The estimate moves only as far as needed to be
-   * consistent with that interval.
+   * Updates the estimate from a time that a node reported within the last `waitedMs`. The cluster's time is now between
+   * `reportedMs` and `reportedMs + waitedMs`, so the estimate is clamped to that range.
    */
   sample(reportedMs: number, waitedMs: number): void {
     const leastMs = reportedMs - this.#steadyMs();

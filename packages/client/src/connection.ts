@@ -45,7 +45,7 @@ export interface ConnectionEvents {
   onLost(connection: Connection, requests: readonly OpenRequest[], failure: Failure | undefined): void;
   /** The connection accepts requests again. */
   onDrain(): void;
-  /** The node has reported another leader, or other members. */
+  /** The node has reported a change of the leader or of the member list. */
   onLeader(connection: Connection): void;
   onAdvice?(connection: Connection): void;
 }
@@ -61,7 +61,7 @@ export interface ConnectionOptions {
   readonly extensions?: Extensions | undefined;
 }
 
-/** No request has this number. */
+/** The request number reserved for health probes. */
 const PROBE_NUMBER = 0;
 /** The cheapest linearizable read. Every role may send it. */
 const probeRequest: WireRequest = {
@@ -84,17 +84,17 @@ export class Connection {
   readonly address: string;
   identity: Identity;
   readonly welcome: Welcome;
-  /** A node of an earlier release closes the channel on a large frame. */
+  /** The size limit for commands. It is lower for nodes of earlier releases, which disconnect on a large frame. */
   readonly commandBytesMax: number;
   /** The leader's address as this node last reported it; null if it knew none. */
   leader: string | null;
   /** The members' addresses as this node last reported them. */
   memberAddresses: readonly string[];
-  /** Why the node would rather not be used: see `Advice`. Null if it is healthy, or too old to say. */
+  /** Why the node asks clients to prefer another (see `Advice`). Null if it is healthy, or its release sends no advice. */
   advice: string | null;
   /** The client presented no credential. */
   readonly isAnonymous: boolean;
-  /** The connection has carried a request that any node could serve. */
+  /** Whether the connection has carried a request that any node could serve. If not, `NodeChoice` never leaves it. */
   hasMovableWork = false;
   /** The backups that have begun here and not ended. They keep a draining connection open. */
   backups = 0;
@@ -106,7 +106,7 @@ export class Connection {
   hasEnded = false;
   /** The connection ended although neither side meant to close it. */
   hasBroken = false;
-  /** Consecutive failures that another node might not have returned. */
+  /** Consecutive NO_QUORUM or UNREACHABLE replies. After two, the client leaves the node if it knows another. */
   refusals = 0;
   writesInFlight = 0;
   readonly #channel: Channel;
@@ -191,7 +191,7 @@ export class Connection {
     return members.find((member) => member.name === name)?.address ?? this.address;
   }
 
-  /** The node said that it leads itself. */
+  /** Whether this node last reported itself as the leader. */
   get isLeader(): boolean {
     return this.leader === this.ownAddress;
   }
@@ -285,7 +285,7 @@ export class Connection {
     return result;
   }
 
-  /** Sends later writes under this identity. False if that takes a new connection. */
+  /** Announces the client ID for later writes. Returns false if changing the ID requires a new connection. */
   identify(identity: Identity): boolean {
     if (identity === this.identity) return true;
     const { clientId, createdMs } = identity;
@@ -295,7 +295,7 @@ export class Connection {
     return true;
   }
 
-  /** Asks the node not to propose a write, or not again. It still replies. */
+  /** Asks the node to stop proposing a write. The node still replies to the write. */
   cancel({ isWrite, number }: OpenRequest): void {
     if (isWrite && this.welcome.extensions?.cancelFrames === true) this.#channel.send(encodeCancel(number));
   }
@@ -307,7 +307,7 @@ export class Connection {
     this.#closeIfDrained();
   }
 
-  /** Accepts no new requests, returns the recalled ones through `onLost`, and closes when the others have finished. */
+  /** Stops taking requests, hands those that match `isRecalled` to `onLost`, and closes once the rest have finished. */
   drain(isRecalled: (request: OpenRequest) => boolean): void {
     this.draining = true;
     const requests = [...this.requests].filter(isRecalled);

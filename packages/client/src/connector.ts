@@ -19,7 +19,10 @@ import { race } from './race.ts';
 import { jittered, pause, withAttemptTimeout } from './waits.ts';
 
 const { staggerMs, roundStepMs, retryMsMax, justFailedMs } = timeouts.client;
-/** A node at its connection limit pays for a whole handshake, so its refusal counts as this many failures. */
+/**
+ * Losing a connection to a node at its connection limit counts as this many failures. That lengthens the backoff,
+ * because each redial costs the node a whole handshake.
+ */
 const FULL_FAILURES = 25;
 
 export interface ConnectorEvents extends ConnectionEvents {
@@ -43,7 +46,7 @@ export class Connector {
   readonly nodes: NodeList;
   readonly #options: ConnectorOptions;
   readonly #events: ConnectionEvents;
-  /** The node in use. It is dialled first if the client needs a new connection for reasons of its own. */
+  /** The address of the node in use. Unless that node has failed, it is dialled first for a new connection. */
   #address: string | undefined;
   #clusterId: string | null;
   /** The highest recovery epoch seen in the cluster. */
@@ -104,7 +107,7 @@ export class Connector {
     return undefined;
   }
 
-  /** The leader's process has just ended, so no node serves, and the dials of a fleet would only slow the election down. */
+  /** Whether the connection to the leader has just broken. Dialling other nodes now would only slow the election down. */
   get awaitsElection(): boolean {
     return this.#nowMs - this.#leaderLostAtMs < 2 * timeouts.electionMs;
   }
@@ -151,7 +154,8 @@ export class Connector {
           if (this.#isWanted) this.ensureConnected();
           return;
         }
-        // The connection may have ended since its handshake, and would not report that again.
+        // If the connection has already ended, adopting it would leave the client waiting for an `onLost` that never
+        // comes.
         if (connection.draining) this.#countFailures(1);
         else if (!connecting.signal.aborted && epochOf(connection) >= this.#epoch) return this.#adopt(connection);
         void connection.close();
@@ -173,10 +177,10 @@ export class Connector {
     this.#isWanted = false;
   }
 
-  /** Stops using the main connection or the one to the leader. `withdraw` decides which requests follow. */
+  /** Stops using a connection. `withdraw` decides which of its pending requests are resent on another. */
   leave(connection: Connection, reason: LeaveReason): void {
     if (connection.hasEnded) return;
-    // A failed connection ends at once, and is replaced like one that broke.
+    // With `failed`, `withdraw` aborts the connection, so `onLost` handles its replacement.
     const needsAnother = connection === this.#connection && reason !== 'failed';
     if (needsAnother) this.#connection = undefined;
     if (reason !== 'voluntary') this.avoid(connection);
@@ -205,7 +209,8 @@ export class Connector {
     const lastResorts = candidates.filter((address) => address === current.address || this.hasJustFailed(address));
     let onTrial = 0;
     const attempt = async (address: string, stopped: AbortSignal): Promise<Connection> => {
-      // If another node answers but does not serve either, there is probably an election, which more dials would slow down.
+      // Delay last-resort dials while another node is being probed. If that node cannot serve either, there is probably
+      // an election, which more dials would slow down.
       if (onTrial > 0 && lastResorts.includes(address)) await pause(clock, justFailedMs, stopped);
       stopped.throwIfAborted();
       const other = await this.dial(address, stopped);
@@ -255,7 +260,10 @@ export class Connector {
     return undefined;
   }
 
-  /** A proxy checks few new passwords at a time, so a frozen node must not hold up the verdict of the others. */
+  /**
+   * Lets a proxy treat a password as wrong once as many nodes have refused it as have yet to answer. A proxy checks few
+   * passwords at a time, so waiting for a frozen node would block other logins.
+   */
   readonly #isWrongPassword = (errors: readonly unknown[], silent: number, untried: readonly string[]): boolean => {
     const { proxy, token } = this.#options;
     if (proxy === undefined || this.#clusterId !== null || token().length === 0) return false;
@@ -276,14 +284,14 @@ export class Connector {
       this.#setAvoided(connection, connection.advice !== null);
       return connection;
     } catch (error) {
-      // The timer that has stopped the dial may have fired a little early.
+      // An aborted dial counts against the node if it lasted `staggerMs`, less 10% because timers can fire early.
       const isNodeAtFault = stopped.aborted ? this.#nowMs - startedAtMs >= 0.9 * staggerMs : !isNotAuthorised(error);
       if (isNodeAtFault) this.nodes.setAvoided(address, this.#nowMs);
       throw error;
     }
   }
 
-  /** Members that a recovery retired can form a quorum again. Writes to them would be lost. */
+  /** Refuses nodes from before the latest disaster recovery. They can form their own quorum, whose writes would be lost. */
   #checkEpoch(connection: Connection): void {
     const epoch = epochOf(connection);
     if (epoch < this.#epoch) {
@@ -313,7 +321,7 @@ export class Connector {
   }
 
   #learnMembers({ memberAddresses, leader }: Connection): void {
-    // A node without a leader may have missed changes, or have been removed itself.
+    // Forget members only if the node has a leader. Otherwise it may have missed changes, or have been removed itself.
     if (leader !== null) this.nodes.keepMembers(memberAddresses, this.#nowMs);
     this.nodes.addMembers(memberAddresses);
   }

@@ -32,7 +32,7 @@ export class Deadlines {
     this.#checkAt(request.deadlineMs);
   }
 
-  /** Requests that were made before the client knew the election timeout get the longer wait too. */
+  /** Adapts the default timeout to the node's election timeout, and extends open requests that use the default. */
   onWelcome(electionMs: number): void {
     this.defaultTimeoutMs = totalWaitMs(timeouts.requestMs, electionMs);
     for (const request of this.#ports.open.values()) {

@@ -15,7 +15,7 @@ import {
 import type { RequestOptions } from './options.ts';
 
 export interface DeleteManyOptions extends Omit<RequestOptions, 'requestId'> {
-  /** Called after each step with the number of sessions deleted so far. */
+  /** Called after each batch with the number of sessions deleted so far. */
   readonly onProgress?: ((deleted: number) => void) | undefined;
 }
 
@@ -31,9 +31,9 @@ interface Executor {
 
 /** The maximum number of passes over the list. A session that changed during one pass is retried in the next. */
 const PASSES_MAX = 20;
-/** Passes that spare a session which changed after it was listed, whatever the filter. */
+/** The first this many passes always skip sessions that changed after they were listed. */
 const GUARDED_PASSES = 2;
-/** Conditions that ordinary saves do not affect. */
+/** Filter conditions that an ordinary save does not affect, so a session that was saved after listing still matches. */
 const labelConditions: readonly string[] = ['prefix', 'shard', 'user', 'tag'];
 
 /** Uses one command, or several if the sessions have too much data. `requestId` applies to the first. */
@@ -115,12 +115,13 @@ async function deleteInSteps(
   if (user !== undefined && except === undefined && Object.keys(others).length === 0) {
     const { deleted, left } = await revoke(client, user, prefix, each);
     if (deleted > 0) count(deleted);
-    // The command finds nothing outside the token's scope, whereas a list reports FORBIDDEN.
+    // If a prefix matched nothing, go on to list it: only a list reports FORBIDDEN for a prefix outside the token's
+    // scope.
     if (left === 0 && (deleted > 0 || prefix === '')) return;
   }
   const isByLabels = Object.keys(filter).every((name) => labelConditions.includes(name));
   for (let pass = 0; ; pass += 1) {
-    // Whoever keeps saving a session must not be able to keep it alive.
+    // If the filter allows it, later passes ignore revisions. Otherwise constant saves could keep a session alive.
     const isGuarded = pass < GUARDED_PASSES || !isByLabels;
     let missed: string | undefined;
     let cursor: string | null = null;
@@ -132,7 +133,7 @@ async function deleteInSteps(
       const sessions = items.map(({ id, metadata }) => ({ id, revision: metadata.revision }));
       for (let left = sessions.length; left > 0; ) {
         const response = await counted(deleteListed(client, sessions.slice(-left), isGuarded, each), 0);
-        // A missing session may have been regenerated under another ID.
+        // A session that was not deleted may have changed or moved to a new ID, so another pass is needed.
         if (response.deleted < left - response.left) missed = sessions[0]?.id;
         left = response.left;
         count(response.deleted);
@@ -163,14 +164,14 @@ async function revoke(
   try {
     return await counted(client.execute<'revoke-sessions'>({ type: 'revoke-sessions', user, prefix }, options));
   } catch (error) {
-    // After a failover, the refusal is the cause of an unknown outcome.
+    // After a failover, NOT_SUPPORTED arrives as the `cause` of OUTCOME_UNKNOWN.
     const refusal = hasCode(error, 'OUTCOME_UNKNOWN') ? error.cause : error;
     if (!hasCode(refusal, 'NOT_SUPPORTED')) throw error;
     return { deleted: 0, left: 1 };
   }
 }
 
-/** If the cluster has dropped a step's reply, the step counts as having deleted nothing, so that the list is checked. */
+/** Treats RESULT_DROPPED (applied, but the count is lost) as 0 deletions, so that the caller lists what remains. */
 async function counted(step: Promise<Answers['delete']>, left = 1): Promise<Answers['delete']> {
   try {
     return await step;

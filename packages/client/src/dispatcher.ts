@@ -2,7 +2,7 @@
  * The client's protocol. A request waits for the earlier writes of its sessions (`SessionOrder`), then in a `ReadyQueue`,
  * and is then in flight on the main connection (`Connector`) or on the one to the leader (`LeaderRoute`). A reply, its deadline
  * or the caller's signal settles it. It returns to its queue after a retryable refusal, when its connection breaks, or when
- * the client leaves the node: `FailureDetector` and `NodeChoice` decide when, and `leaving.ts` which requests follow.
+ * the client leaves the node: `FailureDetector` and `NodeChoice` decide when, and `leaving.ts` which requests are resent.
  *
  * A write gets its request ID, a client ID and a sequence number, when it is first sent. The cluster applies each ID once
  * and remembers the result, so resending is safe. After an attempt without a definite reply, the write is _in doubt_: it
@@ -54,7 +54,7 @@ import { Retries } from './retries.ts';
 import { SessionOrder } from './session-order.ts';
 import { GracefulAbort, SignalWatch } from './signal-watch.ts';
 
-/** A node that is starting reports an old time, and the cluster refuses client IDs that were created with it. */
+/** Reported if a new client ID is refused too. A starting node reports an old time, so IDs created with it look expired. */
 const clockBehind: Failure = { code: 'NOT_READY', problem: "the node has not caught up with the cluster's time" };
 
 /** Requests of one turn of the event loop share a frame, and one timer serves all deadlines. */
@@ -187,7 +187,10 @@ export class Dispatcher implements ConnectorEvents {
     this.#makeReady(request);
   };
 
-  /** Only linearizable reads of a session name IDs. Other queries may depend on the node, as a backup does. */
+  /**
+   * With lease reads, linearizable session reads (which have `ids`) go to the leader. Other queries may be
+   * node-specific.
+   */
   #queueOf({ isWrite, ids }: OpenRequest): ReadyQueue {
     if (isWrite) return this.#readyWrites;
     return ids.length > 0 && this.#leader.servesReads ? this.#readyLeaderReads : this.#readyReads;
@@ -270,7 +273,7 @@ export class Dispatcher implements ConnectorEvents {
     this.#settle(request, { keptBytes: request.cachedBytesMax ?? reply.body.length });
     try {
       const response = request.decode(request.operation, reply.body);
-      // A repeated write may get an old cached response, whose time is outdated.
+      // Do not sample the cluster's time from a repeated write, whose response may be an old one from the cache.
       const { heardAtMs } = connection.liveness;
       if (!request.isRepeat && this.time.wantsSample(heardAtMs)) {
         this.time.onResponse(request.operation, response, request.ageMs(heardAtMs), heardAtMs);
@@ -289,7 +292,7 @@ export class Dispatcher implements ConnectorEvents {
     else if (step === 'retry') this.#retry(connection, request, failure);
     else if (step === 'renew') this.#renew(request, createdInFutureMs(failure));
     else if (step === 'unknown') this.#fail(request, outcomeUnknown(request, this.#connectivity));
-    // After a definite refusal, the proxy or its client would publish the messages again.
+    // If an earlier attempt may have delivered the messages, report no definite failure: they would be published again.
     else if (request.operation === 'redis-publish-batch')
       this.#fail(request, unlessUnknown(failure, request, this.#connectivity));
     else if (failure.code === 'NOT_FOUND' && request.absentAsUndefined) {
@@ -301,7 +304,8 @@ export class Dispatcher implements ConnectorEvents {
   #retry(connection: Connection, request: OpenRequest, failure: Failure): void {
     if (failure.code === 'OVERLOADED') request.identity?.refused(request.lowestUnanswered);
     if (needsAnotherNode(failure)) {
-      // During an election no node has a quorum. A node that says so twice may be cut off.
+      // Tolerate one NO_QUORUM, which any node returns during an election. A second one suggests that the node is cut
+      // off.
       const isUnavailable = failure.code === 'NOT_READY' || ++connection.refusals > 1;
       const mustLeave = connection === this.#leader.connection || (isUnavailable && this.#connector.hasAlternatives);
       if (mustLeave) this.#connector.leave(connection, 'refusing');
@@ -309,7 +313,10 @@ export class Dispatcher implements ConnectorEvents {
     this.#retries.add(request);
   }
 
-  /** Continues as a new client. @param aheadMs how far the old ID was ahead of the cluster's time, if that was the reason */
+  /**
+   * Retries a write under a new client ID.
+   * @param aheadMs how far the old ID's creation time was in the future, if the ID was refused for that
+   */
   #renew(request: OpenRequest, aheadMs: number | undefined): void {
     if (request.identity === this.#identity) {
       this.#identity = this.#newIdentity(aheadMs === undefined ? undefined : (this.#identity.createdMs ?? 0) - aheadMs);
@@ -328,14 +335,14 @@ export class Dispatcher implements ConnectorEvents {
     else this.#identity = this.#newIdentity(this.time.nowMs());
   }
 
-  /** Connections stay open if they can, because subscriptions belong to them. */
+  /** Announces the client ID on both connections. It reconnects only if necessary, because that ends subscriptions. */
   #announceIdentity(reason: LeaveReason): void {
     const main = this.#connector.connection;
     if (main?.identify(this.#identity) === false) this.#connector.leave(main, reason);
     if (this.#leader.connection?.identify(this.#identity) === false) this.#leader.drop();
   }
 
-  /** @param createdMs undefined: the time in the next welcome */
+  /** @param createdMs the ID's creation time; if undefined, the next handshake supplies it */
   #newIdentity(createdMs: number | undefined): Identity {
     this.#renewal?.onUsed();
     return new ClientIdentity(this.#settings.environment.randomBytes(CLIENT_ID_BYTES), createdMs);
@@ -368,7 +375,7 @@ export class Dispatcher implements ConnectorEvents {
       if (failure !== undefined) request.lastFailure = failure;
       if (final) this.#fail(request, unlessUnknown(failure, request, this.#connectivity));
       else if (request.signal?.aborted === true) this.#giveUp(request);
-      // A message has no request ID, and must not be delivered twice.
+      // A published message has no request ID, so resending it could deliver it twice.
       else if (request.operation === 'redis-publish') this.#fail(request, outcomeUnknown(request, this.#connectivity));
     }
     this.#leader.lost(connection);

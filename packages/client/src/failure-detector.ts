@@ -11,7 +11,7 @@ import { pause } from './waits.ts';
 const { client } = timeouts;
 const probeAfterMs = new Threshold('client.probeAfterMs', client.probeAfterMs, [1, 50]);
 const patienceMs = new Threshold('client.patienceMs', client.patienceMs, [1, 100]);
-/** Each time that a request is sent again, the next node gets this much longer, because the request may be the cause. */
+/** Each resend of a request multiplies `patienceMs` by this, because the request itself may be what slows nodes down. */
 const PATIENCE_FACTOR = 4;
 const CHECK_MS = 50;
 
@@ -58,7 +58,7 @@ export class FailureDetector {
 
   readonly #checkAll = (): void => {
     const nowMs = this.#clock.monotonicMs();
-    // After a pause of this process, replies may be waiting in its sockets. The event loop reads them between two checks.
+    // If this process was paused, replies may be unread in its sockets, so judge the nodes as of the previous check.
     const readUntilMs = nowMs - this.#checkedAtMs > 2 * CHECK_MS ? this.#checkedAtMs : nowMs;
     this.#checkedAtMs = nowMs;
     for (const connection of this.#watched.keys()) {
@@ -102,23 +102,24 @@ export class FailureDetector {
         this.#connector.leave(connection, 'failed');
         return;
       }
-      // An idle client does not search for ever while the cluster has no quorum.
+      // Stop expecting replies to ended requests, or an idle client would keep searching for as long as there is no
+      // quorum.
       liveness.owedSinceMs = Number.POSITIVE_INFINITY;
     }
     if (!connection.isProbing) void connection.probe();
     if (this.#connector.awaitsElection) return;
-    // A leader gets no transfer time before the search starts, because only another node can report that it was
-    // deposed.
+    // A follower gets extra time to receive large requests before other nodes are tried. A leader gets none, because
+    // only another node can report that it was deposed.
     const excusedMs = connection.isLeader ? 0 : suspicion.transferMs;
     if (suspicion.search !== undefined || waitedMs < patienceMsOf(connection, suspicion) + excusedMs) return;
     patienceMs.hits += 1;
     const search = new AbortController();
     suspicion.search = search;
     const isBetter = (other: Connection, signal: AbortSignal) => this.#isBetter(other, connection, suspicion, signal);
-    // The suspect itself comes last, because only the connection to it may be dead.
+    // The suspected node is redialled as the last candidate, in case only the connection to it is dead.
     const candidates = [...this.#connector.alternativesTo(connection), connection.address];
     void this.#connector.move(connection, 'outrun', candidates, isBetter, search.signal).then(async () => {
-      // Nodes that refuse connections are not dialled at every check.
+      // Pause before the next search, or nodes that refuse connections would be dialled at every check.
       await pause(this.#clock, patienceMs.defaultValue, search.signal);
       suspicion.search = undefined;
     });
@@ -132,7 +133,8 @@ export class FailureDetector {
       successes = (await other.probe()) ? successes + 1 : 0;
       const isExcused = liveness.servedAtMs >= sinceMs || this.#clock.monotonicMs() < liveness.stalledUntilMs;
       if (isExcused || signal.aborted) break;
-      // When the whole cluster resumes, all nodes answer at about the same time, so one success is not enough.
+      // Unless the suspect is a deposed leader, require two successes: after a cluster-wide stall, all nodes resume at
+      // about the same time, so one early answer proves nothing.
       const isDeposed = suspect.isLeader && other.leader !== null && other.leader !== suspect.leader;
       const isTransferred = this.#clock.monotonicMs() >= sinceMs + suspicion.transferMs;
       if (isDeposed ? successes >= 1 : successes >= 2 && isTransferred) return true;
@@ -154,10 +156,10 @@ function probeDueAtMs(connection: Connection): number {
     Math.max(sinceMs, servedAtMs, stalledUntilMs) + connection.timeScale * waitMs + roundTripMs;
   let dueAtMs = after(owedSinceMs, probeAfterMs.value);
   for (const { operation, sentAtMs } of connection.requests) {
-    // Requests are in sending order, so the first quick one is the oldest.
+    // Requests are in sending order, so none after the first write or lookup (`isQuick`) can be due sooner.
     if (isQuick(operation)) return Math.min(dueAtMs, after(sentAtMs, probeAfterMs.value));
     if (isMovable(operation)) dueAtMs = Math.min(dueAtMs, after(sentAtMs, client.streamProbeMs));
-    // Leaving a node restarts the backup that it sends, so that node is probed much later.
+    // Changing nodes would restart a backup, so a backup request triggers a probe much later.
     else if (operation.startsWith('backup-')) dueAtMs = Math.min(dueAtMs, after(sentAtMs, client.silenceMs));
   }
   return dueAtMs;

@@ -5,8 +5,8 @@ import type { OpenRequest } from './open-request.ts';
 const quietMs = new Threshold('client.quietMs', timeouts.quietClientMs, [50, 5_000]);
 
 /**
- * The cluster forgets a client ID that does not write. A write under such an ID is refused, and if an earlier attempt got no
- * reply, nobody can tell any more whether that was applied. So a quiet client takes a new ID before it writes again.
+ * Replaces the client ID before the first write after a long idle period. The cluster forgets idle IDs and refuses
+ * their writes. If the refused attempt were a retry, the outcome of the write could no longer be determined.
  */
 export class IdentityRenewal {
   readonly #steadyMs: () => number;
@@ -22,7 +22,7 @@ export class IdentityRenewal {
     this.#usedAtMs = this.#checkedAtMs;
   }
 
-  /** Called before writes are sent. */
+  /** Whether to replace the client ID now. Called before writes are sent. */
   isDue(open: { values(): Iterable<OpenRequest> }): boolean {
     const nowMs = this.#steadyMs();
     this.#checkedAtMs = nowMs;
@@ -31,12 +31,15 @@ export class IdentityRenewal {
     return true;
   }
 
-  /** The ID is new, or a write was applied under it. */
+  /** Restarts the idle period. Called when the ID is new, or a write was applied under it. */
   onUsed(): void {
     this.#usedAtMs = this.#checkedAtMs;
   }
 
-  /** Only a write under the same ID can fence off an abandoned one, so the ID stays until long after that has expired. */
+  /**
+   * Keeps the client ID until long after a write with an unknown outcome has timed out. Only a later write under the
+   * same ID can make the cluster refuse a delayed copy of it.
+   */
   onAbandoned({ timeoutMs }: OpenRequest): void {
     this.#keptUntilMs = Math.max(this.#keptUntilMs, this.#checkedAtMs + timeoutMs + timeouts.quietClientMs);
   }

@@ -125,7 +125,7 @@ export class ClientIdentity implements Identity {
   }
 
   refused(lowestUnanswered: number): void {
-    // A whole batch is refused together, and its first refusal has already moved the window.
+    // Ignore a refusal with an outdated watermark, so that a batch of refused writes moves the window only once.
     if (lowestUnanswered < this.#lowest) return;
     if (!this.#hasCapacity(0) || this.#states.includes(ABANDONED_UNCOUNTED)) this.#giveUpLowest();
   }
@@ -135,7 +135,7 @@ export class ClientIdentity implements Identity {
     return sequence >= this.#lowest && sequence < this.#next;
   }
 
-  /** The total must stay below the limit, because the cluster refuses writes once it is reached. */
+  /** Whether another write fits into the window and the cluster's response cache, which refuses writes once it is full. */
   #hasCapacity(cachedBytes: number): boolean {
     if (this.#next - this.#lowest >= limits.clientWindow) return false;
     return this.#cachedBytesSum + cachedBytes < limits.clientKeptBytesMax;

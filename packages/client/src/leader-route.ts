@@ -4,7 +4,7 @@ import type { Environment } from './environment.ts';
 import type { LeaveReason } from './leaving.ts';
 import { Backoff } from './waits.ts';
 
-/** The first request goes to the main node: a program that makes only one need not dial twice. */
+/** The leader is dialled only after this many requests, so that a program with a single request needs one connection. */
 const REQUESTS_BEFORE = 1;
 
 /**
@@ -14,7 +14,7 @@ const REQUESTS_BEFORE = 1;
 export class LeaderRoute {
   readonly #connector: Connector;
   readonly #onReady: () => void;
-  /** The leader's address; null if it is unknown, or the main node leads. */
+  /** The leader's address; null if it is unknown, or if the main connection already goes to the leader. */
   #address: string | null = null;
   #connection: Connection | undefined;
   #connecting: AbortController | undefined;
@@ -48,7 +48,8 @@ export class LeaderRoute {
       this.#servesReads = connection.welcome.extensions?.leaseReads === true;
       const address = connection.isLeader ? null : connection.leader;
       if (address === this.#address) return;
-      // A leader that was replaced without reporting it may be frozen.
+      // If the old leader did not itself report losing leadership, it may be frozen, so its connection counts as
+      // failed.
       this.drop(connection.leader === this.#address ? 'voluntary' : 'failed');
       this.#address = address;
       this.#backoff.reset();
@@ -89,10 +90,11 @@ export class LeaderRoute {
 
   #dialled(connection: Connection, connecting: AbortController, wasAvoided: boolean): void {
     const mainMs = this.#connector.connection?.liveness.roundTripMs ?? Number.POSITIVE_INFINITY;
-    // One slow handshake says little by itself, because a whole fleet dials a new leader at once.
+    // A slow handshake counts only against a node that was already avoided, because all clients dial a new leader at
+    // once.
     const isStillSlow = wasAvoided && connection.liveness.isOutrunBy(mainMs);
     if (isStillSlow) this.#connector.avoid(connection);
-    // The connection may have ended since its handshake, and would not report that again.
+    // Check `draining`, because a connection that has ended since its handshake will not call `onLost` again.
     if (connection.draining || connection.advice === 'full' || isStillSlow) this.#failed(connecting);
     if (this.#connecting !== connecting) {
       void connection.close();

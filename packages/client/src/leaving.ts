@@ -1,8 +1,8 @@
 /**
- * Decides which pending requests follow a client that leaves a node. The others finish on the old connection, which then
+ * Decides which pending requests are resent when a client leaves a node. The others finish on the old connection, which then
  * closes. A healthy node keeps its requests, because a resent write costs twice and can no longer be refused for certain.
  *
- * | Reason    | The node                                             | What follows                                    |
+ * | Reason    | The node                                             | Resent requests                                 |
  * | --------- | ---------------------------------------------------- | ----------------------------------------------- |
  * | voluntary | serves, but is drained, distant or no longer leads   | reads and writes, once they are overdue         |
  * | refusing  | reports that it is not ready or has no quorum        | the same, and the next step of a backup         |
@@ -28,7 +28,10 @@ export function withdraw(connection: Connection, reason: LeaveReason, identity: 
   else connection.drain((request) => isSlow && canFollow(request, identity));
 }
 
-/** A throttled node can look healthy and answer every probe, yet forward each write only after its proposal has expired. */
+/**
+ * Takes overdue requests off a connection that the client has left, to resend them. Probes cannot replace this: a
+ * throttled node can answer them all, yet forward each write to the leader only after it has expired.
+ */
 export function withdrawOverdue(left: Connection, main: Connection | undefined, nowMs: number): void {
   if (left.hasEnded || main === undefined || main.leader === null || nowMs < left.liveness.stalledUntilMs) return;
   const sentByMs = nowMs - left.timeScale * lagMs.value - transferMs(left.inFlightBytes);

@@ -25,13 +25,16 @@ export class Liveness {
   heardAtMs: number;
   /** When the node last showed that it reaches a quorum, or was sending a large reply. */
   servedAtMs = Number.NEGATIVE_INFINITY;
-  /** When the node got the first quick request since its last useful reply, even if the caller has stopped waiting. */
+  /**
+   * Since when the node has owed a reply to a write or lookup, even one that its caller gave up. Infinity if it owes
+   * none.
+   */
   owedSinceMs = Number.POSITIVE_INFINITY;
   /** The node has announced that it is blocked until then. */
   stalledUntilMs = Number.NEGATIVE_INFINITY;
-  /** The smoothed duration of quick requests. */
+  /** The smoothed round-trip time of writes, linearizable reads and probes. */
   roundTripMs: number;
-  /** The shortest exchange so far, which bounds the distance to the node. */
+  /** The shortest round trip so far: an upper bound on the network latency to the node. */
   shortestMs: number;
   /** The duration of the last probe. */
   probeMs = 0;
@@ -53,16 +56,17 @@ export class Liveness {
   }
 
   /**
-   * Whether the last reply was slow, and took several times as long as one on another connection.
-   * @param probeMs must be as slow, since a write may only have waited for its turn
+   * Whether the last reply was slow, and took over `LAG_FACTOR` times as long as another connection's (`otherMs`).
+   * @param probeMs this node's probe time, which must be that slow too, since a slow write may merely have been queued
    */
   isOutrunBy(otherMs: number, probeMs = Number.POSITIVE_INFINITY): boolean {
     return this.#lag !== undefined && Math.min(this.#lag.tookMs, probeMs) > LAG_FACTOR * otherMs;
   }
 
   /**
-   * How long a probe may take. A node that has just answered one late, and nothing sooner since, is only busy. If a fleet
-   * suspected it anew with each request, the handshakes would take the capacity that the cluster has left.
+   * The expected duration of a probe. It is longer if the node recently answered one slowly, which shows that it is
+   * busy but alive. Otherwise all clients would keep dialling other nodes, and their handshakes would worsen the
+   * overload.
    */
   expectedMs(nowMs: number): number {
     const busyMs = nowMs - this.servedAtMs < 2 * busyMsMax ? Math.min(2 * this.#busyMs, busyMsMax) : 0;
@@ -81,7 +85,10 @@ export class Liveness {
     if (passesQuorum(request)) this.#served(request.sentAtMs);
   }
 
-  /** Returns whether the probe succeeded. An overloaded node fails but counts as alive; one too old for probes passes. */
+  /**
+   * Returns whether the probe succeeded. OVERLOADED fails it, but shows that the node is alive. An old node's refusal
+   * of the probe's operation counts as success.
+   */
   onProbeReply(sentAtMs: number, failure: Failure | undefined): boolean {
     if (failure !== undefined && unavailable.has(failure.code)) return false;
     this.owedSinceMs = Number.POSITIVE_INFINITY;
@@ -92,8 +99,8 @@ export class Liveness {
   }
 
   /**
-   * Discounts a pause of this process from the lag. In a starved process every node seems slow, and dials would starve
-   * it further. Rare pauses only delay a move.
+   * Discounts a pause of this process from the measured lag. To a CPU-starved process every node seems slow, and
+   * dialling others would starve it further. If pauses are rare, the client still leaves a slow node, only later.
    */
   onOwnPause(pauseMs: number): void {
     if (this.#lag === undefined) return;
@@ -111,7 +118,7 @@ export class Liveness {
     this.servedAtMs = this.heardAtMs;
     this.#busyMs = Math.min(this.#busyMs, this.heardAtMs - sentAtMs);
     this.roundTripMs += SAMPLE_WEIGHT * (Math.min(this.heardAtMs - sentAtMs, SAMPLE_MS_MAX) - this.roundTripMs);
-    // An announced stall is caused by a request, which would stall the next node too.
+    // Replies delayed by a stall that the node announced are not lag: the request that caused it would stall any node.
     if (sentAtMs > this.stalledUntilMs) this.#noteDuration(this.heardAtMs - sentAtMs);
   }
 

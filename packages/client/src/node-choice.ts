@@ -8,7 +8,7 @@
  * | distance | spreading has picked a distant node      | be much nearer                              |
  * | balance  | spreading prefers another node           | be that node, and not be much further away  |
  *
- * Candidates are tried in the order of `NodeList`, and one that advises against itself is never taken. Every move is
+ * Candidates are tried in the order of `NodeList`, skipping any that reports itself slow, draining or full. Every move is
  * made by `Connector.move`, which `FailureDetector` also uses for a node that no longer serves.
  */
 import { Threshold } from '@holdfast/base';
@@ -22,7 +22,7 @@ import { Backoff, jittered, withAttemptTimeout } from './waits.ts';
 const balanceMs = new Threshold('client.balanceMs', timeouts.client.balanceMs, [500, 5_000]);
 /** The first node was picked without knowing its distance, so the first review comes after this share of `balanceMs`. */
 const FIRST_REVIEW_SHARE = 1 / 20;
-/** The round trip between zones of one region is shorter than this. */
+/** A node within this round-trip time is never left for a nearer one. It covers the zones of one region. */
 const NEAR_MS = 5;
 const DISTANCE_FACTOR = 1.5;
 const PROBES = 3;
@@ -35,7 +35,7 @@ interface Move {
 export class NodeChoice {
   readonly #environment: Environment;
   readonly #connector: Connector;
-  /** Backs off searches caused by advice or lag, which find no better node while all are equally slow. */
+  /** Spaces out searches for a replacement of a slow or draining node, which are futile while all nodes are equally slow. */
   readonly #backoff: Backoff;
   /** Connections whose distance has been compared with that of the other nodes. */
   readonly #compared = new WeakSet<Connection>();
@@ -48,14 +48,14 @@ export class NodeChoice {
     this.#backoff = new Backoff(environment);
   }
 
-  /** The main connection or its advice has changed, or the client closes. A search in progress is outdated. */
+  /** Cancels the search for a better node. Called when the main connection or its `advice` changes, and on close. */
   restart(): void {
     this.#search?.abort();
     this.#search = undefined;
     if (this.#connector.connection?.advice != null) this.#backoff.reset();
   }
 
-  /** Called regularly while a connection is in use, so an idle client needs no timer. */
+  /** Starts a search for a better node if one is due. Called regularly, but only while the connection is in use. */
   review(connection: Connection): void {
     // A client that only requests a status or a backup must stay on the node that it was given.
     if (this.#search !== undefined || !connection.hasMovableWork) return;
@@ -86,7 +86,7 @@ export class NodeChoice {
     if (this.#isAdvisedToLeave(current))
       return { candidates: others, isBetter: async (other) => Number.isFinite(await this.#readMs(other, 1)) };
     if (!liveness.isLagging) return this.#spreadingMove(current, others);
-    // If only the requests are slow, as scripts can be, the reply to a probe ends the lag.
+    // Probe first. If only the requests are slow, as scripts can be, the fast reply clears `isLagging`.
     const probeMs = await this.#readMs(current, 1);
     if (!liveness.isLagging) return undefined;
     return {
@@ -113,7 +113,10 @@ export class NodeChoice {
     };
   }
 
-  /** Writes pass through the leader on any route, so its advice does not concern the connection for writes. */
+  /**
+   * Only the main connection obeys a node's advice to leave. Leaving the leader would not help: all writes go through
+   * it.
+   */
   #isAdvisedToLeave(connection: Connection): boolean {
     return connection.advice !== null && connection === this.#connector.connection;
   }

@@ -5,12 +5,12 @@ const MEMBERS_MAX = 64;
 
 interface KnownNode {
   readonly address: string;
-  /** The advertised address of the member that last answered here. */
+  /** The advertised address of the node that last answered at `address`. */
   member: string;
   readonly isConfigured: boolean;
   /** The address is on loopback. Always false unless clients spread over the nodes. */
   readonly isLocal: boolean;
-  /** A random number when spreading. Otherwise it is 0, and nodes keep the order in which they were given. */
+  /** Breaks ties between nodes: random with the `spread` option, and otherwise 0, which keeps the given order. */
   readonly randomRank: number;
   /** When the node last failed or was left as unhealthy. Undefined if it has been found healthy since. */
   avoidedAtMs: number | undefined;
@@ -51,7 +51,7 @@ export class NodeList {
     return this.#nodes.length;
   }
 
-  /** Every address, with the one to try first in front. One that has failed and belongs to no member goes last. */
+  /** All addresses in dialling order. An address that has failed and belongs to no known member comes last. */
   get ranked(): string[] {
     const dead = (node: KnownNode) => Number(node.avoidedAtMs !== undefined && !this.#members.includes(node.member));
     return this.#nodes.toSorted((a, b) => dead(a) - dead(b) || byHealth(a, b)).map(({ address }) => address);
@@ -84,7 +84,7 @@ export class NodeList {
     for (const address of this.#members) this.#add(address, false);
   }
 
-  /** Forgets all other members. A configured address only goes last, because a new node may take it. */
+  /** Forgets addresses that are not in `members`. A configured one is only ranked last, because a new node may reuse it. */
   keepMembers(members: readonly string[], nowMs: number): void {
     const former = this.#members.filter((address) => !members.includes(address));
     for (const node of this.#nodes) if (former.includes(node.member)) node.avoidedAtMs = nowMs;

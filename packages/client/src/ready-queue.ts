@@ -15,12 +15,15 @@ import type { ClientClock } from './environment.ts';
 import type { OpenRequest } from './open-request.ts';
 import { mayHappen } from './outcome.ts';
 
-/** A request is sent only if it has this many times the latest latency left, or this share of its timeout. */
+/**
+ * A request is refused unsent if its remaining time is below both this multiple of the latest latency and
+ * `TIMEOUT_SHARE_NEEDED` of its timeout.
+ */
 const LATENCIES_NEEDED = 3;
 const TIMEOUT_SHARE_NEEDED = 0.25;
 /**
- * While shedding, writes in flight are limited to this multiple of the queue's limit, so that they do not queue in the
- * node.
+ * While shedding load, writes in flight are limited to this multiple of the recent throughput (`servedPerSample`), so
+ * that they do not queue in the node.
  */
 const IN_FLIGHT_PER_WAITING = 1.5;
 const IN_FLIGHT_MIN = 16;
@@ -43,7 +46,7 @@ export class ReadyQueue {
   readonly #reject: (request: OpenRequest, error: RequestError) => void;
   readonly #shedder = new LoadShedder();
   #latencyMs = 0;
-  /** The lowest latency of a write since the last one that had no queue ahead of it. */
+  /** Estimates the latency of a write without queueing: the minimum since the last `#unqueuedWrite` completed. */
   #fastestWriteMs = 0;
   /**
    * A write in flight that had no queue ahead of it. Only its latency can raise `#fastestWriteMs`, because other writes
@@ -67,7 +70,7 @@ export class ReadyQueue {
   }
 
   push(request: OpenRequest): void {
-    // A write that a node has pushed back does not wait a second time behind those that were never sent.
+    // Under overload, a retried write has already waited once, so it goes ahead of writes that were never sent.
     const isPushedBack = request.sequence > 0 && Number.isFinite(this.#window);
     const at = isPushedBack ? this.#requests.findIndex(({ sequence }) => sequence === 0) : -1;
     if (at < 0) this.#requests.push(request);
@@ -141,8 +144,8 @@ export class ReadyQueue {
   }
 
   /**
-   * While a node pushes back and the queue still grows, the newest writes go first (adaptive LIFO), because in order all
-   * would be slow. Deletions, retries and writes that have used half their timeout stay ahead, so a burst still completes.
+   * While the node is overloaded and the queue grows, the newest writes go first (adaptive LIFO), since FIFO would make
+   * all slow. Deletions, retries and writes past half their timeout stay ahead, so a burst still completes.
    */
   #inSendingOrder(capacity: number, nowMs: number): OpenRequest[] {
     const isOverloaded = Number.isFinite(this.#window) && (this.#shedder.isGrowing || this.#shedder.isShedding);
@@ -150,7 +153,7 @@ export class ReadyQueue {
     const urgent: OpenRequest[] = [];
     const others: OpenRequest[] = [];
     for (const request of this.#requests) {
-      // A write that names no session, such as a user's logout everywhere, may concern any of the others.
+      // Keep FIFO order if a write names no session, such as a deletion by user: it may conflict with any other write.
       if (request.ids.length === 0) return this.#requests;
       const { sequence, operation, deadlineMs, timeoutMs } = request;
       (sequence > 0 || deadlineMs - nowMs < timeoutMs / 2 || isDeletion(operation) ? urgent : others).push(request);
@@ -160,12 +163,13 @@ export class ReadyQueue {
 
   #capacityWhileShedding(connection: Connection): number {
     if (!this.#shedder.isShedding || this.#requests[0]?.isWrite !== true) return Number.POSITIVE_INFINITY;
-    // A limit that covers less than one round trip would lower the throughput, and with it the next limit.
+    // Allow at least one round trip's worth of writes. Fewer would lower the throughput, which would lower this limit
+    // again.
     const served = this.#shedder.servedPerSample * Math.max(1, this.#fastestWriteMs / sampleMs.value);
     return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * served) - connection.writesInFlight;
   }
 
-  /** A write that is sent too late ends with an unknown outcome. One that is not sent has a definite one. */
+  /** Whether too little time is left to send a request. Refusing a write now avoids a timeout with an unknown outcome. */
   #isLate(request: OpenRequest, nowMs: number): boolean {
     return request.deadlineMs - nowMs < this.#neededMs(request.timeoutMs) && mayBeShed(request);
   }
@@ -176,10 +180,10 @@ export class ReadyQueue {
 
   #shed(nowMs: number): void {
     const shedder = this.#shedder;
-    // Writes that wait only for their own session do not show that the cluster is overloaded.
+    // If the queue is empty, ignore writes blocked behind others to the same session: they do not indicate overload.
     const waiting = this.isEmpty ? 0 : this.#requests.length + this.blocked;
     const timeoutMs = this.#requests[0]?.timeoutMs ?? 0;
-    // Part of the backlog may wait in the node, which shows only in the latency.
+    // Add the latest latency, to account for the part of the backlog that waits inside the node.
     const neededMs = Math.min(timeoutMs / 2, this.#neededMs(timeoutMs) + this.#latencyMs);
     shedder.observe(nowMs, waiting, timeoutMs, neededMs);
     if (!shedder.isShedding) return;

@@ -50,8 +50,8 @@ export class Backoff {
 }
 
 /**
- * A timer that takes at most one step per turn of the event loop. A handshake takes up to ten turns, and must not time
- * out merely because this process's event loop is slow.
+ * Waits `delayMs` as a chain of `steps` timers, and so for at least that many event loop iterations. A handshake takes
+ * up to ten iterations, and must not time out merely because this process's event loop is slow.
  */
 export function afterSteps(clock: ClientClock, delayMs: number, steps: number, run: () => void): Timer {
   let timer: Timer | undefined;
