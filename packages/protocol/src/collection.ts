@@ -3,7 +3,7 @@ import { sinceVersion } from './machine-versions.ts';
 
 /** The kinds whose members are plain user data. A stream's members are the internal rows of `stream-rows.ts`. */
 export const basicKinds = ['hash', 'set', 'list', 'zset'] as const;
-/** The position in this list is stored and logged. */
+/** A kind's index in this list is stored on disk and in the log, so the order must not change. */
 export const collectionKinds = [...basicKinds, 'stream'] as const;
 export type CollectionKind = (typeof collectionKinds)[number];
 
@@ -15,8 +15,8 @@ export function knownKinds(): readonly CollectionKind[] {
 }
 
 /**
- * Runs synchronous code with the kinds of a state machine version. A log entry that names a later kind must fail at the
- * same point, and with the same message, as on a node that has never heard of that kind.
+ * Runs synchronous code while decoders accept only the collection kinds of this state machine version. A log entry with
+ * a newer kind must fail at the same point, and with the same message, as on an older node.
  */
 export function withKindsOf<T>(version: number, run: () => T): T {
   const previous = known;
@@ -34,7 +34,7 @@ export interface CollectionMember {
   readonly name: Uint8Array;
   /** A hash value or list element, as MessagePack. */
   readonly value: Uint8Array;
-  /** In hashes and sets, a number that the collection assigns in insertion order. */
+  /** A sorted set member's score. In hashes and sets, a number that the collection assigns in insertion order. */
   readonly score: number;
 }
 

@@ -10,7 +10,10 @@ export type Failure =
   | { readonly code: 'CONFLICT'; readonly id: string; readonly currentRevision: number | null }
   /** The user has reached the session limit. */
   | { readonly code: 'USER_LIMIT'; readonly user: string; readonly sessionsMax: number }
-  /** The write would take a scope over its quota. Nothing was written. Clients before 0.3.0 report it as VALIDATION. */
+  /**
+   * The write would exceed the quota of a key prefix or database, and wrote nothing. Clients before 0.3.0 see
+   * VALIDATION.
+   */
   | { readonly code: 'QUOTA_EXCEEDED'; readonly problem: string }
   /** Events before `revision` are no longer retained. Read the sessions again and start a new watch. */
   | { readonly code: 'COMPACTED'; readonly revision: number }
@@ -131,7 +134,7 @@ export function describe(failure: Failure): string {
     case 'CLIENT_EXPIRED':
       return "the cluster's deduplication record for this client has expired";
     case 'WRONG_CLUSTER':
-      // Applications log the message without the hint.
+      // The advice is part of the message, because applications do not log `hintFor`.
       return `expected cluster ${failure.expected}, found ${failure.actual}; if the cluster was replaced, restart its clients`;
     default:
       return failure.problem;

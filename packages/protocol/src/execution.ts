@@ -29,7 +29,7 @@ export interface StateView {
   read(id: string, withData: boolean): ViewedSession | null;
   /** Creates an empty collection, which is not part of the state. */
   newCollection(kind: CollectionKind): Collection;
-  /** Also true if the session has been removed since, or if this node can no longer rule that out. */
+  /** Whether the session was written or removed after `revision`. Also true if this node can no longer tell. */
   wasWrittenAfter(id: string, revision: number): boolean;
   /** Present on the leader while it executes a request. Only then does the view outlast a turn of the event loop. */
   readonly leader?: LeaderView;
@@ -37,7 +37,7 @@ export interface StateView {
   readonly isStallAnnounced?: boolean;
 }
 
-/** The node warns its clients, and its followers if it leads, and then runs the query again. */
+/** Thrown before a long read. The node warns its clients and any followers that it will block, then reruns the query. */
 export class StallNoticeNeeded extends Error {
   /** The longest that the query may block the node. */
   readonly durationMs: number;
@@ -55,8 +55,8 @@ export interface QueryView extends StateView {
    */
   readValue(id: string): Uint8Array | null | undefined;
   /**
-   * Like `readValue`, but never makes the query wait or run again. Returns undefined, and counts no read, if reading
-   * would require that, or if the value is a collection or reaches `largeBytes`.
+   * Like `readValue`, but returns undefined, and counts no access, if the value is a collection, has at least
+   * `largeBytes`, or could only be read by delaying or rerunning the query.
    */
   tryReadValue(id: string, largeBytes: number): Uint8Array | null | undefined;
 }
@@ -64,9 +64,12 @@ export interface QueryView extends StateView {
 export interface LeaderView {
   /** Disks are nearly full: data must not grow. */
   readonly isFull: boolean;
-  /** A backup may soon bring missing sessions back: a write to a missing key must be logged as its deletion. */
+  /**
+   * If true, a write to a missing key must be logged as a deletion, so that a pending restore does not bring the key
+   * back.
+   */
   readonly recordsMisses?: boolean;
-  /** The size of the entries and results that this request waits for, or has waited for. */
+  /** The size of the log entries and execution results that are, or were, queued ahead of this request. */
   backlogBytes?(): number;
   /** Why the active state machine version cannot write this ID; undefined if it can. */
   refuseId?(id: string): Failure | undefined;
@@ -79,13 +82,13 @@ export interface LeaderView {
    * reads such a session, its result is discarded, and it is executed again later.
    */
   isPending?(id: string): boolean;
-  /** Present with `isPending`: `count` is called only if the result is not discarded. */
+  /** Defers a statistics update, `count`, and skips it if the result is discarded. Present whenever `isPending` is. */
   whenKept?(count: () => void): void;
   /** Yields the matching IDs in pages, in no particular order. */
   listIds(prefix: string): AsyncIterable<readonly string[]>;
   /**
-   * Whether the leader may block for longer than the election timeout. A promise means that it is warning its followers:
-   * ask again after it resolves.
+   * Whether the leader may block for longer than the election timeout. Returns a `Promise` while the leader is still
+   * warning its followers: call again after it resolves.
    */
   requestStall(): boolean | Promise<void>;
   /** The number of other members that have stored the log up to this index. */
@@ -105,7 +108,7 @@ export interface ViewQuery {
   readonly stale: boolean;
   /** The number of client commands in the query, for metrics. */
   readonly commands: number;
-  /** Shared by the queries of one connection. The node predicts the size of the next from that of the last. */
+  /** The bytes that this connection's previous query read, from which the node predicts the size of this one. */
   readonly history?: { readBytes: number | undefined };
   /** Set if the query calls only `readValue` or `tryReadValue`, and only for these sessions. */
   readonly ids?: readonly string[];
@@ -151,13 +154,13 @@ export interface LocalState {
   /** Visits the sessions that are live at `nowMs`, in no particular order. The caller authorizes them. */
   visitIds(prefix: string, nowMs: number, visit: SessionVisitor): Promise<void>;
   /**
-   * Running totals of the non-empty groups, including expired sessions. Only the first call with a function scans.
+   * Totals for each non-empty group of sessions, including expired ones. Only the first call with each `groupOf` scans.
    * @param sweepUntilMs first removes the sessions that have expired by then, but does not wait for a mass expiry
    */
   totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>>;
   /** Replaces the observer, which gets every change after the returned revision. Undefined ends the reports. */
   observe(observer: ChangeObserver | undefined): number;
-  /** Removes the sessions that have expired by then. False: some remain during a mass expiry, hidden from reads. */
+  /** Removes the sessions that have expired by `untilMs`. False if too many expired to remove now; reads skip the rest. */
   removeExpired(untilMs: number): Promise<boolean>;
   /** The size of a session's record, without the pages of a collection. It loads no data, and is 0 if unknown. */
   storedBytes(id: string): number;
@@ -167,6 +170,6 @@ export interface LocalState {
   committed(): { readonly index: number; readonly version: number; readonly replicas: number };
   /** Wall clock time minus log time, as far as this node knows. */
   wallOffsetMs(): number;
-  /** Warns clients, and followers if this node leads, that the node may block. Resolves when the notices have left. */
+  /** Warns clients, and followers if this node leads, that the node may block. Resolves once the warnings are sent. */
   announceStall(durationMs: number): Promise<void>;
 }

@@ -11,7 +11,7 @@ const textsBeforeReasons: readonly (readonly [FailureCode, RegExp, FailureReason
   ['NOT_SUPPORTED', /is not available to clients$|^clients cannot ask for operation/, 'unknown-operation'],
 ];
 
-/** This prefix also marks a shed request, because release 0.3.0 has no `isShed` field. */
+/** Starts the message of a request refused by load shedding. Release 0.3.0 has no `isShed` field, and relies on this. */
 const NOT_EXECUTED = 'not executed: ';
 
 export function reasonOf(failure: Failure): FailureReason | undefined {
@@ -32,7 +32,7 @@ export function isValueTooLarge(failure: Failure): boolean {
   return failure.code === 'TOO_LARGE' && failure.what === 'the session data';
 }
 
-/** The state machine refuses a client ID from the future, which a node with a wrong clock may issue just after its start. */
+/** Refuses a client ID whose creation time is in the future. A newly started node with a wrong clock can cause that. */
 export function createdInFuture(aheadMs: number): Failure {
   return {
     code: 'VALIDATION',

@@ -6,16 +6,16 @@ export const sampleMs = new Threshold('overload.sampleMs', 200, [10, 40]);
 /** Shedding begins after this many consecutive samples in which the queue could not meet its deadlines. */
 const failingSamples = new Threshold('overload.failingSamples', 3, [1, 2]);
 /**
- * A queue counts as growing if its peak rises by this share of the amount served. Callers that await replies cause no
- * growth.
+ * A queue counts as growing if its peak length rises by this share of the amount served in a sample. A fixed number of
+ * callers that await their replies therefore never counts as growth.
  */
 const GROWTH_MIN = 0.1;
-/** The weight that earlier samples keep after one more. */
+/** Each sample period multiplies the weight of older samples in `MovingAverage` by this. */
 const DECAY = 0.7;
-/** Shedding ends when the queue has been empty for this many samples, or short for this many. */
+/** Shedding ends when the queue has been empty for `EMPTY_SAMPLES` sample periods, or short for `SHORT_SAMPLES`. */
 const EMPTY_SAMPLES = 2.5;
 const SHORT_SAMPLES = 5;
-/** For this many timeouts after shedding, any growth resumes it, because the overload has probably only paused. */
+/** For this many request timeouts after shedding, any queue growth restarts it: the overload has probably only paused. */
 const RESUME_TIMEOUTS = 2;
 
 const deletions: ReadonlySet<string> = new Set([
@@ -52,7 +52,7 @@ export class MovingAverage {
 
 /**
  * Tells overload from a burst. A queue is served in order for as long as that can meet its deadlines, so a bulk load or a
- * short outage loses nothing. Once it has stood for half the timeout and keeps growing past what the timeout allows, some
+ * short outage loses nothing. Once it has been non-empty for half the timeout and keeps growing past what the timeout allows, some
  * requests must fail in any order. It then refuses its oldest requests, so that the others are served promptly, until it has
  * been short for a while. This is CoDel, with the callers' own timeout as the delay that is tolerated at first.
  *
@@ -104,7 +104,7 @@ export class LoadShedder {
     this.#served += amount;
   }
 
-  /** A request with this timeout was refused, because the queue was full or had used up its time. */
+  /** Records that a request with this timeout was refused, because the queue was full or the request had waited too long. */
   missed(timeoutMs: number): void {
     this.#missedTimeoutMs = Math.max(this.#missedTimeoutMs, timeoutMs);
   }
@@ -133,7 +133,7 @@ export class LoadShedder {
       this.#shedTimeoutMs = this.failingTimeoutMs;
     }
     const elapsedMs = nowMs - this.#sampledAtMs;
-    // However long an outage lasts, it is only one sample.
+    // A sample ends only once something was served, so an outage of any length counts as a single failing sample.
     if (this.#served === 0 || elapsedMs < sampleMs.value) return;
     this.#servedPerMs.add(this.#served / elapsedMs, elapsedMs);
     const servable = this.#servedPerMs.value * (timeoutMs - neededMs);

@@ -19,7 +19,7 @@ export const sinceVersion = {
   largeValues: 3,
   /** Several reads of one backup may be in progress. */
   parallelBackupReads: 3,
-  /** A replace, or a merge into an empty cluster, is staged while the cluster serves. */
+  /** A restore that replaces all data, or merges into an empty cluster, is staged while the cluster keeps serving. */
   stagedRestores: 3,
   /** A tombstone lasts until the latest expiry that its session ever had. */
   latestExpiry: 3,
@@ -33,15 +33,18 @@ export const sinceVersion = {
   refresh: 4,
   /** `revoke-sessions` exists, and `delete-by-user` never stops early. */
   atomicRevocation: 4,
-  /** The work of a command has a budget. Earlier versions count the work too, but enforce no budget. */
+  /** The data that one command reads and writes is limited. Earlier versions measure it, but enforce no limit. */
   workBudget: 4,
   /** A session's field history records no name over `limits.fieldBytesMax`. */
   boundedFields: 4,
-  /** Reads are counted in a table of their own instead of in the sessions. */
+  /** Access counts and times are stored in their own table instead of in the session records. */
   accessTable: 4,
-  /** Idle clients are spilled to disk, and their large replies are dropped. */
+  /** The deduplication records of idle clients move to disk, and their large cached replies are dropped. */
   spilledClients: 4,
-  /** Redis effects name their log index and may name their dependencies, so that rounds can overlap. */
+  /**
+   * Logged Redis effects carry their log index and optionally the keys read, so execution need not await earlier
+   * entries.
+   */
   pipelinedExecution: 4,
   /** A tombstone records the time of the deletion. */
   deletionTime: 4,
@@ -55,24 +58,27 @@ export const sinceVersion = {
   // Version 5, release 0.4.0.
   /** The state holds the offset between log time and the wall clocks. */
   wallOffset: 5,
-  /** A merge is applied in steps while the cluster serves. */
+  /** A restore that merges a backup into existing data runs incrementally while the cluster keeps serving. */
   steppedMerge: 5,
-  /** Writes to missing sessions are recorded during a restore and after a salvage, under reserved tombstone IDs. */
+  /**
+   * Writes to absent sessions are recorded under reserved tombstone IDs, so that a restore does not revive the
+   * sessions. This applies during a restore, and after damaged data was salvaged.
+   */
   missedWrites: 5,
-  /** Snapshots may consist of whole blocks. */
+  /** Snapshots may contain whole storage blocks instead of single rows. */
   blockSnapshots: 5,
 
   // Version 6, release 0.5.0.
   /**
-   * Missed deletions, including flushes, have a bounded table of their own and keep their scope. A registered restore may
-   * lower its restore point until its first chunk.
+   * Deletions and flushes of sessions that exist only in a backup are recorded, with their scope, in a bounded table. A
+   * restore may lower its `deletedAfter` revision until its first chunk.
    */
   mergeRule: 6,
   /** Every member serves the operations of Redis proxies. */
   proxies: 6,
-  /** The state holds the last step back of the wall clocks, and its time. */
+  /** The state records the latest backward jump of the nodes' wall clocks, and when it happened. */
   stepBack: 6,
-  /** A frame between members names the term of the leader that its log time comes from. */
+  /** A frame between nodes carries, with its log time, the term of the leader that supplied that time. */
   timeTerm: 6,
 
   // Version 7, release 0.7.0.

@@ -4,8 +4,8 @@ import type { RequestIdentity } from './frames/wire.ts';
 import type { Operation, Query } from './operations/table.ts';
 
 /**
- * Whether a write may be proposed or forwarded now. A number is the monotonic time until which that copy may enter the log.
- * `later`: whether the client still waits is not known yet. `never`: no further copy may be sent.
+ * Whether a write may be proposed or forwarded now. A number: yes, and the proposal expires at that monotonic time.
+ * `later`: not until it is known whether the client is still waiting. `never`: the write must not be sent again.
  */
 export type WriteValidity = number | 'later' | 'never';
 

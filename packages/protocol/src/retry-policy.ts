@@ -64,7 +64,7 @@ export interface Attempts {
 /** `renew`: retry under a new client ID. `report`: fail with this error. `unknown`: fail with OUTCOME_UNKNOWN. */
 export type NextStep = 'retry' | 'renew' | 'report' | 'unknown';
 
-/** @param write includes the failed attempt; undefined for a query */
+/** @param write the state of the write's attempts, including the one that has just failed; undefined for a query */
 export function nextStep(failure: Failure, write: Attempts | undefined): NextStep {
   if (isShed(failure) && write?.inDoubt !== true && write?.isRepeat !== true) return 'report';
   if (isRetryable(failure)) return 'retry';
@@ -72,13 +72,13 @@ export function nextStep(failure: Failure, write: Attempts | undefined): NextSte
   if (write === undefined || applied === 'no' || applied === 'yes') return 'report';
   if (!write.inDoubt && !write.isRepeat) return retry === 'as a new client' ? 'renew' : 'report';
   if (retry === 'if in doubt') return 'retry';
-  // A caller that repeats a request ID until its outcome is known must be told when no repeat can succeed.
+  // Report a permanent failure as such, or a caller that retries on OUTCOME_UNKNOWN would retry forever.
   return !write.inDoubt && isPermanent(failure) ? 'report' : 'unknown';
 }
 
 /** Whether the same request may simply be sent again (with the same request id, for writes). */
 export function isRetryable(failure: Failure): boolean {
-  // Applications call this, possibly with the failure of a newer copy of this package.
+  // The code may be unknown here, since an application can pass a failure from a newer copy of this package.
   const retry = retryRules[failure.code]?.retry;
   return retry === 'any node' || retry === 'another node';
 }
@@ -100,12 +100,12 @@ export function needsAnotherNode(failure: Failure): boolean {
   return ruleOf(failure).retry === 'another node';
 }
 
-/** The longest wait before a retry. */
+/** The exponential backoff before a retry. Callers may shorten it with jitter. */
 export function backoffMs(failures: number): number {
   return Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** failures);
 }
 
-/** Released nodes refuse a client ID from the future with VALIDATION, although a new ID is the remedy. */
+/** A client ID created in the future is refused with VALIDATION. Treat that as CLIENT_EXPIRED, since a new ID fixes it. */
 function ruleOf(failure: Failure): RetryRule {
   return retryRules[createdInFutureMs(failure) === undefined ? failure.code : 'CLIENT_EXPIRED'];
 }

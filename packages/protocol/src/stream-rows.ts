@@ -66,7 +66,7 @@ const SECTION_BYTES = 6;
 const ID_BYTES = 16;
 const NUMBER_MAX = 2 ** 46;
 const COUNTER_MAX = 2n ** 63n - 1n;
-/** The size of the length in MessagePack's bin and str formats. A fixstr has its length in the token. */
+/** The width of the length field for each MessagePack bin and str type byte. A fixstr has no such field. */
 const lengthBytesByToken: ReadonlyMap<number, number> = new Map(
   [0xc4, 0xc5, 0xc6, 0xd9, 0xda, 0xdb].map((token, at) => [token, 2 ** (at % 3)]),
 );
@@ -110,8 +110,8 @@ export function streamRank(rows: Pick<Collection, 'countBelow'>, section: number
 }
 
 /**
- * Whether an effect records a consumer's read or claim, and adds no entry. That makes a stream grow, but a queue cannot
- * shrink without it. Quotas use this rule, so it is part of the state machine.
+ * Whether an effect records a consumer's read or claim, and adds no entry. Such a write may exceed a quota by 10%, or a
+ * full queue could never be drained. This rule is therefore part of the state machine.
  */
 export function isStreamDelivery(effect: Effect): boolean {
   if (effect.type !== 'collection' || effect.kind !== 'stream' || effect.source !== effect.store.id) return false;
@@ -154,7 +154,7 @@ export function encodeStreamRow(row: StreamRow): CollectionMember {
   }
 }
 
-/** Rows can come from any client or backup, so this checks all that one row can show. @throws {RequestError} VALIDATION */
+/** Decodes and fully validates one row, since rows can come from any client or backup. @throws {RequestError} VALIDATION */
 export function decodeStreamRow(member: Pick<CollectionMember, 'name' | 'value'>): StreamRow {
   const [key, value] = [new RowReader(member.name, SECTION_BYTES), new RowReader(member.value, 0)];
   const row = readRow(member.name, key, value);
@@ -290,7 +290,7 @@ function id128(id: StreamId): Buffer {
   return bytes;
 }
 
-/** Saturates, because a client can set a counter to its maximum. */
+/** Clamps to the largest i64, because a client can set a counter to that value and then cause an increment. */
 function i64(value: bigint | number | null): Buffer {
   const bytes = Buffer.allocUnsafe(8);
   bytes.writeBigInt64BE(value === null ? -1n : value > COUNTER_MAX ? COUNTER_MAX : BigInt(value));

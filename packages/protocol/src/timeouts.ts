@@ -1,8 +1,8 @@
 /**
  * The timeouts on the path of a request, from a client or proxy to the log, and how they depend on each other.
  *
- * The total wait for a request and a client's failure detection grow with `--election-timeout`. Other times limit how long an
- * abandoned write or a revoked token stays effective, and the timeouts of applications do not grow either.
+ * The total wait for a request and a client's failure detection grow with `--election-timeout`. The rest are fixed:
+ * they bound how long an abandoned write or a revoked token stays effective, or match applications' own timeouts.
  */
 import { limits } from './limits/limits.ts';
 
@@ -11,29 +11,29 @@ export const timeouts = {
   electionMs: 500,
   electionMsMax: 4_000,
 
-  /** The total wait of a native client, a proxy or an HTTP request. An attempt of their writes never lasts longer. */
+  /** The default request timeout of native clients, proxies and HTTP. It also caps a single attempt of a write. */
   requestMs: 5_000,
-  /** The total wait of a Redis command on a direct connection. */
+  /** The timeout of a Redis command that is sent directly to a node, without a proxy. */
   redisMs: 3_000,
-  /** How long a node keeps resubmitting a write that the leader defers. */
+  /** How long a node keeps resubmitting a write that the leader returns unapplied, for a later retry. */
   deferralsMs: 5_000,
 
   /** An attempt of a Redis or HTTP client's write ends after this time, and so do its proposals. */
   attemptMsMax: 3_000,
-  /** With less time than this left, a proxy's write would only end with an unknown outcome. */
+  /** A proxy refuses a write with less time than this left, because sending it would risk an unknown outcome. */
   attemptMsMin: 500,
-  /** A node whose replica has not answered a quick request for this long tries a peer. */
+  /** If the local replica has not answered a lookup or small write after this long, the node tries a peer. */
   failoverMs: 2_000,
   /** A proposal that has not been applied for this long may be lost, and is sent again. */
   resendMs: 1_000,
-  /** Each layer waits this much longer than the one below, whose failure names the cause. */
+  /** Each layer waits this much longer than the one below, so that the lower layer's more specific error arrives first. */
   replyMarginMs: 300,
 
-  /** Redis and HTTP clients whose own timeout is at least this long are protected from late writes. */
+  /** The shortest Redis or HTTP client timeout for which nodes keep a write from applying after its client has given up. */
   shortClientMs: 1_000,
   /**
-   * A first proposal expires just before `shortClientMs`, because the client's timer started before the node read the
-   * write.
+   * A write's first proposal must reach the leader within this time. It is just under `shortClientMs`, because the
+   * client's timer started before the node read the write.
    */
   firstValidityMs: 950,
   /** Other common client timeouts. A proposal made before one of them elapses expires at most `overrunMs` after it. */
@@ -59,7 +59,10 @@ export const timeouts = {
     staggerMs: 250,
     /** For this long, an address that has failed is dialled only as a last resort. */
     justFailedMs: 2_000,
-    /** In an outage, the pause between rounds of dials grows by a step and that of a watch doubles, up to `retryMsMax`. */
+    /**
+     * In an outage, the pause between rounds of dials grows by `roundStepMs`, and a watch's pause doubles from
+     * `watchRetryMs`. Both are capped at `retryMsMax`.
+     */
     roundStepMs: 10,
     watchRetryMs: 50,
     retryMsMax: 1_000,
@@ -68,8 +71,8 @@ export const timeouts = {
     redialMsMax: 60_000,
     balanceMs: 50_000,
     /**
-     * A node is probed after this wait for a quick reply, or `streamProbeMs` for a watch or scan. `probeMs` is the
-     * timeout.
+     * A node is probed once a write or lookup has waited `probeAfterMs`, or a watch or scan has waited `streamProbeMs`.
+     * The probe times out after `probeMs`.
      */
     probeAfterMs: 100,
     streamProbeMs: 300,
@@ -78,10 +81,10 @@ export const timeouts = {
     patienceMs: 150,
     patienceMsMax: 2_000,
     busyMsMax: 1_500,
-    /** A silent node is given up after this time even without a better one. The only known node gets longer. */
+    /** A connection that is silent for this long is dropped. `soleSilenceMs` applies if no other node is known. */
     silenceMs: 2_500,
     soleSilenceMs: 5_000,
-    /** A reply that takes this long is slow, and overdue if the client has left its node. */
+    /** A reply that takes this long counts as slow. If the client has switched nodes, it then resends the request. */
     lagMs: 250,
     /** The most that a deadline is extended, once, if it passed while the client's process was paused. */
     graceMsMax: 250,

@@ -6,7 +6,7 @@ import { DEEPER_KEY, ESCAPE_BYTE, originalText } from './stored-text.ts';
 import { Unpacker } from './unpack.ts';
 
 export const valueLimits = { depthMax: limits.valueDepthMax, itemsMax: limits.valueItemsMax, anyValue: true };
-/** How often `encodeValue` can pack one deep value inside another. */
+/** `encodeValue` embeds subtrees that are nested too deeply as bytes. This limits how many such embeddings can nest. */
 const PACKINGS_MAX = Math.ceil(limits.valueLevelsMax / (limits.valueDepthMax - 2));
 /** Short ASCII keys by a hash of their bytes. V8 adds a property much faster under a string that it has seen before. */
 const recentKeys = new Array<string>(4_096).fill('');
@@ -44,7 +44,10 @@ function decodePacked(bytes: Uint8Array, packings: number): unknown {
   return new ValueUnpacker(bytes, packings).value();
 }
 
-/** Adds maps, dates and bigints, and reverses `stored-text.ts`. The result shares no memory with the bytes. */
+/**
+ * Also decodes maps, dates and bigints, and undoes the escapes of `storedText`. The result shares no memory with the
+ * input.
+ */
 class ValueUnpacker extends Unpacker {
   readonly #packings: number;
   readonly #mayHaveEscapes: boolean;

@@ -11,7 +11,10 @@ const packer = new Packer({ useRecords: false, moreTypes: false, encodeUndefined
 
 /** msgpackr can encode more fields than this only from a Map. */
 const OBJECT_FIELDS_MAX = 0xffff;
-/** Levels of nesting that are encoded directly; deeper ones are packed as bytes. Nodes accept only one more in a field. */
+/**
+ * Nesting levels that are encoded directly; deeper subtrees are embedded as bytes. With the wrapper around those bytes,
+ * a value just fits the depth that nodes accept in a field.
+ */
 const LEVELS_MAX = limits.valueDepthMax - 2;
 
 /**

@@ -1,4 +1,4 @@
-/** Strings, tags and integers in bodies that have a custom binary layout. */
+/** Reads and writes strings, tags and integers in request and response bodies that do not use MessagePack. */
 import { tooLarge } from '../errors.ts';
 import { float64At, setText, textAt } from './in-place.ts';
 import { malformed } from './pack.ts';

@@ -9,7 +9,7 @@ const BYTE_ORDER_MARK = '\uFEFF';
 const encodedMark = Buffer.from(BYTE_ORDER_MARK);
 const EXACT_BYTES_MAX = 64;
 
-/** Whether versions 1 to 3 can mistake this string for the one without its first character. */
+/** Whether state machine versions 1 to 3 would drop this string's leading byte order mark. */
 export function isAmbiguousText(text: string): boolean {
   return text.startsWith(BYTE_ORDER_MARK) && utf8Bytes(text) > EXACT_BYTES_MAX;
 }
@@ -28,7 +28,10 @@ class LegacyUnpacker extends Unpacker {
 
 let isLegacy = false;
 
-/** Runs a synchronous decoder with the strings of versions 1 to 3, including those of the commands nested in its input. */
+/**
+ * Runs a synchronous decoder so that it drops byte order marks as state machine versions 1 to 3 do, in nested commands
+ * too.
+ */
 export function withLegacyText<T>(decode: () => T): T {
   const previous = isLegacy;
   isLegacy = true;

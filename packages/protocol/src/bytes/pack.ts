@@ -12,7 +12,7 @@ import { textOfBytes } from './text.ts';
 
 export type Packed = null | boolean | number | string | Uint8Array | readonly Packed[];
 
-/** For shorter text, a native call costs more than it saves. */
+/** Text of at least this size is validated as UTF-8 natively. For shorter text, a loop is faster. */
 const NATIVE_CHECK_BYTES = 512;
 
 const packer = new Packer({ useRecords: false, moreTypes: false });

@@ -1,6 +1,6 @@
 /**
- * msgpackr writes all results into one buffer. For a large value it allocates four times the size, and keeps that size
- * for all later buffers, so a message of a few bytes could keep megabytes alive. Here a result keeps little beyond itself.
+ * Wraps msgpackr so that a result retains little extra memory. msgpackr writes all results into one buffer, which grows
+ * to four times the size of a large value and never shrinks, so a tiny message could keep megabytes alive.
  */
 import type { Options } from 'msgpackr';
 // The main entry also loads a native decoder, which is unused here and which bundlers cannot resolve.
@@ -18,7 +18,7 @@ export class Packer {
     this.#packr = new Packr(options);
   }
 
-  /** @param expectedBytes an upper bound of the result's size saves a copy of a large one */
+  /** @param expectedBytes an upper bound on the result's size, which lets a large result be encoded without a copy */
   encode(value: unknown, expectedBytes = 0): Uint8Array {
     const hasOwnBuffer = expectedBytes > SHARED_BYTES_MAX / 4;
     if (hasOwnBuffer) this.#packr.useBuffer(Buffer.allocUnsafeSlow(expectedBytes + SLACK_BYTES));

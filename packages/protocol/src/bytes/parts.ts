@@ -87,7 +87,7 @@ export function members<T extends object>(parts: { readonly [K in keyof T]-?: Pa
   };
 }
 
-/** The values that a part writes. */
+/** Encodes `value` with `part`, and returns the array elements. */
 export function valuesOf<T>(part: Part<T>, value: T): Packed[] {
   const values: Packed[] = [];
   part.write(value, values);
@@ -134,7 +134,7 @@ export function rows<T>(part: Part<T>, itemName?: string): Part<readonly T[]> {
   return nested(each(nested(part), itemName));
 }
 
-/** A body that is one array. */
+/** The codec of a request or response body that consists of one MessagePack array. */
 function body<T>(part: Part<T>, packLimits?: PackLimits): Codec<T> {
   return {
     encode: (value) => encodeArray(valuesOf(part, value)),

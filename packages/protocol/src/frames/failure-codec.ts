@@ -36,7 +36,8 @@ const failureFields: { readonly [C in FailureCode]: Readonly<Record<string, Fiel
 };
 
 export function encodeFailure(failure: Failure): Uint8Array {
-  // Earlier clients would report an unknown code as INTERNAL, which is no definite refusal. They skip the last value.
+  // Sent as VALIDATION with the real code appended, which older clients ignore. They would report an unknown code as
+  // INTERNAL, which suggests that the write may have been applied.
   if (failure.code === 'QUOTA_EXCEEDED')
     return encodeArray(['VALIDATION', failure.problem.toWellFormed(), hintFor(failure), failure.code]);
   const values: Packed[] = [failure.code];

@@ -15,7 +15,7 @@ export interface HandshakeTranscript {
   readonly nodeNonce: Uint8Array;
 }
 
-/** Checks a credential, but does not suffice to authenticate with it. */
+/** Keys derived from a credential. They let a node verify a client, but cannot be used to log in. */
 export interface Verifier {
   readonly storedKey: Uint8Array;
   readonly serverKey: Uint8Array;

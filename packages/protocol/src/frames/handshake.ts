@@ -166,7 +166,7 @@ export function decodeStall(bytes: Uint8Array): number {
   return durationMs;
 }
 
-/** Why a node asks its clients to prefer another. `full` means that the connection has a slot reserved for operators. */
+/** Why a node asks clients to prefer another. `full`: it is at its connection limit, apart from a reserve for operators. */
 export type Advice = 'slow' | 'draining' | 'full';
 
 /** Null withdraws the advice. Only for a client that sent the extension `adviceNotices`. */

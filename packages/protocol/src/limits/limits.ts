@@ -4,7 +4,7 @@ import { sinceVersion } from '../machine-versions.ts';
 export const limits = {
   /** A session ID in UTF-8: enough for a binary Redis key of 32 KiB. Stored formats have 16 bits for its length. */
   idBytesMax: 44 * 1_024,
-  /** The id of a session that has a user: one record lists up to 1,000 of them. */
+  /** The ID of a session that has a user. It is shorter, because the user's index record lists up to 1,000 IDs. */
   userSessionIdBytesMax: 512,
   /** Encoded session data. Raw bytes are measured without their 5-byte msgpack header. */
   valueBytesMax: 8 * 1_048_576,
@@ -12,7 +12,7 @@ export const limits = {
   valueItemsMax: 1_048_576,
   /** Top-level fields or members of data over 1 MiB. A change to one of them rewrites all. */
   largeValueMembersMax: 65_536,
-  /** A Redis hash, set, list or sorted set, or the rows of a stream. */
+  /** The members of one Redis hash, set, list or sorted set, or the rows of one stream. */
   collectionMembersMax: 10_000_000,
   collectionBytesMax: 1_024 * 1_048_576,
   /** Data that `take` returns. The reply is kept for retries, and must fit the frame of every client. */
@@ -28,7 +28,7 @@ export const limits = {
   transactionBytesMax: 16 * 1_048_576,
   /** One encoded command: a whole transaction with its overhead. */
   commandBytesMax: 20 * 1_048_576,
-  /** A batch is closed when it reaches this. */
+  /** A batch of commands for one log entry takes no more once it reaches this size. */
   batchBytesMax: 1_048_576,
   /** One log entry without its record header. */
   entryBytesMax: 22 * 1_048_576,
@@ -41,15 +41,15 @@ export const limits = {
   eventPageBytesMax: 1_048_576,
   /** How long a node keeps a watcher waiting for the next event. */
   watchWaitMsMax: 60_000,
-  /** A list cursor, characters. */
+  /** The length of a list cursor. */
   cursorBytesMax: 2_048,
-  /** Names and addresses of nodes, peer ids and nonces, bytes. */
+  /** The length of a node name, address, peer ID or nonce. */
   nameBytesMax: 512,
   /** Requests or replies in one frame, commands in one batch. */
   itemsPerFrameMax: 65_535,
   /** The longest timeout that a request may specify. */
   timeoutMsMax: 3_600_000,
-  /** Name of a field of session data that a command sets, removes or compares, bytes. */
+  /** The length of a field name that a command sets, removes or compares. */
   fieldBytesMax: 512,
   /** Fields that one command sets and removes. */
   fieldsPerCommandMax: 1_000,
@@ -64,7 +64,7 @@ export const limits = {
    * how many IDs are left. Transactions and deletions by user are atomic, and exempt.
    */
   endedBytesPerCommandMax: 4 * 1_048_576,
-  /** Data of deleted and expired sessions in the events of one command. Further events have none. */
+  /** The data of deleted and expired sessions that one command's watch events carry. Further events omit the data. */
   eventDataBytesPerCommandMax: 16 * 1_048_576,
   /** Stored data that one transaction reads plus what it writes, from state machine version 4 on. */
   commandWorkBytesMax: 128 * 1_048_576,

@@ -1,4 +1,7 @@
-/** Until the cluster has switched to `sinceVersion.exactText`, nodes refuse writes with strings that the log would change. */
+/**
+ * Before `sinceVersion.exactText`, the state machine drops a leading byte order mark from long strings, so a write
+ * could hit the wrong key. Until the cluster is upgraded, nodes refuse writes with such strings.
+ */
 
 import { containsByteOrderMark, isAmbiguousText } from '../bytes/legacy-text.ts';
 import { excerpt } from '../bytes/text.ts';
@@ -8,8 +11,8 @@ import { decodeCommandBody } from './bodies.ts';
 import { isClientCommandCode, operationCodes } from './lookup.ts';
 
 /**
- * The system commands that carry a client's write. The others must not be held up: `expire`, for example, checks each
- * session itself, so a changed ID does no harm.
+ * The internal commands that wrap a client's write, and so are checked too. Others must never be refused. For example,
+ * `expire` rechecks each session's expiry, so an ID that loses its byte order mark does no harm.
  */
 const carriers: ReadonlySet<number> = new Set([
   operationCodes.effects,
@@ -46,13 +49,16 @@ function findInBody(operationCode: number, body: Uint8Array): string | undefined
     const isScoped = command.type === 'scoped-write' || command.type === 'scoped-delete';
     return find(command) ?? (isScoped ? findInBody(command.operationCode, command.body) : undefined);
   } catch (error) {
-    // The state machine refuses a malformed command.
+    // A malformed command can pass here, because the state machine will refuse it.
     if (error instanceof RequestError) return undefined;
     throw error;
   }
 }
 
-/** Also finds strings that this command's encoding would preserve: what a `store` creates, a `delete` must be able to name. */
+/**
+ * Searches every string, even if its encoding is exact. Otherwise a `store` could create an ID that no `delete` can
+ * name.
+ */
 function find(value: unknown): string | undefined {
   if (typeof value === 'string') return isAmbiguousText(value) ? value : undefined;
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return undefined;

@@ -9,7 +9,7 @@ export interface SlowPhases {
   readonly busyMs: number;
   /** A write waited for this node's fsync. */
   readonly diskMs: number;
-  /** The rest: waiting for the leader, a quorum or its turn. */
+  /** The remaining time, spent waiting for the leader, for a quorum, or in a queue. */
   readonly quorumMs: number;
 }
 

@@ -78,7 +78,10 @@ export const backupBegin = query({
   isLinearizable: () => true,
 });
 
-/** Up to `limits.backupReadsMax` consecutive chunks may be requested at once, or again. Before version 3, only one. */
+/**
+ * Reads one chunk. Up to `limits.backupReadsMax` consecutive chunks may be in flight or retried; before state machine
+ * version 3, only one.
+ */
 export interface BackupReadQuery {
   readonly type: 'backup-read';
   readonly backupId: string;
@@ -139,11 +142,11 @@ export const backupHold = write({
     checkText(chainId, 'the id of the backup', limits.nameBytesMax);
     checkCount(index, 'the log index of the backup');
   },
-  /** How many backups hold the log now. */
+  /** `holds` is the number of backups for which the nodes now retain their logs. */
   answer: response<{ readonly holds: number }>({ holds: integer }),
 });
 
-/** Ends the hold of a backup. */
+/** Ends the log retention that `backup-hold` requested for a backup. */
 export interface BackupReleaseCommand {
   readonly type: 'backup-release';
   readonly chainId: string;

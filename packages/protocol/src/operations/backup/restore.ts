@@ -58,9 +58,9 @@ export const restoreBegin = write({
 });
 
 /**
- * Copies the next existing sessions into a merge's staging area, so that the commit need not block. Send it before any
- * chunk, and repeat it until `isDone`. It also keeps a restore from being idle. From version 6 it applies flushes and
- * deletions by user to the staged sessions, which a node also does by itself before a commit.
+ * For a restore in `merge` mode, copies the next batch of existing sessions into the staging area, so that the commit
+ * need not block. Repeat it until `isDone` before sending any chunk. It also resets the restore's idle timer. From
+ * version 6 it applies flushes and deletions by user to the staged sessions, as a node also does before a commit.
  */
 export interface RestoreCopyCommand {
   readonly type: 'restore-copy';
@@ -116,7 +116,10 @@ export interface RestoreCommitCommand {
   readonly restoreId: string;
   /** The number of chunks that must have been staged. */
   readonly chunks: number;
-  /** Set only by a node, from version 4. Distinguishes the restore that it checked from a later one with the same ID. */
+  /**
+   * Set by the receiving node, from state machine version 4, so that the commit applies only to the restore that the
+   * node checked, and not to a later one with the same `restoreId`.
+   */
   readonly firstCollectionId?: number;
 }
 
@@ -177,15 +180,15 @@ export interface RestoreOutcome {
   readonly restored: number;
   readonly skipped: number;
   /**
-   * Sessions skipped because they were deleted after `deletedAfter`. Other skipped ones have expired, or exist in a
-   * merge.
+   * Sessions skipped because they were deleted after `deletedAfter`. The rest of `skipped` had expired or, in `merge`
+   * mode, already existed.
    */
   readonly skippedDeleted: number;
   /** The revision of every restored session. While staging, it is 0 if the commit will block the cluster. */
   readonly revision: number;
-  /** A salvage has lost the evidence of what was changed or deleted after the `backup` of the request. */
+  /** Restoring the request's `backup` could undo later changes, whose record was lost when damaged data was salvaged. */
   readonly isInDoubt?: boolean;
-  /** Not 0 while a salvage awaits its merge: only backups below this revision hold the dropped sessions. */
+  /** Nonzero until sessions lost to disk damage are restored. Only backups below this revision contain them. */
   readonly salvageRevision?: number;
 }
 

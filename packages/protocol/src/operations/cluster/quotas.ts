@@ -1,4 +1,4 @@
-/** Limits on the sessions of a scope. They apply to its keys, whichever token writes them. */
+/** Quotas limit the sessions in a scope (a database and key prefix), whichever token writes them. */
 
 import { boolean, each, integer, integerOrNull, members, nested, request, response, text } from '../../bytes/parts.ts';
 import { invalid } from '../../errors.ts';
@@ -8,14 +8,14 @@ import type { Scope } from '../shared/scope.ts';
 import { checkScope } from './tokens.ts';
 
 export const QUOTAS_MAX = 256;
-/** A key counts as at least this many bytes. That covers its metadata, and regenerating a session adds nothing. */
+/** A key's name counts as at least this many bytes. That covers its metadata, and keeps `regenerate` from raising usage. */
 export const QUOTA_KEY_BYTES_MIN = 256;
 
 /** A null limit means unlimited. */
 export interface QuotaLimits extends Scope {
   readonly sessionsMax: number | null;
   readonly sizeBytesMax: number | null;
-  /** The grace period of anonymous sessions that were never read. Null: nothing is evicted. */
+  /** A session that has no user and was never read may be evicted after being idle this long. Null disables eviction. */
   readonly evictAfterMs: number | null;
 }
 
@@ -82,9 +82,9 @@ export const listQuotas = query({
 });
 
 /**
- * The usage above which a write is refused. With eviction, writes are admitted while it catches up: a tenth above the
- * limit for new sessions without a user, and a second tenth for all other writes, which a flood therefore cannot use up.
- * Logged commands depend on it: a change needs a new state machine version.
+ * The usage above which a write is refused. To give eviction time to catch up, new sessions without a user may exceed
+ * the limit by 10%. All other writes may exceed it by 20%, so a flood of anonymous sessions cannot block them.
+ * Logged commands depend on this rule: a change needs a new state machine version.
  * @param max one of the quota's limits
  */
 export function quotaCeiling({ evictAfterMs }: QuotaLimits, max: number, mayUseReserve: boolean): number {

@@ -5,7 +5,7 @@ import { jsonDocument } from './overview.ts';
 
 export interface SlowLogQuery {
   readonly type: 'slowlog';
-  /** The number of entries to return for each reason. */
+  /** The number of entries to return for each `SlowReason`: execution time, size and latency. */
   readonly limit: number;
   /** Only the entries of this token. */
   readonly token: string | null;

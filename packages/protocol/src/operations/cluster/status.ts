@@ -66,7 +66,7 @@ export const status = query({
   type: 'status',
   code: 70,
   access: 'monitor',
-  // Applications use it as a health check. Scoped tokens get it without session counts.
+  // Tokens limited to some keys may call it too, as a health check. They get no session counts.
   keys: 'none',
   request: request<{ readonly type: 'status' }>('status', {}),
   answer: response<ClusterStatus>({

@@ -1,4 +1,4 @@
-/** The replicated token table. Only verifiers reach a node: the caller generates the token and keeps it. */
+/** Operations on the replicated token table. The caller generates each token, and nodes get only hashes (a `Verifier`). */
 
 import {
   boolean,
@@ -71,7 +71,7 @@ export const createToken = write({
   access: 'admin',
   keys: 'none',
   since: sinceVersion.tokens,
-  // The table is small and bounded, and a leaked token must be replaceable while disks are full.
+  // Allowed while disks are full, so that a leaked token can be replaced. The table is small and bounded.
   grows: false,
   request: request<CreateTokenCommand>('create-token', { ...rights, validMs: integerOrNull, ...verifier }),
   check(command) {

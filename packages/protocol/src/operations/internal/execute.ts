@@ -32,7 +32,7 @@ export interface ExecuteCommand {
   readonly reads: number;
   /** Opaque to everything but the executor. */
   readonly input: Uint8Array;
-  /** Not encoded: the input to send after a deferral, if `input` omits something that the leader may lack. */
+  /** Not encoded. Builds the full input for a retry, if `input` omits script texts that the leader may lack. */
   readonly fallbackInput?: (() => Uint8Array) | undefined;
 }
 
@@ -47,7 +47,7 @@ export interface Effects {
   readonly causes: readonly { readonly id: string; readonly cause: ChangeCause }[];
   /** Not encoded: the leader logs these commands after the effects. */
   readonly flushes?: readonly FlushCommand[] | undefined;
-  /** Not encoded: the leader logs a deferral instead of the effects, and the request is retried. */
+  /** Not encoded. If true, the leader applies no effects, and logs an entry that tells the proposer to retry. */
   readonly isDeferred?: boolean;
   /** Returned to the proposing node. */
   readonly output: Uint8Array;
@@ -80,7 +80,7 @@ export interface KeyRead {
 
 /** Effects are applied only if all of this holds. */
 export interface EffectsDependencies {
-  /** Identifies the leader's execution round: the log index that its entries follow. */
+  /** Identifies the round (a group of requests that the leader executed in sequence) by the log index before its entries. */
   readonly round: number;
   /** The number of earlier effects commands in the round, all of which must have been applied. */
   readonly position: number;
@@ -91,7 +91,10 @@ export interface EffectsDependencies {
 export interface EffectsResult {
   /** `retry`: nothing was applied, and the request may be sent again under a new identity. */
   readonly outcome: 'applied' | 'retry';
-  /** Null in the reply to a duplicate, if it was too long for the deduplication table and the node no longer has it. */
+  /**
+   * Null for a retried request whose output was too long for the deduplication table, and is no longer cached on the
+   * node.
+   */
   readonly output: Uint8Array | null;
 }
 
@@ -102,7 +105,7 @@ const cachedOutput: Part<Uint8Array | null> = {
   read: bytesOrNull.read,
 };
 
-/** Narrows an effect that is proposed directly. Only the leader's executor may change collections. */
+/** Asserts that an effect changes no collection. Only the leader's executor may produce collection effects. */
 export function sessionEffect(effect: Effect): SessionEffect {
   if (effect.type === 'collection') throw new Error('a change to a tree was proposed directly');
   return effect;

@@ -5,7 +5,7 @@ import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
 
-/** Adds the sessions that a scope had when its quota began to count changes. */
+/** A new quota counts only changes. This command adds the usage of the sessions that already existed when it was set. */
 export interface QuotaBaselineCommand extends Scope {
   readonly type: 'quota-baseline';
   /** The log index at which the quota began to count. A baseline for any other index is ignored. */

@@ -13,7 +13,7 @@ export const reclaim = systemWrite({
   type: 'reclaim',
   code: 144,
   since: sinceVersion.collections,
-  // It frees only pages that hold no members.
+  // No session changes, because the freed pages no longer belong to any collection.
   changedIdsOf: () => [],
   request: request<ReclaimCommand>('reclaim', { pages: integer }),
   answer: response<{ readonly isDone: boolean }>({ isDone: boolean }),

@@ -7,7 +7,7 @@ import { boolean, bytes, each, integer, members, nested, request, response, text
 import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
-/** A user's sessions in the scope, listed just before the write: the state machine tracks only 1,000 of each user. */
+/** A user's sessions in the token's scope. They are listed before the write, since the user index holds only 1,000. */
 export interface ListedUser {
   readonly user: string;
   readonly ids: readonly string[];

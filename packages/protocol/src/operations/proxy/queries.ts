@@ -66,7 +66,7 @@ export interface ProxyMessage extends SubscriptionName {
 }
 
 export interface MessagePage {
-  /** The number of the first message, counted from 0 in each stream. Null: this connection has no such stream. */
+  /** The number of the first message, counted from 0 per pub/sub stream. Null: the requested stream is unknown. */
   readonly first: number | null;
   readonly messages: readonly ProxyMessage[];
 }
@@ -77,23 +77,23 @@ export interface MessageId {
   readonly number: number;
 }
 
-/** Where a proxy was in its previous stream, and how long ago. */
+/** The last messages that a proxy received on its previous pub/sub stream, and how long ago. A new stream resumes there. */
 export interface StreamPosition {
   readonly ageMs: number;
   readonly offsets: readonly MessageId[];
 }
 
 export interface StreamPage {
-  /** Counted from 0 in each stream, and again when it resumes. Null: this connection has no such stream. */
+  /** The page number, which starts at 0 when a stream begins or resumes. Null: the requested stream is unknown. */
   readonly number: number | null;
   /** Messages may have been lost. */
   readonly hasGap: boolean;
-  /** The last message of each publisher that has advanced, whether or not it matched a subscription. */
+  /** The latest message number of each publisher with new messages, even if they matched no subscription. */
   readonly offsets: readonly MessageId[];
   readonly messages: readonly ProxyMessage[];
   /**
-   * The last this many `messages` deliver a message that continues, for other subscriptions, in the next page.
-   * `offsets` omits that message.
+   * A published message appears in `messages` once per matching subscription. If a page ends amid those copies, this is
+   * the number of them in this page, and `offsets` does not yet include the message.
    */
   readonly incomplete: number;
 }
@@ -107,7 +107,7 @@ export interface ProxyPublication {
 
 type QueryOf<Type extends string, Fields = unknown> = { readonly type: Type } & Readonly<Fields>;
 
-/** The GETs of one connection's pipeline, or one each of several connections. */
+/** A batch of GETs: either one connection's pipeline (`isPipeline`), or single GETs from several connections. */
 type GetsQuery = QueryOf<'redis-get', { ids: readonly string[]; isPipeline: boolean }>;
 type ChangesQuery = QueryOf<'redis-changes', { from: EventCursor | null; waitMs: number; removesExpired: boolean }>;
 type PublishQuery = QueryOf<
@@ -301,7 +301,8 @@ export const proxyQueries = [
     check({ ids }) {
       for (const id of ids) checkId(id);
     },
-    // The values of a leading part of `ids`, which may be empty. A missing key gives null.
+    // The values in the order of `ids`, with null for a missing key. The node may stop early, such as at a large value,
+    // and return fewer values or none. The proxy then requests the rest again.
     answer: response<{ readonly values: readonly (Uint8Array | null)[] }>({ values: each(bytesOrNull) }),
     isQuick: true,
   }),

@@ -26,7 +26,7 @@ import { touch } from '../sessions/touch.ts';
 /** Redis commands, transactions and scripts, which the leader executes in order. */
 export interface RedisWriteCommand {
   readonly type: 'redis-write';
-  /** The arguments of the commands, as the client protocol reference describes. They name no principal. */
+  /** The encoded commands (see the client protocol reference). They run with the rights of the connection's token. */
   readonly units: Uint8Array;
 }
 
@@ -43,13 +43,13 @@ export interface RedisExpireCommand {
   readonly ttlMs: number;
 }
 
-/** One step of `FLUSHDB`. Unlike `delete`, it causes no keyspace notifications, and empties client-side caches. */
+/** Deletes one batch of keys for `FLUSHDB`. Unlike `delete`, it sends no keyspace events, and empties client-side caches. */
 export interface RedisFlushCommand {
   readonly type: 'redis-flush';
   readonly ids: readonly string[];
 }
 
-/** Precedes the steps of `FLUSHDB`, so that a restore in progress does not bring the keys back. It deletes nothing. */
+/** Announces a `FLUSHDB`, so that a restore in progress does not bring the keys back. It deletes nothing. */
 export interface RedisBeginFlushCommand {
   readonly type: 'redis-begin-flush';
   /** Null for all databases. The node narrows it to the caller's scope. */

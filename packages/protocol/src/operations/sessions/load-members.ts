@@ -21,14 +21,14 @@ export interface LoadMembersCommand {
   /** Null: the session must not exist. */
   readonly ifRevision: number | null;
   readonly kind: CollectionKind;
-  /** The result of the previous step. If it has another ID, it is moved. */
+  /** The collection that the previous `load-members` stored. If its ID differs from `id`, it is renamed. */
   readonly base: { readonly id: string; readonly revision: number } | null;
   readonly ttlMs: number | null;
   readonly tags: readonly string[];
   readonly members: readonly CollectionMember[];
 }
 
-/** Added by `load-members`. It matches the session's metadata until the session is written or touched again. */
+/** The tag that `load-members` adds. An import recomputes it to detect whether the session was written or touched since. */
 export function loadedTag({ revision, expiresAt }: Pick<SessionMetadata, 'revision' | 'expiresAt'>): string {
   return `loaded:${revision}:${expiresAt ?? '-'}`;
 }

@@ -54,7 +54,7 @@ export const readMembers = query({
   isLinearizable: ({ stale }) => !stale,
 });
 
-/** Sends `entriesOnly` only once a node has asked for it, because nodes from before streams refuse the field. */
+/** Tries without `entriesOnly`, which older nodes refuse, and adds it after the NOT_SUPPORTED that a stream causes. */
 export async function readMemberPage(
   { entriesOnly = false, ...plain }: ReadMembersQuery,
   send: (query: ReadMembersQuery) => Promise<MemberPage>,

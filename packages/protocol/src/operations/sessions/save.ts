@@ -35,7 +35,7 @@ export interface SaveCommand {
   readonly id: string;
   /** Revision of the session when it was read. */
   readonly baseRevision: number;
-  /** The writer's own changes since `baseRevision`. For these fields, only changes after the given revision conflict. */
+  /** The fields that this writer has itself saved since `baseRevision`. Each conflicts only if changed after that save. */
   readonly ownChanges: readonly OwnChange[];
   readonly set: readonly FieldValue[];
   readonly unset: readonly string[];

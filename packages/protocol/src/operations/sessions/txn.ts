@@ -102,7 +102,7 @@ export const txn = write({
 export function txnCommand(transaction: Transaction): TxnCommand {
   checkObject(transaction, 'the transaction');
   const { guards = [], thenDo = [], elseDo = [], ...others } = transaction;
-  // Misspelled guards would make the transaction unconditional.
+  // Refuse unknown fields: ignoring a misspelled `guards` would make the transaction unconditional.
   const unknown = Object.entries(others).find(([, value]) => resemblesPart(value))?.[0];
   if (unknown !== undefined)
     throw invalid(`the transaction has an unknown field ${excerpt(unknown)}`, 'use guards, thenDo and elseDo');

@@ -4,7 +4,7 @@ import { malformed } from '../../bytes/pack.ts';
 import { pooledBytes } from '../../bytes/pooled-bytes.ts';
 import { AccessRows } from './access-rows.ts';
 
-/** Reads counted by one node. */
+/** Replicates the access statistics (read counts and last access times) that one node has collected. */
 export interface AccessCommand {
   readonly type: 'access';
   readonly accesses: AccessRows;

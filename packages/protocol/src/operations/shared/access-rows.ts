@@ -2,7 +2,7 @@ import { plainBytes, setText } from '../../bytes/in-place.ts';
 import { readText } from '../../bytes/layout.ts';
 import { malformed } from '../../bytes/pack.ts';
 
-/** Reads of a session. They count only while it is still the one created at `createdRevision`. */
+/** New access statistics for one session. They are ignored if the session has been recreated since `createdRevision`. */
 export interface Access {
   readonly id: string;
   readonly createdRevision: number;
@@ -18,8 +18,8 @@ const at = { idBytes: 0, createdRevision: 2, count: 10, lastAccessedAt: 18, id: 
 const WHAT = 'the access command';
 
 /**
- * Accesses in their log encoding. A busy node counts tens of thousands of reads a second, and every node applies them,
- * so they are collected, sent and read without conversion.
+ * `Access` records, kept in their log encoding. A busy node records tens of thousands a second, and every node applies
+ * them, so they are collected, sent and read without conversion.
  */
 export class AccessRows {
   /** Only the bytes before `end` are valid. */

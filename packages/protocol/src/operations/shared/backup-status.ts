@@ -12,7 +12,10 @@ export interface BackupStatus {
   readonly warning: string | null;
 }
 
-/** After this long without progress, another node takes the next backup. A single response may take 2 minutes. */
+/**
+ * After this long without progress, another node takes the next backup. It exceeds the 2 minutes that one request may
+ * take.
+ */
 export const STALLED_MS = 300_000;
 
 /** Whether a running backup has stopped making progress, for example on a hung disk. */

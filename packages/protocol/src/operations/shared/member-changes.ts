@@ -16,7 +16,7 @@ export const collectionPageBytes = { min: 128, standard: 4_096, max: 16_384 } as
 export interface CollectionEffect {
   readonly type: 'collection';
   readonly kind: CollectionKind;
-  /** The ID that the collection had before this command, which must also delete or replace it. Null: it is new. */
+  /** The collection's previous ID, or null if it is new. The same command must delete or overwrite that key. */
   readonly source: string | null;
   /** The page size, if the collection is new. */
   readonly pageBytes: number;

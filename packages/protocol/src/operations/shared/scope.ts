@@ -6,9 +6,9 @@ export interface Scope {
   readonly db: number;
 }
 
-/** Starts the ids of Redis databases other than 0, before the number and a colon. */
+/** In a Redis database other than 0, an ID starts with this mark, the database number and a colon. */
 const DATABASE_MARK = '\u0010';
-/** Precedes a Redis key that is not text, which has one character for each byte. */
+/** Marks a Redis key that is not text. The rest of the ID has one Latin-1 character for each byte of the key. */
 const BINARY_MARK = '\u0011';
 
 /**
