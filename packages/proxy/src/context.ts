@@ -21,7 +21,7 @@ export interface ProxySettings {
   readonly nodes: readonly string[];
   /** False: try `nodes` in the given order, and never move for balance. Default true. */
   readonly spread?: boolean | undefined;
-  /** Clients may have connected, and given up, before this process started. */
+  /** The listening socket was inherited, so clients may have connected, and given up, before this process started. */
   readonly inheritsListener?: boolean | undefined;
   readonly log: Logger;
   /** Returns the current token for local callers that bring no password. */

@@ -7,7 +7,7 @@ import { invalid, problemOf } from '@holdfast/protocol';
 import type { RedisProxy } from './redis-proxy.ts';
 
 const CONNECTIONS_MAX = 64;
-/** The metrics of a node that describe a proxy as well, by the start of their names. */
+/** Matches the names of the node metrics that a proxy exports too. */
 export const sharedMetrics: RegExp = /^(process_|holdfast_(redis_|listener_|certificate_|reload_|memory_(?!write)))/;
 
 export interface Endpoints {

@@ -5,7 +5,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { isLoopback, joinHostPort } from '@holdfast/base';
 import { invalid, problemOf } from '@holdfast/protocol';
 
-/** Node.js would shorten the queue to 511 connections. The kernel lowers this to its own limit. */
+/** Overrides Node.js's default listen backlog of 511 connections. The kernel caps this at its own limit. */
 const BACKLOG = 65_535;
 
 /**
@@ -20,7 +20,7 @@ export async function listenOnInherited(server: Server, fd: number, expected: st
       'use ListenStream= and Accept=no in the socket unit',
     );
   });
-  // From now on only `accept` can fail, which loses one connection.
+  // Ignore later errors: only `accept` can still fail, and that loses just one connection.
   server.on('error', () => {});
   const tcp = server.address() as AddressInfo | null;
   const address = tcp === null ? (socketPathOf(fd) ?? `/dev/fd/${fd}`) : joinHostPort(tcp.address, tcp.port);

@@ -12,10 +12,10 @@ import {
 import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
 
-/** How long a node waits for a message. */
+/** How long a node keeps a long poll open while there is no message. */
 const WAIT_MS = 500;
 const RETRY_MS = 100;
-/** The changes in one request take about this many bytes. */
+/** Subscription changes are split into requests of about this size. */
 const UPDATE_BYTES = 262_144;
 const OVERHEAD_BYTES = 64;
 /** The longest that writes wait for a new subscription to reach the node. */
@@ -53,8 +53,8 @@ interface Stream {
  */
 export class MessageFeed {
   /**
-   * Set while a new subscription is on its way to the node. Some clients do not wait for the reply to SUBSCRIBE before they
-   * cause a message on another connection, so writes and messages wait for this.
+   * Pending while a new subscription is on its way to the node. Writes and publishes wait for it, because some clients
+   * publish on another connection without awaiting the reply to SUBSCRIBE, and would miss that message.
    */
   subscribing: Promise<void> | undefined;
   readonly #upstream: Upstream;
@@ -71,7 +71,7 @@ export class MessageFeed {
   #subscribedAtMs = 0;
   #lastUpdate = Promise.resolve();
   #queued: QueuedUpdate | undefined;
-  /** A gap has been reported, and no stream has begun since. */
+  /** A possible message loss was reported, and no stream has begun since. Suppresses duplicate reports. */
   #isInGap = false;
 
   constructor(upstream: Upstream, ports: FeedPorts) {
@@ -110,7 +110,7 @@ export class MessageFeed {
     return subscribing;
   }
 
-  /** One update is in flight at a time. */
+  /** Schedules sending the subscription changes to the node, after any update that is in flight. */
   #queueUpdate(): QueuedUpdate {
     if (this.#queued !== undefined) return this.#queued;
     this.#lastUpdate = this.#lastUpdate.then(() => {

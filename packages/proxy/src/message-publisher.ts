@@ -5,7 +5,10 @@ import type { Upstream } from './upstream.ts';
 /** A batch of this size plus the largest possible message still fits into one request. */
 const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 256;
-/** Only the messages of scripts and transactions are limited here. The others count as input of their connections. */
+/**
+ * With this many bytes waiting, messages from scripts and transactions are refused. A plain PUBLISH is limited by its
+ * connection's input budget instead.
+ */
 const UNAWAITED_BYTES_MAX = 64 * 1_048_576;
 
 interface PublisherPorts extends ProxyContext {
@@ -22,8 +25,8 @@ interface Batch {
 }
 
 /**
- * Sends the messages of one token. They are numbered, so a batch can be sent again to another node. One batch is in flight at a
- * time, which keeps their order.
+ * Publishes the pub/sub messages of one token. They are numbered, so nodes can drop duplicates when a batch is resent.
+ * One batch is in flight at a time, which keeps their order.
  */
 export class MessagePublisher {
   /** Resolves when the messages so far are confirmed, or have failed. */

@@ -11,9 +11,9 @@ const wrongPassword: Failure = { code: 'NOT_AUTHORISED', problem: 'the user or t
 const verifiedByNodes: Verifier = { storedKey: new Uint8Array(0), serverKey: new Uint8Array(0) };
 
 /**
- * Gives each caller the rights that the nodes give its own credential. A caller without a password gets the local token if
- * it is on this host. Without a local token, it gets what the nodes give a program on their own host, but only if it has
- * connected over loopback, as it would have to connect to them.
+ * Gives each caller the rights that the nodes grant its password. A caller on this host without a password uses
+ * `localToken`. If none is configured, it gets the rights that nodes give anonymous local programs, but only over
+ * loopback, as a node would require.
  */
 export class ProxyAuthenticator implements Authentication {
   readonly clock: Authentication['clock'];

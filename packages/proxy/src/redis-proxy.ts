@@ -87,7 +87,8 @@ export class RedisProxy {
       shared: new SharedState({ ...noPeers, clock }, random, (kind, name) => messages.onSubscription(kind, name)),
       hasStarted: () => true,
       health: () => (this.#isStopping ? 'draining' : upstreams.problem === undefined ? 'ready' : 'no_quorum'),
-      // A node closes connections when it is cut off, so that clients try another. The clients of a proxy have no other.
+      // A partitioned node disconnects its clients so that they try another. A proxy never does: its clients have no
+      // other.
       isCutOff: () => false,
       otherPorts: async () => [],
       get timeMs() {
@@ -124,7 +125,10 @@ export class RedisProxy {
     return this.#port;
   }
 
-  /** Why commands would fail now; undefined if they would not. Without any token, it can only try to reach a node. */
+  /**
+   * Why commands would fail now; undefined if they would not. With no token in use, it only checks that a node is
+   * reachable.
+   */
   async problem(): Promise<string | undefined> {
     if (this.#isStopping) return 'the proxy is stopping';
     const { accepted, problem, nodes } = this.upstreams;
@@ -158,7 +162,7 @@ export class RedisProxy {
     this.#requests.audit.flush();
   }
 
-  /** If callers may come without a password, the proxy learns their rights and the members before the first one comes. */
+  /** If callers need no password, connects at startup, to learn their rights and the node addresses in advance. */
   async #connectEarly(): Promise<void> {
     const { anonymousCheck } = this.#authenticator;
     const { closing } = this.#requests;

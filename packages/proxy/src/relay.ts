@@ -47,13 +47,13 @@ export class Relay implements RequestRoute {
     if (earlier !== undefined) await earlier;
     const subscribing = this.#messages.subscribing(upstream);
     if (subscribing !== undefined) await subscribing;
-    // After a pause of the proxy, the client may have given up, and its close may still be unread behind the write.
+    // After a process pause, wait until pending socket input is read: the client may have given up and disconnected.
     while (outgoing.awaitsCatchUp(clock.monotonicMs()))
       await new Promise<void>((resolve) => clock.after(CATCH_UP_POLL_MS, resolve));
     const spareMs = deadlineMs - clock.monotonicMs() - timeouts.attemptMsMin;
     if (spareMs < 0) return outgoing.fail(stuck);
-    // Deferrals get only half the spare time: a leader that defers is busy, so a late attempt would end with an unknown
-    // outcome. After a definite refusal, the connection's pipeline starts afresh.
+    // If a busy leader asks for a retry, retry for only half the spare time, since a later attempt could time out with
+    // an unknown outcome. A definite failure lets the connection's pipeline submit the write again.
     outgoing.start(spareMs / 2, (nowMs) => {
       const request = outgoing.request.type === 'execute' ? publicFormOf(outgoing.request) : first;
       if (outgoing.isLate(nowMs)) outgoing.fail(lateWrite);

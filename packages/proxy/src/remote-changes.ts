@@ -8,12 +8,12 @@ import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
 import type { Upstreams } from './upstreams.ts';
 
-/** How long a node waits for a change. With client-side caches, each request also removes the expired keys. */
+/** The duration of a long poll for changes. It is shorter with client-side caches, where each poll also expires keys. */
 const pollWaitMs = { usual: 1_000, forCaches: 200 };
 /** The pause between polls, so that a busy cluster returns many changes in few responses. */
 const PAGE_PAUSE_MS = 2;
 const RETRY_MS = 100;
-/** A stream is kept this long after its last use, because workers send one blocking pop after another. */
+/** Polling continues for this long after its last use, because workers send one blocking pop after another. */
 const LINGER_MS = 5_000;
 
 /** The changes that one token may see. */
@@ -147,7 +147,7 @@ export class RemoteChanges implements ChangeSource {
     if (channels.areKeysWanted) for (const change of changes) keyEvents.notify(change, isFor);
   }
 
-  /** Caches are emptied, and until the stream has caught up, every read is invalidated at once. */
+  /** Empties client-side caches, which may now be stale. Until the stream catches up, every read is invalidated at once. */
   #onBehind(stream: Stream): void {
     stream.deadline?.cancel();
     stream.isBehind = true;

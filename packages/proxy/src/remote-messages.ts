@@ -56,7 +56,8 @@ export class RemoteMessages {
     } catch (error) {
       this.#context.counters.unconfirmedMessages += 1;
       this.#warn('a published message may have been lost, because no node confirmed it', requester.principal.name);
-      // After an error, a library would publish the message again.
+      // After a timeout the message may have been delivered. Report 0 receivers, since an error would make clients
+      // resend it.
       if (failureOf(error).code === 'TIMEOUT') return 0;
       throw error;
     }

@@ -29,11 +29,11 @@ const tooOld: Failure = {
 };
 const changedRights: Failure = { code: 'NOT_AUTHORISED', problem: 'the rights of the token have changed', hint: '' };
 
-/** A node without a root secret accepts any password from its own host, and so from a proxy there. */
+/** The password went unchecked: a node without a root secret accepts any password from a proxy on its own host. */
 export const needsNoPassword: Failure = { code: 'NOT_AUTHORISED', problem: 'the node has no root secret', hint: '' };
 
 export interface UpstreamOptions {
-  /** Undefined: the nodes are asked to trust the proxy as a program on their own host. */
+  /** The credential. If undefined, the proxy connects anonymously, which only a node on the same host may allow. */
   readonly secret: Uint8Array | undefined;
   readonly nodes: NodeList;
   /** Handshake extensions that identify the proxy to nodes. */
@@ -180,7 +180,7 @@ export class Upstream {
     this.#timer = clock.after(TICK_MS, this.#tick);
     const ageMs = clock.monotonicMs() - this.#confirmedAtMs;
     if (ageMs >= CONFIRM_EVERY_MS) void this.confirm();
-    // Disconnecting takes two overdue ticks, so that a proxy that was paused asks a node first.
+    // Disconnect only on the second overdue tick, so that a proxy that was paused has time to reconfirm the token.
     const isOverdue = this.hasSecret && this.connections.size > 0 && graceMs.isReachedBy(ageMs + 2 * TICK_MS);
     if (isOverdue && this.#wasOverdue) this.#disconnect({ code: 'NO_QUORUM', problem: 'the token is unconfirmed' });
     this.#wasOverdue = isOverdue;

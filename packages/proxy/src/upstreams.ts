@@ -11,10 +11,10 @@ const checksMax = new Threshold('proxy.credentialChecks', 4, [1, 2]);
 const WAITING_CHECKS_MAX = 256;
 /** A check that fails takes at least this long, which limits the handshakes that wrong passwords cost the nodes. */
 const FAILED_CHECK_MS = 100;
-/** A refusal is remembered for this long. */
+/** A wrong password is refused for this long without asking the nodes again. */
 const REFUSAL_MS = 1_000;
 const REFUSALS_MAX = 1_024;
-/** An upstream without Redis connections is kept for this long, because PHP opens one for each request. */
+/** An upstream outlives its last Redis connection by this long, because PHP reconnects for each web request. */
 const idleMs = new Threshold('proxy.idleUpstreamMs', 300_000, [1_000, 5_000]);
 
 const busy: Failure = { code: 'OVERLOADED', problem: 'too many passwords are waiting to be checked' };
@@ -38,11 +38,11 @@ export class Upstreams {
   readonly #checks = new Map<string, Promise<Upstream>>();
   readonly #refusals = new Map<string, { readonly failure: Failure; readonly untilMs: number }>();
   readonly #unchecked = new Set<Upstream>();
-  /** The checks that wait for a turn. */
+  /** Credential checks that are queued because `checksMax` others are running. */
   readonly #waiting: (() => void)[] = [];
   #turns = 0;
   readonly #closing = new AbortController();
-  /** The kind of problem that was logged last, while it lasts. */
+  /** The kind of the current problem, so that it is logged only once. */
   #reported: string | undefined;
 
   constructor(context: ProxyContext, { nodes, spread = true }: ProxySettings, extensions: Extensions) {
@@ -133,7 +133,7 @@ export class Upstreams {
     this.#unchecked.add(upstream);
     await upstream.confirm();
     this.#unchecked.delete(upstream);
-    // An upstream to a cluster that is too old stays, and notices the upgrade.
+    // If the cluster is too old for proxies, keep the upstream: its periodic checks will detect the upgrade.
     const failure = upstream.isClusterTooOld ? undefined : upstream.problem;
     if (failure === undefined) {
       this.#passTurn();
@@ -184,7 +184,7 @@ export class Upstreams {
     }
   }
 
-  /** The last upstream stays, because it keeps the list of members current. */
+  /** Closes an idle upstream, except the last one, whose connection keeps the list of nodes current. */
   #endIfIdle(upstream: Upstream): void {
     const nowMs = this.#context.clock.monotonicMs();
     if (upstream.connections.size > 0) this.#usedAtMs.set(upstream, nowMs);

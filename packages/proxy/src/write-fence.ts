@@ -3,10 +3,10 @@
  * connection. The write that it left behind, an orphan, must not take effect after that. Three rules see
  * to it, and none needs to know the keys of a write:
  *
- * 1. The proxy stops retrying an orphan once it is late, by the same rule as a node, and cancels it at the node that has it.
+ * 1. The proxy stops retrying an orphan once its client counts as having given up (`isLate`), and cancels it at the node.
  * 2. A copy may still be on its way. So after every unknown outcome the proxy sends an empty write, which declares
  *    all earlier request IDs as finished. Once that is applied, the cluster refuses the copy.
- * 3. Later writes through this proxy wait until the orphan has ended, and until that empty write has.
+ * 3. Later writes through this proxy wait until both the orphan and that empty write have ended.
  *
  * A logout through another proxy does not wait, so it is safe only while this proxy runs and reaches the cluster.
  */
@@ -17,7 +17,7 @@ import { type Failure, RequestError } from '@holdfast/protocol';
 import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
 
-/** No application gives up on a write sooner. Younger writes are not examined, so a healthy cluster pays nothing. */
+/** Younger writes never count as orphans. No application gives up so soon, and skipping them keeps the usual path cheap. */
 const orphanAfterMs = new Threshold('proxy.orphanAfterMs', 50, [1, 10]);
 const CHECK_MS = 50;
 const SPARE_MAX = 1_024;
@@ -26,7 +26,7 @@ interface Progress {
   readonly write: OutgoingRequest;
   readonly sinceMs: number;
   readonly controller: AbortController;
-  /** Resolves when this write and its fence have ended. Created when a later write first has to wait. */
+  /** Resolves when this write, and any empty write sent to fence it, has ended. Created when a later write has to wait. */
   ended?: Promise<void>;
   onEnded?: () => void;
 }
@@ -35,7 +35,7 @@ export class WriteFence {
   readonly #context: ProxyContext;
   /** The writes in flight, oldest first. */
   readonly #open = new TransientMap<OutgoingRequest, Progress>();
-  /** The empty writes in progress. */
+  /** The empty writes in flight, which make the cluster refuse delayed copies of earlier writes. */
   readonly #fences = new Set<Promise<unknown>>();
   /** Empty writes that have not been sent yet, which further unknown outcomes can share. */
   readonly #unsent = new Map<Upstream, Promise<unknown>>();
@@ -48,7 +48,7 @@ export class WriteFence {
     this.#context = context;
   }
 
-  /** Resolves when all orphans and empty writes have ended, or after `timeoutMs`. Undefined if there are none. */
+  /** Waits up to `timeoutMs` for the writes of disconnected clients, and for `#fences`. Undefined if there are none. */
   orphans(timeoutMs: number): Promise<void> | undefined {
     const { clock } = this.#context;
     const waits = [...this.#fences];
@@ -71,14 +71,14 @@ export class WriteFence {
     });
   }
 
-  /** Tracks a write until it ends, through all its deferrals. The signal aborts once it is late. */
+  /** Tracks a write, including its retries, until it ends. The returned signal aborts once a client has given up on it. */
   open(upstream: Upstream, write: OutgoingRequest): AbortSignal {
     const { clock } = this.#context;
     const controller = this.#spare.pop() ?? reusableController();
     this.#open.set(write, { write, sinceMs: clock.monotonicMs(), controller });
     this.#timer ??= clock.after(CHECK_MS, this.#check);
     for (const sender of write.senders) sender.onGiveUp = this.#checkSoon;
-    // V8 allocates a function literal that is assigned to a property in the old generation, where it would keep the write alive.
+    // Use `bind`: V8 would allocate a function literal here in the old generation, where it would keep the write alive.
     write.onEnd = this.#close.bind(this, upstream, write);
     return controller.signal;
   }
@@ -95,7 +95,10 @@ export class WriteFence {
     void this.#fence(upstream).then(onEnded);
   }
 
-  /** If the empty write fails, the next write of that token has the same effect. */
+  /**
+   * Sends an empty write, after which the cluster refuses delayed copies of this token's abandoned writes. If it fails,
+   * the token's next write has the same effect.
+   */
   #fence(upstream: Upstream): Promise<unknown> {
     const unsent = this.#unsent.get(upstream);
     if (unsent !== undefined) return unsent;
@@ -126,8 +129,8 @@ export class WriteFence {
     for (const { write, controller } of [...this.#open.values()]) {
       if (controller.signal.aborted || !write.isLate(nowMs)) continue;
       counters.abandonedWrites += 1;
-      // The write may also carry commands of live connections. They need its outcome, and resend if nothing was
-      // written.
+      // If the write also carries commands of clients that still wait, abort gracefully: they need its outcome, so that
+      // their commands can be resent if nothing was written.
       const isAwaited = write.senders.some((sender) => !sender.isLate(nowMs));
       controller.abort(isAwaited ? new GracefulAbort(lateWrite) : new RequestError(lateWrite));
     }
