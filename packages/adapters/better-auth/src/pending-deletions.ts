@@ -43,7 +43,7 @@ export class PendingDeletions {
     this.#timer ??= setTimeout(() => void this.#retry(), RETRY_MS).unref();
   }
 
-  /** One at a time, so that an outage costs one request per round. */
+  /** Retries deletions one at a time and stops at the first failure, so an outage costs one request per `RETRY_MS`. */
   async #retry(): Promise<void> {
     for (const key of this.#keys) {
       if (this.#isClosed) return;

@@ -1,6 +1,6 @@
 import { idOf } from '@holdfast/key-store';
 
-/** Bounds the memory in a flood of addresses or paths. Rate limit windows are short, so normally few are open. */
+/** The most local counters, to bound memory in a flood of addresses or paths. Normally few exist, as they expire quickly. */
 const COUNTS_MAX = 10_000;
 
 /**
@@ -11,7 +11,7 @@ export class RateLimits {
   readonly #counts = new Map<string, { count: number; readonly endsAt: number }>();
   #isFallback = false;
 
-  /** Whether a key belongs to Better Auth's rate limiter (`ADDRESS|PATH`). Errors for other keys reach the caller. */
+  /** Whether a key belongs to Better Auth's rate limiter (`ADDRESS|PATH`). Only these keys fall back to local counters. */
   static counts(key: string): boolean {
     return /^([\da-f.:]+|no-trusted-ip)\|/.test(key);
   }

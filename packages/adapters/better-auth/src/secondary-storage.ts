@@ -38,9 +38,9 @@ export interface HoldfastSecondaryStorage {
   close(): Promise<void>;
 }
 
-/** A counter is stored in this field of a session, so that the cluster can increment it atomically. */
+/** The field of the stored record that holds a counter, since the cluster's atomic increment works on fields. */
 const COUNTER = 'count';
-/** Unlike Better Auth's other keys, a session token is never reused, so a late deletion cannot remove a newer value. */
+/** Only deletions of session tokens are retried. A token is never reused, so a late retry cannot remove a newer value. */
 const sessionToken = /^[a-z\d]{32}$/i;
 
 /**

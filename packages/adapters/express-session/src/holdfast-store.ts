@@ -29,7 +29,7 @@ import type { HoldfastStoreOptions } from './options.ts';
 export class HoldfastStore extends Store {
   readonly #options: HoldfastStoreOptions;
   readonly #store: SessionStore;
-  /** Keyed by session object, because concurrent requests for one session each have their own. */
+  /** The save queues, keyed by session object, because each concurrent request for a session has its own object. */
   readonly #chains = new SaveChains();
 
   /** @throws {RequestError} VALIDATION */

@@ -20,9 +20,12 @@ export interface HoldfastStoreOptions extends SessionStoreOptions, CookieTtlOpti
 
 type Session = Parameters<FastifySessionStore['set']>[1];
 
-/** The field that carries the state as read (the baseline) to the next save. @fastify/session copies only fields. */
+/**
+ * The session field that carries the state as read to the next save, since @fastify/session copies only a session's
+ * fields.
+ */
 const CARRIER = '@holdfast';
-/** The field in which @fastify/session keeps a session's generation. */
+/** The field in which @fastify/session keeps a session's generation, which changes when the session is regenerated. */
 const METADATA_FIELD = '__fastifySessionMetadata';
 
 /** Wraps a baseline so that JSON serialization omits its field. */
@@ -46,7 +49,7 @@ class Carried {
 export class HoldfastStore implements FastifySessionStore {
   readonly #options: HoldfastStoreOptions;
   readonly #store: SessionStore;
-  /** After a save, a session's chain has a newer baseline than the one in its carrier field. */
+  /** The save queue of each session object. It tracks the last saved state, whereas `CARRIER` keeps the state as read. */
   readonly #chains = new SaveChains();
 
   /** @throws {RequestError} VALIDATION */
@@ -131,7 +134,7 @@ export class HoldfastStore implements FastifySessionStore {
     const isExpected = (metadata: unknown) => generationOf(metadata, sessionId) === generation;
     // Destroying an expired session could end a newer generation, so it is saved with the shortest time to live.
     const leftMs = isExpired ? 1 : ttlMs;
-    // Each generation is a new session in the cluster, which drops the saves of earlier ones by itself.
+    // An ordinary save needs no generation check: regenerating recreates the session, so the cluster drops older saves.
     const isChange = chain.baseline !== undefined && isExpected(fields[METADATA_FIELD]);
     const baseline = isChange
       ? await this.#store.save(sessionId, fields, leftMs, chain, isSameCookie)

@@ -63,7 +63,7 @@ export class RequestStorage {
   #write(sessionId: string, write: Promise<unknown>): void {
     this.#written.add(sessionId);
     this.#writes.push(write);
-    // `settle` reports the error, unless the request fails first.
+    // Avoid an unhandled rejection. `settle` reports the error, unless the request fails first.
     write.catch(() => {});
   }
 }

@@ -1,9 +1,9 @@
 import { isRequestError, isRetryable, mayBeApplied, RequestError } from '@holdfast/protocol';
 
-/** As many calls may wait here as in the client's own queue. */
+/** With this many calls waiting, new ones fail with OVERLOADED. The client's own queue has the same limit. */
 const WAITING_MAX = 65_536;
 
-/** The keys of a bulk write. Indexing many blocks the event loop, so that is put off until another call needs it. */
+/** The keys of a bulk write. Building a large set blocks the event loop, so the set is built only when first needed. */
 export class KeyList {
   readonly #list: () => readonly string[];
   #keys: ReadonlySet<string> | undefined;
@@ -21,12 +21,12 @@ export class KeyList {
 /** The keys that a call affects: all that start with a prefix, or those in a list. */
 type KeyRange = string | KeyList;
 
-/** A write that takes several requests, from its call to its end. */
+/** An unfinished write that takes several requests. */
 interface BulkWrite {
   readonly range: KeyRange;
   /** Callbacks that start the single-key calls waiting for this bulk write. */
   readonly waiting: (() => void)[];
-  /** Resolves to its error if it failed because the cluster is unavailable. */
+  /** Resolves when the bulk write ends: to its error if the cluster was unavailable, and otherwise to undefined. */
   readonly ended: Promise<RequestError | undefined>;
 }
 
@@ -41,7 +41,7 @@ export class CallOrder {
   readonly #bulkWrites: BulkWrite[] = [];
   #waitingCalls = 0;
 
-  /** Runs a call that cannot create its key. */
+  /** Runs a read or deletion after the earlier bulk writes of its key. A call that may create the key must use `write`. */
   run<T>(key: string, call: () => Promise<T>): Promise<T> {
     const ahead = this.#bulkWrites.findLast(({ range }) => includes(range, key));
     if (ahead === undefined) return call();
@@ -69,7 +69,8 @@ export class CallOrder {
     this.#checkCapacity();
     const result = this.afterBulkWrites(range)
       .then(async (outage) => {
-        // If each waited for its own timeout, the queue would grow for as long as the outage lasts.
+        // Fail at once. If each queued bulk write waited for its own timeout, the queue would grow throughout the
+        // outage.
         if (outage !== undefined) throw notStarted(outage);
         await Promise.allSettled([...this.#writes].flatMap(([write, key]) => (includes(range, key) ? [write] : [])));
         return call();
@@ -80,7 +81,7 @@ export class CallOrder {
     return result;
   }
 
-  /** Waits for the bulk writes that affect these keys. Resolves to the error of one that met an outage. */
+  /** Waits for the bulk writes that affect `range`. If one failed because of an outage, resolves to its error. */
   async afterBulkWrites(range: KeyRange): Promise<RequestError | undefined> {
     // The last bulk write with the same range already waits for the earlier ones.
     const same = this.#bulkWrites.findLastIndex((other) => other.range === range);
@@ -88,7 +89,7 @@ export class CallOrder {
     return (await Promise.all(ahead.map(({ ended }) => ended))).find((outage) => outage !== undefined);
   }
 
-  /** Synchronous, so that no new call gets in between. */
+  /** Starts the calls that waited for a bulk write. It does so synchronously, so that no new call overtakes them. */
   #release(ended: BulkWrite): void {
     this.#bulkWrites.splice(this.#bulkWrites.indexOf(ended), 1);
     this.#waitingCalls -= ended.waiting.length;
@@ -115,7 +116,7 @@ function outageOf(error: unknown): RequestError | undefined {
   return isRequestError(error) && (isRetryable(error.failure) || mayBeApplied(error.failure)) ? error : undefined;
 }
 
-/** The earlier call's error is reused only if it says that nothing was written. */
+/** The error for a bulk write that never started. It is `cause`, unless that would imply that data may have been written. */
 function notStarted(cause: RequestError): RequestError {
   if (!mayBeApplied(cause.failure)) return cause;
   const problem = 'the call was not started, because the bulk write before it got no reply from the cluster';

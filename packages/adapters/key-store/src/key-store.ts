@@ -89,7 +89,7 @@ export class KeyStore {
     return (await this.#order.write(key, () => this.client.increment(this.#idOf(key), field, options)))?.value;
   }
 
-  /** Returns whether the key existed, or true if the cluster has dropped that result. */
+  /** Returns whether the key existed, or true if the deletion was applied but the cluster no longer has its reply. */
   async delete(key: string): Promise<boolean> {
     return this.#order.run(key, () => this.#delete(key));
   }
@@ -159,7 +159,8 @@ export class KeyStore {
     const name = this.#prefix + start;
     if (name === '') return this.client.deleteMatching({}, { ...this.#deadline, except: isInOtherDatabase });
     if (headOf(name) === name) return this.client.deleteMatching(filterOf(name), this.#deadline);
-    // An ID contains only the beginning of such a long key.
+    // A hashed ID keeps only the start of its key, so the cluster cannot match a prefix this long. List the keys
+    // instead.
     return mapPages(pagesOf(await this.#keys(start)), (key) => this.#delete(key));
   }
 
@@ -193,7 +194,7 @@ function unlessApplied(error: unknown): undefined {
   if (!isRequestError(error) || error.code !== 'RESULT_DROPPED') throw error;
 }
 
-/** Keyv and unstorage pass serialized values. Other values are limited only by their number. */
+/** Estimates an entry's size, for paging. Keyv and unstorage pass strings or bytes; other values count as 0. */
 function bytesOf({ value }: Entry): number {
   return typeof value === 'string' || value instanceof Uint8Array ? value.length : 0;
 }

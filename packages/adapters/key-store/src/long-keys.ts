@@ -1,4 +1,4 @@
-/** Keys over 512 bytes, or with half of a surrogate pair, are stored under their hash. Stored ids depend on this rule. */
+/** Keys over 512 bytes, or with an unpaired surrogate, are stored under their hash. Changing this rule would orphan data. */
 import { createHash } from 'node:crypto';
 import { legacyLimits } from '@holdfast/protocol';
 

@@ -49,7 +49,7 @@ export function settingsOf(options: KeyStoreOptions, defaultPrefix: string): Set
 
 function clientOf({ nodes, token }: KeyStoreOptions): Client {
   if (nodes === undefined) throw invalid('either the client or the nodes option is required', NEEDED_HINT);
-  // Build tools such as Nitro load a store and never close it.
+  // Build tools such as Nitro never close a store, so an idle client must not keep the process alive.
   return new Client({ nodes, token, allowExitOnIdle: true });
 }
 

@@ -1,4 +1,7 @@
-/** Splits a call for many keys, so that each request has its whole timeout and the client has capacity for other calls. */
+/**
+ * Splits a call for many keys into pages, so that requests neither time out in the client's queue nor crowd out other
+ * calls.
+ */
 
 const PAGE_ITEMS_MAX = 250;
 const PAGE_BYTES_MAX = 2 * 1_048_576;

@@ -69,7 +69,7 @@ export abstract class KeyvStoreBase extends EventEmitter {
     return this.#read(this.#scoped(key));
   }
 
-  /** Keyv instances that share a store change its namespace, so a call keeps the one that it started with. */
+  /** Captures the namespace first, because another Keyv instance that shares this store may change it during the call. */
   #readMany<T>(keys: string[], read: (scopedKey: string) => Promise<T>): Promise<T[]> {
     const scope = scopeOf(this.namespace);
     return readMany(keys, (key) => read(scope + key));

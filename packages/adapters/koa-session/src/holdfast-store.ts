@@ -39,7 +39,7 @@ const isSameField: IsSameField = (field) => field === '_expire';
 export class HoldfastStore {
   readonly #ttlMs: number;
   readonly #store: SessionStore;
-  /** Keyed by request context, because koa-session creates a new session object at every read. */
+  /** The save queues, keyed by request context, because koa-session creates a new session object at every read. */
   readonly #chains = new SaveChains();
   #hasWarned = false;
 

@@ -90,7 +90,7 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
     async getSession(cookieHeader, parseOptions) {
       const id: unknown = await cookie.parse(cookieHeader ?? null, parseOptions);
       const found = typeof id === 'string' && id !== '' ? await store.read(id) : undefined;
-      // The ID of a session that has ended is never used again.
+      // Return a session without an ID, so that the ID of an ended session is never reused.
       if (found === undefined) return createSession<Data, FlashData>();
       const { fields, baseline } = found;
       const session = createSession<Data, FlashData>(fields as Data, baseline.id);
@@ -111,19 +111,20 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
       if (ttlMs <= 0) return destroy(session).then(() => header);
       const { baseline } = chain;
       const saved = await store.save(chain.sessionId, session.data, ttlMs, chain);
-      // A save without changes may be skipped, and then does not notice that the session has ended.
+      // An unchanged session's save may be skipped (`saved === baseline`). Only a read then shows whether it still
+      // exists.
       const isLive = saved !== undefined && (saved !== baseline || (await exists(chain.sessionId)));
       return isLive ? header : UNCHANGED_COOKIE;
     },
 
     async destroySession(session, serializeOptions) {
       await destroy(session);
-      // The cookie's own `maxAge` would take precedence over `expires`.
+      // Set `maxAge` too, or the cookie's configured `maxAge` would override `expires`.
       return cookie.serialize('', { ...serializeOptions, maxAge: 0, expires: new Date(0) });
     },
 
     async regenerateSession(session) {
-      // A copy of a session that has ended would undo its logout.
+      // Do not copy the data of a session that has ended, because that would undo the logout.
       const hasEnded = session.id !== '' && !(await exists(session.id));
       await destroy(session);
       return createSession<Data, FlashData>(hasEnded ? undefined : (session.data as Data));

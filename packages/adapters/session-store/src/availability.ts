@@ -5,8 +5,8 @@ import type { SessionIds } from './session-ids.ts';
 
 const PROBE_AFTER_MS = 500;
 /**
- * Longer than the store's default timeout, because a probe that gives up early never reaches the nodes that are tried
- * last. It does not delay recovery, since a response is used as soon as it arrives.
+ * Longer than the store's default timeout, so that the client has time to try every node. This does not delay recovery,
+ * since a response is used as soon as it arrives.
  */
 const PROBE_TIMEOUT_MS = 5_000;
 /** The session that a probe reads, under the store's prefix. It need not exist. */
@@ -41,7 +41,7 @@ export class Availability {
       return result;
     } catch (error) {
       const failure = outageOf(error);
-      // A call that began before the last recovery has failed because of an outage that was already reported.
+      // Ignore the failure of a call that began before the last recovery: that outage was already reported.
       if (failure !== undefined && recoveries === this.#recoveries) this.#lost(failure);
       throw error;
     }
@@ -82,11 +82,12 @@ export class Availability {
     try {
       await this.#client.meta(this.#ids.of(PROBE_ID), options).catch((error: unknown) => {
         if (failureOf(error)?.code !== 'FORBIDDEN') throw error;
-        // The token covers only a part of the prefix. The node narrows a list to that part.
+        // The token's scope excludes the probe's ID. Probe with a listing instead, which the node narrows to that
+        // scope.
         return this.#client.listAll(this.#ids.filter, { ...options, pageSize: 1 }).next();
       });
     } catch {
-      // A node or the client can refuse a request without a quorum, so only a success shows a recovery.
+      // Only a success proves a recovery, because an error can come from the client or from a node without a quorum.
       if (!this.#isAvailable && !this.#isClosed) this.#probeLater();
       return;
     }

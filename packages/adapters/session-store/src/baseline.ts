@@ -9,7 +9,7 @@ export class Baseline {
   readonly id: string;
   /** Revision of the read, or of the save that created or replaced the session. */
   readonly revision: number;
-  /** Fields that saves have changed since, each with the revision of the last one. */
+  /** The fields that this request has saved since `revision`, each with the revision of its latest save. */
   readonly ownChanges: ReadonlyMap<string, number>;
   /** Expiry by the cluster's clock, like all times in this class; null for no expiry. */
   readonly expiresAt: number | null;
@@ -61,7 +61,8 @@ export class Baseline {
   after(changed: readonly string[], revision: number, metadata: SessionMetadata, fields: StoredFields): Baseline {
     const ownChanges = new Map(this.ownChanges);
     for (const field of changed) ownChanges.set(field, revision);
-    // Keep the read's revision. This request has not seen others' changes, so its next save must keep them or conflict.
+    // Keep the revision of the read, so that the next save still treats other requests' changes since then as
+    // concurrent.
     return new Baseline(this.id, { ...metadata, revision: this.revision }, () => fields, ownChanges);
   }
 

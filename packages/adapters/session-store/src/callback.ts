@@ -3,7 +3,7 @@ import timers from 'node:timers';
 /** A Node.js-style callback, as used by express-session. */
 export type Callback<T = void> = (error?: unknown, value?: T) => void;
 
-/** Captured at load time, because the tests of applications install fake timers. */
+/** Captured at load time, so that callbacks still run when an application's tests install fake timers. */
 const { setImmediate } = timers;
 
 /**

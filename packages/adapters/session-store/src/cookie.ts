@@ -6,7 +6,7 @@ import { invalid, type SessionFields } from './options.ts';
 
 interface CookieData {
   readonly expires?: unknown;
-  /** Where a framework notes the expiry it read. */
+  /** The expiry that the cookie had when the framework read the session. */
   readonly originalExpires?: unknown;
   readonly originalMaxAge?: unknown;
 }
@@ -22,7 +22,10 @@ export interface CookieTtlOptions {
   readonly disableTTL?: boolean | undefined;
 }
 
-/** Differences in expiry below this are attributed to network latency. */
+/**
+ * If the cookie's and the session's expiry differ by less than this, latency is assumed, and the cookie is left
+ * unchanged.
+ */
 const LATENCY_MS = 50;
 
 /** @throws {RequestError} VALIDATION */

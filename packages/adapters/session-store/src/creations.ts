@@ -1,12 +1,12 @@
 /** The maximum number of new sessions that are remembered after a failed save. */
 const FAILED_MAX = 10_000;
 
-/** A session object that has been saved, but is not known to be stored. Its next save would create the session. */
+/** A new session that is not yet known to be stored, so its next save would create it. */
 export class Creation {
   readonly sessionId: string;
   /** The user in the latest save. */
   user: string | undefined;
-  /** The session was destroyed, or may have been: nothing may create it any more. */
+  /** Set once the session was, or may have been, destroyed. Later saves must not create it. */
   isEnded = false;
   /** Resolves when the latest save finishes; undefined if no save is in flight. */
   saving: Promise<void> | undefined;
@@ -17,8 +17,8 @@ export class Creation {
 }
 
 /**
- * The cluster drops a save of a deleted session only if the save names a revision. A new session has none, so the store
- * itself must keep its saves from undoing a logout.
+ * Tracks new sessions, so that their saves cannot undo a logout. The cluster drops a save of a deleted session only if
+ * the save names a revision, and a new session has none.
  */
 export class Creations {
   readonly #bySession = new Map<string, Set<Creation>>();
@@ -48,8 +48,8 @@ export class Creations {
   }
 
   /**
-   * Ends the creations of one user, or all of them.
-   * @returns their pending saves, which a deletion that names no IDs could overtake
+   * Prevents further saves of one user's new sessions, or of all new sessions.
+   * @returns the saves in flight. Await them first, or a deletion by user or prefix could overtake them.
    */
   endAll(user?: string): Promise<void>[] {
     const all = [...this.#bySession.values()].flatMap((creations) => [...creations]);
@@ -61,7 +61,7 @@ export class Creations {
   #keep(creation: Creation): void {
     this.#failed.add(creation);
     const [oldest] = this.#failed;
-    // An evicted creation is ended, because a later logout could no longer reach it.
+    // Forbid further saves of the evicted session: once it is untracked, a logout could not stop them.
     if (oldest !== undefined && this.#failed.size > FAILED_MAX) this.#end(oldest);
   }
 

@@ -97,7 +97,6 @@ export interface SavedEvent {
   readonly isDropped: boolean;
 }
 
-/** Options with their defaults. */
 export interface Settings {
   readonly prefix: string;
   readonly hashIds: boolean;

@@ -8,7 +8,7 @@ export interface SendOptions extends RequestOptions {
   readonly timeoutMs: number;
 }
 
-/** Sends a save or touch. Resolves to the baseline that it leaves; undefined when the session had ended. */
+/** Sends a save or touch. Resolves to the session's state afterwards, or to undefined if the session had ended. */
 export type Send = (options: SendOptions) => Promise<Baseline | undefined>;
 
 /** Builds the request from the session's last known state. Returns undefined if nothing needs to be sent. */
@@ -17,7 +17,7 @@ export type Prepare = (base: Baseline | Creation) => Send | undefined;
 /** Bounds the memory for an object that is saved under many IDs, such as a template. */
 const IDS_PER_OBJECT_MAX = 8;
 
-/** These errors prove that a save was applied neither by its first attempt nor by its retry. */
+/** If the retry of a save fails with one of these errors, neither attempt was applied. */
 const refusals: readonly FailureCode[] = [
   'CONFLICT',
   'USER_LIMIT',
@@ -44,12 +44,12 @@ export class SaveChain {
     this.#base = baseline ?? new Creation(sessionId);
   }
 
-  /** Undefined once the session is known to have been stored. */
+  /** The tracking record of a new session; undefined once the session is known to be stored. */
   get creation(): Creation | undefined {
     return this.#base instanceof Creation ? this.#base : undefined;
   }
 
-  /** A save or touch that is skipped resolves to this same object. */
+  /** The state as last read or saved; undefined for a new session. A skipped save or touch resolves to this same object. */
   get baseline(): Baseline | undefined {
     return this.#base instanceof Creation ? undefined : this.#base;
   }
@@ -86,7 +86,8 @@ export class SaveChain {
       await this.#send(send, { timeoutMs: timeLeft(untilMs), requestId });
     } catch (error) {
       const code = failureOf(error)?.code;
-      // The cluster has forgotten the outcome, so send a new request. A first save never fails with this code.
+      // The cluster has forgotten the outcome, so use a new request ID. A save that creates a session handles this code
+      // itself.
       if (code === 'CLIENT_EXPIRED') await this.#send(send, { timeoutMs: timeLeft(untilMs) });
       else if (code !== undefined && refusals.includes(code)) this.#inDoubt = undefined;
       else throw error;

@@ -274,7 +274,8 @@ export class SessionStore {
 
   async #destroy(sessionId: string): Promise<void> {
     const { timeoutMs } = this.#settings;
-    // The client orders the deletion after this session's pending writes.
+    // Stop later saves from creating the session. Saves in flight are harmless, as the client orders the deletion after
+    // them.
     this.#creations.endSession(sessionId);
     try {
       await this.#availability.watch(this.#client.delete(this.#ids.of(sessionId), { timeoutMs }));
@@ -302,8 +303,8 @@ export class SessionStore {
   }
 
   /**
-   * Runs a call whose work grows with the data. The timeout applies to each of its requests. A scan can be slow on a
-   * healthy cluster, so its outcome does not affect the availability.
+   * Runs a bulk call, with the timeout applied to each of its requests. A scan can be slow on a healthy cluster, so its
+   * failure is not reported as an outage.
    */
   #inPages<T>(run: (options: RequestOptions) => Promise<T>): Promise<T> {
     return ignorable(run({ timeoutMs: this.#settings.timeoutMs }));
@@ -315,7 +316,7 @@ export class SessionStore {
     } catch (error) {
       if (failureOf(error)?.code !== 'TIMEOUT') throw error;
     }
-    // A node counts in one scan. Listing is slower, but works for any number of sessions.
+    // Counting in one request timed out. Listing page by page is slower, but works for any number of sessions.
     let count = 0;
     for await (const _session of this.#client.listAll(this.#ids.filter, options)) count += 1;
     return count;

@@ -121,7 +121,7 @@ export class SessionWrites {
    */
   async #find(creation: Creation, { timeoutMs }: SendOptions, saved?: StoredFields): Promise<Baseline | undefined> {
     const { sessionId } = creation;
-    // Even if this read fails, no later save may create the session.
+    // The session was stored, so even if this read fails, a later save must not recreate it and undo a logout.
     if (saved !== undefined) creation.isEnded = true;
     const session = await this.#availability.watch(this.#client.getRaw(this.#ids.of(sessionId), { timeoutMs }));
     if (session === undefined) return this.#drop(creation);
@@ -260,7 +260,7 @@ export class SessionWrites {
     this.#skipped.note(baseline, ttlMs);
   }
 
-  /** Writes a session that gets a user, or loses the one it had. */
+  /** Runs a write that sets or clears a session's user, and enforces the limit on sessions per user. */
   #write<T>(
     id: string,
     user: string | undefined,
@@ -287,13 +287,13 @@ export class SessionWrites {
       return await save(this.#client, id, baseline, changes, options);
     } catch (error) {
       if (!isResultDropped(error)) throw error;
-      // Saving again would overwrite what others have changed since.
+      // The save was applied, but its reply is lost. Read instead of saving again, which would overwrite newer changes.
       const session = await this.#client.getRaw(id, { timeoutMs: options.timeoutMs ?? this.#settings.timeoutMs });
       return { metadata: session?.metadata.createdAt === baseline.createdAt ? session.metadata : null, conflicts: 0 };
     }
   }
 
-  /** Whether the session predates the current `lifetimeMs` option, which its next save or touch then applies. */
+  /** Whether the session's maximum lifetime differs from the `lifetimeMs` option, so the next save or touch must set it. */
   #isToBeLimited(baseline: Baseline): boolean {
     const { lifetimeMs } = this.#settings;
     return lifetimeMs !== undefined && lifetimeMs !== baseline.lifetimeMs;

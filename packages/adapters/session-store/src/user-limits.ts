@@ -35,7 +35,7 @@ export async function writeWithinLimit<T>(
     try {
       return await write(inAll, { ...options, ...inTime() });
     } catch (error) {
-      // A retry with a request ID only fetches the earlier attempt's outcome.
+      // Do not loop if `requestId` is set: repeating the write would only return the same cached result.
       const isFinal = options.requestId !== undefined || performance.now() >= untilMs;
       if (isFinal || failureOf(error)?.code !== 'USER_LIMIT') throw error;
     }
@@ -44,7 +44,10 @@ export async function writeWithinLimit<T>(
   }
 }
 
-/** Converts this prefix's limit to one for all prefixes. Deletes the prefix's oldest sessions if the cluster cannot. */
+/**
+ * Converts the user's limit under this prefix to a limit across all prefixes, which is how the cluster counts. If the
+ * user also has sessions elsewhere, the surplus is deleted here, since the cluster might drop the wrong ones.
+ */
 async function limitInAll(
   client: StoreClient,
   { id, prefix, user, isEnded }: OwnedSession,

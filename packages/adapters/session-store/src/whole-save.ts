@@ -1,4 +1,4 @@
-/** Saves changes regardless of one command's limits on the number and names of fields. */
+/** Saves a session by rewriting it whole, for changes that exceed a `save` command's limits on fields. */
 import { isDeepStrictEqual } from 'node:util';
 import type { SaveOptions } from '@holdfast/client';
 import { type FieldChanges, fitsOneCommand, RequestError, type SaveAnswer, withDeadline } from '@holdfast/protocol';
@@ -7,8 +7,8 @@ import type { StoredFields } from './fields.ts';
 import type { StoreClient } from './options.ts';
 
 /**
- * Saves what changed since the baseline, as `client.save` does. Changes that one command cannot name, over 1,000 fields or
- * names of over 512 bytes, replace the data as a whole.
+ * Saves the changes since the baseline, as `client.save` does. With over 1,000 changed fields, or a field name over 512
+ * bytes, they do not fit in one command, so the whole session is rewritten.
  */
 export function saveChanges(
   client: StoreClient,

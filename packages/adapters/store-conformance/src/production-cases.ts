@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { all, clear, destroy, freshId, get, length, sessionData, set } from './calls.ts';
 import type { ConformanceCase, OutageCase } from './types.ts';
 
-/** Stores usually list and delete in pages of 100 to 1,000. */
+/** Enough to span several pages, since stores usually list and delete 100 to 1,000 sessions at a time. */
 const SESSIONS = 1_100;
 const CONCURRENT_CALLS = 100;
 const HOUR_MS = 3_600_000;
@@ -62,7 +62,7 @@ async function forEach(ids: readonly string[], call: (id: string) => Promise<voi
     await Promise.all(ids.slice(at, at + CONCURRENT_CALLS).map(call));
 }
 
-/** A read may fail, or be served from a copy. */
+/** During an outage, a read may fail. If it succeeds, for example from a stale copy, its result must pass `check`. */
 function failsOr<T>(read: Promise<T>, check: (result: T) => void): Promise<void> {
   return read.then(check, () => {});
 }
