@@ -13,7 +13,10 @@ export function hasTimes(filter: ListFilter): boolean {
   return timeNames.some((name) => filter[name] !== undefined);
 }
 
-/** Converts the wall clock times that a user gave to log time. A time before 1970 stays invalid. */
+/**
+ * Converts a filter's wall clock times to the Raft log's clock. Negative times are kept, so that validation rejects
+ * them.
+ */
 export function inLogTime<F extends ListFilter>(filter: F, wallOffsetMs: number): F {
   const times = timeNames.flatMap((name) => {
     const timeMs = filter[name];

@@ -5,7 +5,7 @@ export interface LostNumber {
   readonly literal: string;
   /** The value that would be stored instead. */
   readonly stored: number;
-  /** `$` for the value itself, then `.name`, `["odd name"]` or `[index]`. */
+  /** The number's position in the document: `$` for the root, then `.name`, `["odd name"]` or `[index]`. */
   readonly path: string;
 }
 

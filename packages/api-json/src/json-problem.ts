@@ -1,7 +1,7 @@
 /** Locates JSON syntax errors, because the messages of `JSON.parse` do not always give a position. */
 
 export interface JsonProblem {
-  /** UTF-16 units from the beginning. */
+  /** The position of the error, in UTF-16 code units. */
   readonly offset: number;
   readonly problem: string;
 }

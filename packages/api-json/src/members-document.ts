@@ -37,7 +37,7 @@ const documents: Readonly<Record<CollectionKind, (member: CollectionMember, inde
   },
 };
 
-/** The members of a stream are its entries. */
+/** Reads one page of a collection as JSON. For a stream, only its entries are listed. */
 export async function readMembersDocument(
   query: RequestOf<'read-members'>,
   read: (query: RequestOf<'read-members'>) => Promise<Answers['read-members']>,

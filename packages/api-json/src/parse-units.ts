@@ -59,7 +59,7 @@ export function parseTimeMs(text: string, what: string): number {
   throw invalid(`${what} ${text} is not a time`, 'write it as 2026-11-23T06:20:00Z, or as milliseconds since 1970');
 }
 
-/** `Date.parse` alone takes 31 February for 3 March. */
+/** Rejects days such as 31 February, which `Date.parse` would read as 3 March. */
 function isCalendarDay(day: string): boolean {
   return new Date(day).getUTCDate() === Number(day.slice(8));
 }

@@ -20,7 +20,7 @@ export function readJson(
   otherwise: string,
   sizeBytesMax: number = limits.commandBytesMax,
 ): unknown {
-  // A transaction may hold several values.
+  // Allow twice as many items if the input may hold several values, as a transaction does.
   const itemsMax = (sizeBytesMax > limits.valueBytesMax ? 2 : 1) * limits.valueItemsMax;
   if (bytes.length > Math.min(sizeBytesMax, itemsMax)) checkSize(bytes, source, sizeBytesMax, itemsMax);
   const text = decodeText(bytes, source).replace(/^\ufeff/, '');
@@ -62,7 +62,7 @@ function parse(text: string, source: string, otherwise: string): unknown {
     return JSON.parse(text);
   } catch {
     const found = findJsonProblem(text) ?? { offset: text.length, problem: 'syntax error' };
-    // JSON never contains NUL, but every second byte of ASCII text in UTF-16 is one.
+    // A NUL suggests UTF-16, in which every second byte of ASCII text is 0. Valid JSON never contains one.
     if (text.includes('\0')) throw utf16Error(source);
     const before = text.slice(0, found.offset).split('\n');
     const where = `line ${before.length}, column ${(before.at(-1)?.length ?? 0) + 1} (position ${found.offset})`;
