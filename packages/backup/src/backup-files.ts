@@ -38,7 +38,7 @@ export async function openBackup(directory: string, { encryptionKeyFile, warn }:
 }
 
 /**
- * Refuses a URL even if a local directory has that name, because its backups must not pass for remote ones.
+ * Refuses a URL even if a local directory has that name, or the user might believe that the backups are remote.
  * @throws {RequestError} VALIDATION
  */
 export function checkPath(directory: string): void {

@@ -9,7 +9,7 @@ import type { BackedUpNode, BackupClient, BackupLog } from './ports.ts';
 
 const POLL_MS_MIN = 200;
 const POLL_MS_MAX = 5_000;
-/** An aborted backup ends within this time, unless its disk hangs. */
+/** How long `stop` waits for an aborted backup. Only a hung disk takes longer. */
 const STOP_MS_MAX = 1_000;
 /** The minimum interval between progress reports to the node. */
 const REPORT_EVERY_MS = 10_000;
@@ -56,7 +56,8 @@ export class BackupSchedule {
     try {
       this.#updateStatus({ timeMs: await series.newestMs() });
     } catch (error) {
-      // Report a wrong setting now, because this node may never get a turn. Other errors may be temporary.
+      // Report a wrong setting now, because this node may never be the one to take a backup. Other errors may be
+      // temporary.
       const problem = isRequestError(error) && error.code === 'VALIDATION' ? problemOf(error) : null;
       if (problem !== null) log('error', 'backup failed', { problem });
       this.#updateStatus({ problem });

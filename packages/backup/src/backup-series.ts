@@ -13,7 +13,7 @@ import { requireQuorum } from './require-quorum.ts';
 import { backupsBelow, nameOf } from './series-names.ts';
 import { releaseHold, type TakenPart, takePart } from './take-part.ts';
 
-/** A restore reads a whole chain, so a new chain starts when the incremental parts outgrow both this and the full part. */
+/** To bound restore time, a new chain starts once its incremental backups total both this size and the full backup's. */
 const FOLLOWING_BYTES_MIN = 16 * 1_048_576;
 /** A new chain also starts after this many parts. */
 const PARTS_MAX = 1_000;
@@ -27,7 +27,7 @@ export interface BackupSeriesOptions extends KeyOptions {
   readonly nowMs: () => number;
 }
 
-/** A new part, and the directory of its chain. */
+/** A backup that was just taken, and the directory of its chain. */
 export interface TakenInSeries extends TakenPart {
   readonly path: string;
 }
@@ -36,7 +36,7 @@ export class BackupSeries {
   readonly #options: BackupSeriesOptions;
   readonly #directory: string;
   readonly #check = new ChainCheck();
-  /** The current chain, for which the cluster retains its log. */
+  /** The ID of the current chain. The cluster retains its Raft log for that chain's next incremental backup. */
   #chainId: string | undefined;
   /** The last chain that was found damaged, until the operator moves it away. */
   #damaged: { readonly path: string; readonly problem: string } | undefined;

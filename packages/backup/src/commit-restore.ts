@@ -47,7 +47,7 @@ export async function commitRestore(
   throw new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: restoreId });
 }
 
-/** A commit is refused or stays unanswered while the node checks the uploaded sessions. */
+/** Whether a commit may still succeed: these errors occur while the node is checking the uploaded sessions. */
 function isPending({ code }: Failure): boolean {
   return code === 'NOT_READY' || code === 'OUTCOME_UNKNOWN';
 }

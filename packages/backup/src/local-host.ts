@@ -12,7 +12,7 @@ export const localHost: RestoreHost = {
   nowMs: () => Date.now(),
   sleep: (durationMs, signal) => setTimeout(durationMs, undefined, { signal }).catch(() => {}),
   yieldTurn: () => setImmediate(),
-  // Large enough for few log entries, and small enough not to delay other requests.
+  // Each chunk is a Raft write. This size keeps the writes few, without delaying other requests.
   chunkBytes: 393_216,
   newRestoreId: () => randomBytes(16).toString('hex'),
   openScratchEngine,

@@ -35,7 +35,7 @@ export interface BackedUpNode {
   tellBackup(status: BackupStatus): void;
 }
 
-/** An empty engine in which a chain is replayed. */
+/** An empty, temporary storage engine in which a backup is replayed. */
 export interface ScratchEngine {
   readonly engine: Engine;
   /** Closes the engine and removes its files. */

@@ -21,10 +21,10 @@ export interface RemovalOptions extends KeyOptions {
 }
 
 /**
- * Removes this cluster's chains that are older than the newest `keep` intact ones, after fully verifying the newest.
- * Unreadable chains and those of other clusters are neither removed nor counted. While sessions dropped by `recover
- * --salvage` may still await a merge, the last intact chain before each recovery is kept too, because a second salvage
- * can precede the merge for the first.
+ * Removes this cluster's backup chains that are older than the newest `keep` intact ones, after fully verifying the
+ * newest. Unreadable chains and those of other clusters are neither removed nor counted. While damaged sessions that
+ * `recover --salvage` dropped may still need restoring, the last intact chain before every recovery is kept too, since
+ * several recoveries can precede that restore.
  * @throws {RequestError | StorageError} if the newest chain is damaged; nothing is removed then
  */
 export async function removeOldBackups(options: RemovalOptions, progress: ProgressSink): Promise<void> {
@@ -44,7 +44,8 @@ export async function removeOldBackups(options: RemovalOptions, progress: Progre
     const backup = await ofCluster(path, clusterId, options);
     if (backup === undefined) continue;
     const chain = linksOf(backup, path);
-    // A recovery skips revisions. Half the gap suffices, because a backup can be ahead of the recovered node.
+    // `holdfast recover` raises the revision by `RECOVERY_REVISION_GAP`, so a jump between chains reveals a recovery.
+    // Test for half of it, because a backup can be ahead of the recovered node.
     const precedesRecovery = keptRevision - (chain.at(-1) ?? chain[0]).revision > RECOVERY_REVISION_GAP / 2;
     const isKept = whole < keep || (precedesRecovery && (await salvageRevisionOf(client)) !== 0);
     if (!isKept) old.unshift(path);

@@ -34,7 +34,10 @@ export interface StateAtPoint
   extends Pick<StateInfo, 'revision' | 'logTimeMs' | 'wallOffsetMs' | 'sessions' | 'sizeBytes'> {
   /** The last log entry that is fully included. */
   readonly index: number;
-  /** The chunks count as verified only once the iteration ends. @param skipsPlain passed to `checkedRestoreChunks` */
+  /**
+   * Yields the sessions in chunks, which count as verified only once the iteration ends.
+   * @param skipsPlain leave the validation of chunks without collections to the cluster
+   */
   readonly chunks: (skipsPlain?: boolean) => AsyncIterable<RestoreChunk>;
   /** Present only with the `salvage` option. */
   readonly loss?: BackupLoss;

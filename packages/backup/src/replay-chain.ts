@@ -41,8 +41,8 @@ export async function replayChain(source: ReplaySource, point: RestorePoint, pro
   const isWhole = point.timeMsMax === Number.POSITIVE_INFINITY && point.revisionMax === Number.POSITIVE_INFINITY;
   let hasExactText = false;
   let replay = await run(point, { hasExactText });
-  // Before state machine version 4, a node dropped a leading byte order mark unless it had msgpackr's addon. Only the
-  // digest at the end of a part shows which kind of node took the backup, so both behaviors are tried.
+  // Before state machine version 4, nodes without msgpackr's native addon stripped a leading byte order mark from
+  // strings. Replay both ways, because only the manifests' digests show how the backed-up node behaved.
   if (point.full.machineVersion < sinceVersion.exactText && replay.hasByteOrderMark && !(isWhole && isExact(replay))) {
     await replay.close();
     const whole = { ...point, timeMsMax: Number.POSITIVE_INFINITY, revisionMax: Number.POSITIVE_INFINITY };

@@ -26,8 +26,9 @@ export async function restoreBackup(
 }
 
 /**
- * Finds the newest sibling chain from before the salvage, or null if none beats `given`. Chains are compared by their
- * last part, because their names show only when they began, by some node's clock.
+ * Finds the newest backup chain that is in the same parent directory as `given` and predates `recover --salvage`.
+ * Returns null if none is newer than `given`. Chains are compared by Raft term and index, as their names show only
+ * start times.
  */
 async function betterChain(
   given: string,

@@ -6,18 +6,22 @@ import { type BackupPosition, isRequestError, type RestoreOutcome, type RestoreS
 import { positionOfOtherCluster } from '@holdfast/sessions';
 import type { BackupClient } from './ports.ts';
 
-/** Returns false on nodes before 0.4.0, which neither support the query nor record doubt. */
+/** Whether merging this backup might undo logouts. Always false on nodes before 0.4.0, which do not track that. */
 export async function isInDoubt(client: BackupClient, { revision, index }: BackupPosition): Promise<boolean> {
   return (await statusOf(client, { backup: { revision, index } }))?.isInDoubt === true;
 }
 
-/** A node before 0.6.0 would treat the position as its own cluster's, so `withSalvage` makes it reject the query. */
+/**
+ * Like `isInDoubt`, for another cluster's backup. Nodes before 0.6.0 would mistake it for their own, so `withSalvage`
+ * is set to make them reject the query.
+ */
 export async function isOtherClusterInDoubt(client: BackupClient): Promise<boolean> {
   return (await statusOf(client, { backup: positionOfOtherCluster, withSalvage: true }))?.isInDoubt === true;
 }
 
 /**
- * Returns the revision of a salvage whose dropped sessions still await a merge. Earlier backups have lower revisions.
+ * Returns the revision at which `recover --salvage` dropped damaged sessions that have not been restored yet. Backups
+ * from before that recovery have lower revisions.
  * @returns 0 if there is none, and undefined if the node cannot tell, as before 0.6.0 or state machine version 6
  */
 export async function salvageRevisionOf(client: BackupClient): Promise<number | undefined> {

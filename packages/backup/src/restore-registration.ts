@@ -1,7 +1,7 @@
 /**
- * A restore registers with the cluster before it reads the backup, because the cluster records the deletions of missing
- * sessions only while a restore is open. Verifying and replaying a chain can take longer than an idle restore may stay
- * open, so the registration is renewed until the upload begins.
+ * A restore registers with the cluster before it reads the backup. From then on, the cluster records deletions even of
+ * sessions that it does not hold, so that the restore cannot undo those logouts. An idle registration times out, so it
+ * is renewed while the backup is verified and replayed.
  */
 import { type FailureCode, invalid, isRequestError, type RestoreBeginCommand } from '@holdfast/protocol';
 import { restoreIdleMs } from '@holdfast/sessions';
@@ -10,7 +10,7 @@ import type { BackupClient, RestoreHost } from './ports.ts';
 const timeout = { timeoutMs: 60_000 };
 const RENEWALS_PER_IDLE_PERIOD = 4;
 const ATTEMPT_MS = 2_000;
-/** Enough attempts to outlast an idle restore's timeout several times. */
+/** The most attempts at `restore-begin` in `settle`: enough to outlast the previous registration's idle timeout. */
 const ATTEMPTS_MAX = 100;
 /** How a cluster before state machine version 5 refuses `restore-copy`. */
 const unsupported: readonly FailureCode[] = ['NOT_SUPPORTED', 'UPGRADE_REQUIRED'];
@@ -20,7 +20,10 @@ type Terms = Pick<RestoreBeginCommand, 'mode' | 'deletedAfter'>;
 /** An open restore, from `restore-begin` until its commit or drop. */
 export class Registration {
   readonly restoreId: string;
-  /** A renewal may have begun to copy the existing sessions, and the copy must be finished before the upload. */
+  /**
+   * Set once `restore-copy` was sent, even as a keepalive. The cluster must then finish copying its sessions before the
+   * upload.
+   */
   mayBeCopying = false;
   readonly #client: BackupClient;
   readonly #host: RestoreHost;
@@ -63,7 +66,8 @@ export class Registration {
   }
 
   /**
-   * Copies more of the existing sessions, which also renews the registration.
+   * Has the cluster copy more of its existing sessions into the restore's staging area, which also keeps the restore
+   * open.
    * @returns `unsupported` if the cluster cannot do that before its upgrade is complete
    */
   async copy(): Promise<'more' | 'done' | 'unsupported'> {
@@ -79,9 +83,9 @@ export class Registration {
   }
 
   /**
-   * Tells the cluster the revision that the replay has reached, which is not known in advance for a point in time. From
-   * state machine version 6, a second `restore-begin` does that at once. At version 5, it takes over from the first one
-   * when that has been idle for a minute, so that no deletion falls between the two.
+   * Sends `restore-begin` again with the exact revision of the restore point, which for a point in time is known only
+   * after the replay. State machine version 6 and later accept it at once. Version 5 refuses until the first
+   * registration has been idle for a minute; dropping that registration instead would leave deletions unrecorded.
    * @param onWaiting called while the cluster refuses; it may throw to give up
    */
   async settle(deletedAfter: number | null, onWaiting: () => void): Promise<void> {
@@ -94,7 +98,7 @@ export class Registration {
       } catch (error) {
         if (!isRequestError(error) || attempt === ATTEMPTS_MAX) throw error;
       }
-      // The copy reveals whether the cluster records deletions. If not, there is no reason to wait.
+      // `copy` clears `#isRecorded` if the cluster is too old to record deletions, in which case waiting is pointless.
       if (attempt === 1) await this.copy();
       onWaiting();
       await this.#host.sleep(restoreIdleMs.value / 60);
@@ -114,7 +118,7 @@ export class Registration {
     while (this.#isRecorded) {
       await this.#host.sleep(restoreIdleMs.value / RENEWALS_PER_IDLE_PERIOD, stop);
       if (stop.aborted) return;
-      // If the restore is no longer open, the next step reports that.
+      // Ignore errors. If the cluster has dropped the restore, a later request reports that.
       await this.copy().catch(() => {});
     }
   }

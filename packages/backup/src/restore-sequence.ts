@@ -22,10 +22,13 @@ import { restoreSessions, sweep } from './restore-sessions.ts';
 import { shiftBetween, shifted, timeOf } from './time-shift.ts';
 import { verifyParts } from './verify-parts.ts';
 
-/** The approximate cost of a merge, per session and per byte of data. */
+/** The approximate speed at which the cluster merges a backup, used to estimate how long the commit would block it. */
 const MERGE_SESSIONS_PER_SECOND = 35_000;
 const MERGE_BYTES_PER_SECOND = 100_000_000;
-/** A longer merge first copies the existing sessions, which takes time and disk space but blocks nothing. */
+/**
+ * If a merge would block the cluster this long, it merges into a copy of the sessions instead, which costs time and
+ * disk.
+ */
 const blockingMergeMs = new Threshold('backup.blockingMergeMs', 100, [0, 1]);
 
 export interface RestorePorts {
@@ -42,9 +45,12 @@ export interface RestoreOptions extends PointOptions {
   readonly mode?: 'replace' | 'merge' | undefined;
   /** Also restore sessions that this cluster deleted after the backup. Default false. */
   readonly includeDeleted?: boolean | undefined;
-  /** Merge even if this cluster has lost the evidence of later changes. Default false. */
+  /** Merge even if the cluster has lost its record of changes since the backup, so logouts may be undone. Default false. */
   readonly includeUncertain?: boolean | undefined;
-  /** Restore even if a salvage awaits the merge of an earlier backup, which is in doubt afterwards. Default false. */
+  /**
+   * Restore this backup even if sessions that `recover --salvage` dropped still need restoring from an earlier one.
+   * Merging the earlier backup afterwards may undo logouts. Default false.
+   */
   readonly abandonDropped?: boolean | undefined;
   /** Restore what is intact of a damaged backup, and report the rest as `loss`. Default false. */
   readonly salvage?: boolean | undefined;
@@ -64,9 +70,9 @@ export interface RestoreOptions extends PointOptions {
 /** A `recover --salvage` whose dropped sessions have not yet been merged back from a backup. */
 export interface PendingSalvage {
   readonly clusterId: string;
-  /** The backups from before the salvage are those below this revision. */
+  /** Backups with a lower revision predate that recovery. */
   readonly revision: number;
-  /** The newest such backup among the scheduled chains beside the given one; null if none is newer. */
+  /** The path of the newest sibling backup that predates the recovery; null if none is newer than the one being restored. */
   readonly backup: string | null;
 }
 
@@ -75,11 +81,14 @@ export interface RestoredBackup extends RestoreOutcome {
   readonly backupRevision: number;
   /** Milliseconds since 1970 by the members' wall clocks. */
   readonly backupTimeMs: number;
-  /** The backup is of another cluster, whose running clients refuse this one until they are restarted. */
+  /**
+   * Whether the backup is from another cluster. That cluster's clients must be restarted before they accept this
+   * cluster.
+   */
   readonly isOtherCluster: boolean;
   /** Set if every session in the backup had expired. */
   readonly hasExpired?: boolean;
-  /** Set if the backup was declined, and nothing restored, while a salvage awaits its merge. */
+  /** Set if the restore was declined while sessions that `recover --salvage` dropped still need restoring. */
   readonly pendingSalvage?: PendingSalvage;
   /** The omitted data. Present only with the `salvage` option. */
   readonly loss?: BackupLoss;
@@ -104,14 +113,16 @@ export async function runRestore(
   const point = restorePoint(parts, options);
   await requireQuorum(client);
   if (options.mode === undefined) await refuseOverwrite(client);
-  // Remove expired sessions first. One that expired early would count as existing, or its removal as a later deletion.
+  // Remove expired sessions first. Otherwise a session that expired earlier than in the backup would be skipped, either
+  // as still existing or as deleted during the restore.
   if (options.includeDeleted && !(await sweep(client)))
     options.warn?.('sessions that have expired early may be skipped; if so, run cleanup and repeat the restore');
   const { clusterId } = await client.execute<'status'>({ type: 'status' });
   const isOtherCluster = clusterId !== point.full.clusterId;
   const salvageRevision = await salvageRevisionOf(client);
   const pendingSalvage = salvageRevision ? { clusterId, revision: salvageRevision, backup: null } : undefined;
-  // Any completed restore ends the recording of logouts for the salvage. No chain continues across a salvage.
+  // This backup lacks the sessions that `recover --salvage` dropped, as no chain spans a recovery. Restoring it would
+  // end the recording of logouts, which a safe restore of those sessions needs.
   if (pendingSalvage && (isOtherCluster || point.full.revision >= pendingSalvage.revision)) {
     if (options.mode !== 'replace' && options.abandonDropped !== true) {
       const last = lastPartOf(point);
@@ -133,7 +144,7 @@ export async function runRestore(
     if (options.resumeTtls && mayFollowWrongStart(point, outcome)) options.warn?.(wrongStartWarning(outcome));
     return outcome;
   } catch (error) {
-    // A commit whose outcome is unknown may still be in flight.
+    // Cancel the restore, unless its commit may still be in flight.
     if (!isRequestError(error) || error.code !== 'OUTCOME_UNKNOWN') await registration.drop();
     throw error;
   }
@@ -143,7 +154,10 @@ function declined(sessions: number): RestoreOutcome {
   return { state: 'done', restored: 0, skipped: sessions, skippedDeleted: 0, revision: 0 };
 }
 
-/** Whether the restore point may lie after a restart with wrong clocks. Every restart begins a new Raft term. */
+/**
+ * Whether the restore point may follow a restart whose wrong clocks expired sessions. Every restart raises the Raft
+ * term.
+ */
 function mayFollowWrongStart(point: RestorePoint, outcome: RestoredBackup): boolean {
   if (outcome.isInDoubt) return false;
   return outcome.restored === 0 || (!Number.isFinite(point.revisionMax) && lastPartOf(point).term > point.full.term);
@@ -178,7 +192,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
   const { client, host, options, registration, isOtherCluster, pendingSalvage, signal } = run;
   const { mode, includeDeleted = false, progressOf = () => noProgress } = options;
   const target = await timeOf(client);
-  // Within one cluster, log time is continuous, so its own backups need no shift.
+  // Shift timestamps only for another cluster's backup. Within one cluster, the Raft log's clock is continuous.
   const elapsedShiftMs = isOtherCluster ? shiftBetween(state, target) : 0;
   const { resumeTtls = false } = options;
   const shiftMs = resumeTtls ? (target?.logTimeMs ?? host.nowMs()) - state.logTimeMs : elapsedShiftMs;
@@ -212,7 +226,8 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
     onBlocking: () => options.warn?.(blockingWarning(seconds)),
     signal,
   };
-  // A cluster that supports the `time` query validates sessions itself. Shifting times still needs local validation.
+  // Leave plain sessions for the cluster to validate, unless it is too old (no `target`) or their times are shifted
+  // here.
   const chunks = shifted(state.chunks(target !== undefined && shiftMs === 0), shiftMs);
   const nowMs = target?.logTimeMs ?? host.nowMs();
   let hasExpired = state.sessions > 0;
@@ -229,7 +244,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
   return { ...outcome, ...source, ...(hasExpired && { hasExpired }) };
 }
 
-/** After a refusal, validates the backup locally, because that error names the faulty session and the next step. */
+/** If the cluster rejected the upload, validates the backup locally, to throw an error that names the faulty session. */
 async function explainRefusal(error: unknown, state: StateAtPoint): Promise<never> {
   const isRefusal = isRequestError(error) && ['VALIDATION', 'TOO_LARGE'].includes(error.code);
   if (isRefusal) for await (const _chunk of state.chunks());

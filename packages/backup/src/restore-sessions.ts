@@ -6,10 +6,13 @@ import { commitRestore } from './commit-restore.ts';
 import type { BackupClient, ProgressSink, RestoreHost } from './ports.ts';
 import type { Registration } from './restore-registration.ts';
 
-/** Enough to keep the cluster busy. Other writes queue behind these bytes. */
+/**
+ * The limit on unacknowledged chunk bytes: enough to keep the cluster busy, but low because other writes queue behind
+ * them.
+ */
 const IN_FLIGHT_BYTES_MAX = 1_500_000;
 const timeout = { timeoutMs: 60_000 };
-/** Shorter than the idle minute after which another restore may replace this one. */
+/** The timeout of `sweep`. It is under a minute, because a restore that is idle for that long may be replaced by another. */
 const SWEEP_TIMEOUT_MS = 30_000;
 
 interface UploadPorts {
@@ -77,9 +80,9 @@ async function copyExisting(
 }
 
 /**
- * A session that expired earlier than its backup says counts as deleted only once it is swept, which `stats` does. A
- * sweep that takes too long must not prevent the restore.
- * @returns whether the sweep is complete
+ * Has the cluster remove its expired sessions, a side effect of `stats`. Only then does a restore treat a session that
+ * expired earlier than in the backup as deleted. A timeout does not fail the restore.
+ * @returns whether the removal is complete
  */
 export async function sweep(client: BackupClient): Promise<boolean> {
   return client.execute<'stats'>({ type: 'stats' }, { timeoutMs: SWEEP_TIMEOUT_MS }).then(
@@ -114,7 +117,8 @@ class Upload {
         this.#inFlight.shift();
       } catch (error) {
         if (!isRequestError(error) || error.code !== 'VALIDATION') throw error;
-        // Retries can reorder chunks, and the cluster rejects one that arrives early. It ignores duplicates.
+        // The cluster rejects a chunk that retries have reordered. Resend all pending chunks in order; it ignores
+        // duplicates.
         for (const { number, chunk } of this.#inFlight.splice(0)) await this.#send(number, chunk);
       }
     }

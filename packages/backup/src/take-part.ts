@@ -4,13 +4,13 @@ import { countSessions, readLogRange, sessionBatches } from '@holdfast/sessions'
 import { awaitedLater, type BackupDirectory, type BackupPart, checksum } from '@holdfast/storage';
 import type { BackupClient, ProgressSink } from './ports.ts';
 
-/** The timeout is long because the node first flushes its in-memory changes. */
+/** The timeout is long because the node flushes its in-memory changes before it begins a backup. */
 const timeout = { timeoutMs: 120_000 };
 const holdTimeout = { timeoutMs: 10_000 };
 
 export interface TakenPart {
   readonly link: BackupPart;
-  /** Why the cluster might not retain its log for the next part; undefined if it will. */
+  /** Why the cluster might not retain its Raft log for the next incremental backup; undefined if it will. */
   readonly holdProblem: string | undefined;
 }
 
@@ -34,7 +34,8 @@ export async function takePart(
   const chainId = before?.chainId ?? backupId;
   try {
     refuseWrong(begun, backup, before);
-    // A full backup takes long, so retain the log from its start. Later parts are covered by the previous hold.
+    // Retain the Raft log now, or it may be compacted during a long full backup. For an incremental one, it is already
+    // retained.
     if (before === undefined) await hold(client, chainId, begun.index);
     const progress = progressOf(before === undefined ? begun.sizeBytes : begun.index - before.index);
     try {
@@ -119,7 +120,7 @@ export async function writePart(
 }
 
 async function* download(client: BackupClient, { backupId, machineVersion }: BackupBegun): AsyncGenerator<Uint8Array> {
-  // Before version 3, the node may run a release that rejects concurrent reads.
+  // Below state machine version 3, the node may run a release that rejects concurrent reads.
   const readsMax = machineVersion >= sinceVersion.parallelBackupReads ? limits.backupReadsMax : 1;
   const reads: Promise<{ readonly chunk: Uint8Array | null }>[] = [];
   for (let number = 0; ; number += 1) {
@@ -141,7 +142,7 @@ async function hold(client: BackupClient, chainId: string, index: number): Promi
   }
 }
 
-/** Stops retaining the log for a chain that will not continue. Errors are ignored, because holds end by themselves. */
+/** Stops retaining the log for a chain that will not continue. Errors are ignored, because the retention ends by itself. */
 export async function releaseHold(client: BackupClient, chainId: string): Promise<void> {
   await client.execute<'backup-release'>({ type: 'backup-release', chainId }, holdTimeout).catch(() => undefined);
 }

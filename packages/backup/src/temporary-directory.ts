@@ -11,7 +11,10 @@ export interface TemporaryDirectory {
   remove(): Promise<void>;
 }
 
-/** Holds the name of its directory, so that neither a user's directory nor a renamed copy is ever removed. */
+/**
+ * Cleanup removes a directory only if this file in it holds the directory's name, which protects users' folders and
+ * copies.
+ */
 const MARKER_FILE = 'temporary';
 const removal = { recursive: true, force: true, maxRetries: 5 } as const;
 

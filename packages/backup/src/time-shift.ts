@@ -1,18 +1,18 @@
-/** Shifts the timestamps in a backup. They are in log time, which can differ by any amount between two clusters. */
+/** Shifts a backup's timestamps. They follow the Raft log's clock, which can differ by any amount between two clusters. */
 import { type Answers, isRequestError } from '@holdfast/protocol';
 import { type RestoreChunk, shiftTimes } from '@holdfast/sessions';
 import type { BackupClient } from './ports.ts';
 
 type ClusterTime = Answers['time'];
 
-/** Correct clocks differ by no more than this. */
+/** The tolerated clock skew. A backup dated further in the future is treated as taken now. */
 const AGREEMENT_MS = 1_000;
 
 export async function timeOf(client: BackupClient): Promise<ClusterTime | undefined> {
   try {
     return await client.execute<'time'>({ type: 'time' });
   } catch (error) {
-    // A node of an earlier release does not know the query, and its cluster has no wall offset.
+    // A node of an earlier release does not know the query. Its cluster's `wallOffsetMs` is 0.
     if (isRequestError(error) && error.code === 'NOT_SUPPORTED') return undefined;
     throw error;
   }

@@ -15,7 +15,7 @@ export async function verifyBackup(backup: BackupDirectory, parts: BackupLinks, 
   const [full, ...incremental] = parts;
   const logBytes = bytesOf(incremental);
   const entries = (incremental.at(-1) ?? full).index - full.index;
-  /** Maps a step of `total` units to a range of bytes. */
+  /** Scales one phase's progress, from 0 to `total`, to its share of the overall progress in bytes. */
   const step = (from: number, bytes: number, total: number): ProgressSink => ({
     at: (done, what) => progress.at(from + Math.floor((bytes * done) / Math.max(1, total)), what),
     end: () => {},
