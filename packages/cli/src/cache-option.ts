@@ -7,7 +7,7 @@ export type CacheSettings = NonNullable<NonNullable<NodeConfig['redis']>['caches
 const FLAG = '--redis-cache';
 const DATABASE_MAX = 15;
 
-/** `DB:SIZE` or `DB:SIZE:TTL`; the option may be given again for another database. */
+/** Parses `DB:SIZE` or `DB:SIZE:TTL`. The option may be repeated for other databases. */
 export function cacheOption(value: string, before: readonly CacheSettings[] | undefined): CacheSettings[] {
   const [, number, size = '', ttl] = /^(\d{1,2}):([^:]+)(?::([^:]+))?$/.exec(value) ?? [];
   if (number === undefined) throw usageError(`${FLAG} ${value} is not valid`, 'write it as 1:256M or 1:256M:7d');

@@ -4,7 +4,7 @@ import type { Io } from './io.ts';
 const invocation = /(?<=^|\s)holdfast(?= ([a-z]{3}|--help|COMMAND))/g;
 
 /**
- * Names the commands in `text` as this user types them.
+ * Replaces `holdfast` with `npx holdfast` in the commands in `text`, if this program was run through npm.
  * @param program the path of this program. Outside a clone or `node_modules`, npx would not find it.
  */
 export function asTyped(text: string, env: Io['env'], program: string = process.argv[1] ?? ''): string {

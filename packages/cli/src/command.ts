@@ -32,7 +32,7 @@ export function baseCommand(io: Io, name: string): Command {
       .enablePositionalOptions()
       .configureOutput({
         writeOut: (text) => io.stdout.write(text),
-        // Commander's errors are reported once, from the exception that it throws.
+        // Silence Commander's error output. Its exception is reported instead, so that each error appears once.
         writeErr: () => undefined,
         getOutHasColors: () => false,
         getErrHasColors: () => false,
@@ -80,8 +80,9 @@ export type ClientAction = (
 ) => Promise<void>;
 
 /**
- * Runs `action` with a client for the cluster that the options and the environment name. Nothing is dialled before
- * the action's first request, except to learn whether a packaged node demands its secret.
+ * Runs `action` with a client for the cluster that the options and the environment name. The client connects on its
+ * first request. Without a token file, `packageTokenFile` may connect earlier, to check whether the cluster requires a
+ * token.
  */
 export async function withClient(io: Io, options: ClusterOptions, action: ClientAction): Promise<void> {
   const nodes = nodesOf(io, options);

@@ -1,14 +1,15 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 /**
- * Dead network buffers are freed only when the young generation is collected. A larger one lets them pile up until they start a
- * full collection, and makes each pause longer. V8 takes a third of this for each semi-space.
+ * The size limit of V8's young generation; each semi-space gets a third. Unused network buffers are freed only when it
+ * is collected, so a larger size would lengthen each pause and let them pile up until they trigger a full collection.
  */
 export const YOUNG_GENERATION_MB = 24;
 const v8Flags = [
-  // The live heap is only about 20 MB. By default, 8 MB of network buffers would start a full collection, every second.
+  // Let the heap grow more between full collections. With only about 20 MB live, 8 MB of network buffers would
+  // otherwise trigger one every second.
   '--heap-growing-percent=200',
-  // A burst of requests that waited must not teach V8 that all requests live long.
+  // After a burst of long-lived requests, V8 would otherwise allocate all requests in the old generation.
   '--no-allocation-site-pretenuring',
   // So few objects survive a scavenge that waking helper threads costs more than it saves.
   '--no-parallel-scavenge',
@@ -21,8 +22,9 @@ export function tuneGarbageCollector(): void {
 }
 
 /**
- * Caps the main thread's young generation. V8 fixes its maximum at startup, so this turns its growth off at the cap,
- * and on again after V8 has shrunk it when idle. A worker thread, as nodes use, would cost each proxy a second heap.
+ * Caps the main thread's young generation at `YOUNG_GENERATION_MB`. V8's own limit cannot change after startup, so
+ * after each collection this sets the growth factor: 1 at the cap, and 2 below it. Nodes instead run in a worker thread
+ * with its own limit, which would cost a proxy a second heap.
  */
 export function limitYoungGeneration(): void {
   let factor = 2;

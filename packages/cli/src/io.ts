@@ -10,7 +10,7 @@ export interface OutputStream {
   readonly isTTY: boolean;
   /** Whether the reader has closed the stream. This is detected only after a write. */
   readonly isGone: boolean;
-  /** Written, but not yet taken by the reader. */
+  /** The number of bytes written but not yet consumed by the reader. */
   readonly backlogBytes?: number;
   write(chunk: string | Uint8Array): void;
   /** Resolves when the output is flushed or the reader is gone. Streaming commands await it to bound their memory. */
@@ -29,7 +29,7 @@ export interface ConnectOptions {
   /** Any members of the cluster. */
   readonly nodes: readonly string[];
   readonly timeoutMs: number;
-  /** Called for each new connection. */
+  /** Returns the secrets to authenticate with. It is called for each new connection. */
   readonly token: (() => readonly Uint8Array[]) | undefined;
 }
 
@@ -105,7 +105,7 @@ export interface Io {
    * @param onChange called with each pressed key, or with undefined after a resize
    */
   openScreen(onChange: (key: string | undefined) => void): Screen | undefined;
-  /** Loads the client; cheap until the first request. */
+  /** Loads and creates a client, which connects on its first request. */
   connect(options: ConnectOptions): Promise<SessionClient>;
   /** Loads and starts a node; resolves when it serves. */
   startNode(settings: NodeSettings): Promise<StartedNode>;

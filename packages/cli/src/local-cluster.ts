@@ -52,11 +52,11 @@ export class LocalCluster {
     this.nodes = Array.from({ length: nodes }, (_, index) => {
       const [name, address] = [`n${index + 1}`, `127.0.0.1:${port + index}`];
       const data = join(directory, name);
-      // A member ignores --join, so it does no harm to give it always.
+      // A node that has already joined ignores --join, so it is safe to pass on every start.
       const joining = index === 0 ? [] : ['--join', `127.0.0.1:${port}`];
       const child: LocalProcess = new LocalProcess(io, {
         name,
-        // The level must be `info`, because the first election is logged at that level.
+        // The level must be `info`, or `#noteLeader` would not see the first election in the log.
         args: ['start', '--name', name, '--data', data, '--listen', address, '--log-level', 'info', ...joining],
         redis: overlaps ? ANY_PORT : `127.0.0.1:${redisPort + index}`,
         portOption: '--redis-port',
@@ -71,7 +71,7 @@ export class LocalCluster {
           if (this.#leader?.name === name) this.#writeLeaderFile();
           const running = this.#runningNodes();
           const count = `${running} of ${nodes} nodes running`;
-          // Without any node, `dev` ends too.
+          // `dev` exits with its last node and then cannot restart it, so suggest `holdfast start` in that case.
           const again =
             (running > 0 && this.reviveCommand) || `holdfast start --data ${shellWord(data)} --redis ${child.redis}`;
           if (report !== undefined) this.#reportExit(`${report}; ${count}`, again);
@@ -148,7 +148,7 @@ export class LocalCluster {
     });
   }
 
-  /** Restarts the processes that have exited, and lets frozen ones continue. They all remain children of this one. */
+  /** Restarts the child processes that have exited, and resumes those frozen by SIGSTOP. */
   revive(): void {
     for (const child of this.#children()) {
       child.revive().catch((error: unknown) => {
@@ -174,7 +174,7 @@ export class LocalCluster {
     this.#io.stderr.write(`${printable(report)}\n  start it again:  ${asTyped(again, this.#io.env)}\n`);
   }
 
-  /** Every node logs each leader that it learns of, some later than others. */
+  /** Tracks the leader from the nodes' log lines. Some nodes log an election late, so only a higher term counts. */
   #noteLeader({ event, leader, term }: JsonLine): void {
     if (event !== 'leader' || typeof term !== 'number' || term <= (this.#leader?.term ?? 0)) return;
     this.#leader = { name: leader, term };

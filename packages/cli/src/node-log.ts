@@ -8,7 +8,7 @@ const BACKLOG_BYTES_MAX = 1_048_576;
 /** These actions are always logged, because a point-in-time restore that undoes one needs its timestamp. */
 const massDeletions: ReadonlySet<unknown> = new Set(['flushall', 'flushdb', 'delete-matching']);
 
-/** An action that was authorized by a token, or a mass deletion. */
+/** Whether a log entry is printed at every log level: an audited action that a token authorized, or a mass deletion. */
 export function isAudited(fields: Readonly<Record<string, unknown>>): boolean {
   return fields.audit === 'action' && (fields.token !== 'local' || massDeletions.has(fields.action));
 }

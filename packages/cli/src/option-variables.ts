@@ -6,11 +6,11 @@ import type { Io } from './io.ts';
 import { usageError } from './parse.ts';
 import { unknownVariables } from './unknown-variables.ts';
 
-/** The container image sets these as defaults, so a flag that overrides one is no mistake. */
+/** The container image sets these variables by default, so a flag that overrides one causes no warning. */
 const imageDefaults = ['HOLDFAST_DATA=/var/lib/holdfast', 'HOLDFAST_LISTEN=[::]:7400', 'HOLDFAST_HTTP=[::]:8400'];
 
 /**
- * Makes an action that takes the options which were not given from the environment, and names their variables in errors.
+ * Wraps a command's action so that omitted options are read from environment variables, which errors then name.
  * @param run also gets a description of each variable that is unknown or overridden
  */
 export function withVariables<Options extends object>(
@@ -25,7 +25,7 @@ export function withVariables<Options extends object>(
       const ignored = unknownVariables(io.env, options.map(variableOf));
       for (const option of options) {
         const text = io.env[variableOf(option)];
-        // Compose files and manifests pass omitted settings as empty strings.
+        // Treat an empty variable as unset, because Compose files and manifests pass omitted settings that way.
         if (!text) continue;
         if (command.getOptionValueSource(option.attributeName()) === 'cli') {
           if (contradicts(option, text, command.getOptionValue(option.attributeName()))) {
@@ -65,7 +65,7 @@ function parsed(option: Option, text: string): unknown {
   try {
     return option.parseArg === undefined ? text : option.parseArg(text, undefined);
   } catch (error) {
-    // Environment files keep stray spaces, so retry without them. They are kept where valid, as in a path.
+    // Retry without surrounding spaces, which environment files often leave. Trimming first would alter valid paths.
     if (text !== text.trim()) return parsed(option, text.trim());
     if (!(error instanceof InvalidArgumentError)) throw error;
     throw usageError(`${variableOf(option)} ${text} is not valid`, error.message);

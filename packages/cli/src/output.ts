@@ -39,7 +39,7 @@ export class Output {
     this.#io.stdout.write(`${text}\n`);
   }
 
-  /** Unchanged in a pipe or file; as text with escaped control characters on a terminal. */
+  /** Prints bytes unchanged to a pipe or file, and as text with escaped control characters to a terminal. */
   bytes(bytes: Uint8Array): void {
     this.#io.stdout.write(this.isTTY ? new TextDecoder().decode(bytes).replace(/[^\t\n]+/g, printable) : bytes);
   }
@@ -77,17 +77,17 @@ export class Output {
     }
   }
 
-  /** The members' wall clock time minus log time. */
+  /** The offset that converts stored timestamps, which follow the Raft log's clock, to the nodes' wall clock time. */
   get wallOffsetMs(): number {
     return this.#clock?.wallOffsetMs() ?? 0;
   }
 
-  /** Wall clock time. */
+  /** The current wall clock time: the cluster's if known, and otherwise this machine's. */
   get nowMs(): number {
     return (this.#clock?.clusterNowMs() ?? this.#io.nowMs()) + this.wallOffsetMs;
   }
 
-  /** Formats a session's or token's timestamp, converting it from log time to wall clock time. */
+  /** Formats a session's or token's timestamp, converting it from the Raft log's clock to wall clock time. */
   logTime(timeMs: number | null): Cell {
     return this.time(timeMs === null ? null : timeMs + this.wallOffsetMs);
   }

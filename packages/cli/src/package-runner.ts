@@ -24,7 +24,8 @@ export function onRunnerEnd(listener: () => void): void {
   let endedBefore = false;
   const timer = setInterval(() => {
     const ended = process.ppid !== parent || !isAlive(between);
-    // Wait for a second poll: a closing terminal ends the runner, and its signal arrives here a moment later.
+    // Wait for a second poll: if a closing terminal ended the runner, its SIGHUP arrives shortly and should be handled
+    // first.
     if (ended && endedBefore) {
       clearInterval(timer);
       listener();
@@ -58,7 +59,7 @@ function processInfoOf(pid: number): ProcessInfo | undefined {
       const [, parent, commandLine = ''] = /^\s*(\d+)\s+(.*)/.exec(ps(pid)) ?? [];
       return { parent: Number(parent), commandLine };
     }
-    // `pid (name) state parent …`, where a name may hold anything.
+    // The format is `pid (name) state parent …`. The name may contain any character, so parse from the last `)`.
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     const parent = Number(stat.slice(stat.lastIndexOf(')') + 1).split(' ')[2]);
     return { parent, commandLine: readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ') };

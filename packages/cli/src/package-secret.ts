@@ -34,7 +34,7 @@ export async function packageTokenFile(
   }
 }
 
-/** The addresses of the local node and of the members. */
+/** Returns the addresses of the local node and its peers from the text of holdfast.env. */
 function addressesIn(settings: string): string[] {
   const values = variablesIn(settings);
   const listen = values.get('HOLDFAST_LISTEN') || '[::]:7400';

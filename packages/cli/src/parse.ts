@@ -77,7 +77,7 @@ function notAnAddress(name: string, value: string): RequestError {
   return usageError(`${name} "${value}" is not an address`, `write it as HOST:PORT, ${example}`);
 }
 
-/** Rejects a value that is clearly not a local path, such as a URL, unless it exists: stored data must stay reachable. */
+/** Rejects a value that looks unlike a local path, such as a URL, unless that path exists and so may already hold data. */
 export function pathOption(name: string): (value: string) => string {
   return (value) => {
     const problem = pathProblem(value);

@@ -11,7 +11,7 @@ import { openScreen } from './top/screen.ts';
 
 /** Time that a child process gets to shut down before it is killed. */
 const STOP_GRACE_MS = 60_000;
-/** How long a process that has to end waits for readers that have stalled. */
+/** How long an exiting process waits for stalled readers of its stdout and stderr. */
 const READER_GRACE_MS = 2_000;
 
 export interface ProcessIo extends Io {
@@ -41,7 +41,8 @@ export function processIo(): ProcessIo {
     onStop: (listener) => signals.listen(listener),
     onUserSignal: (listener) => void process.on('SIGUSR2', listener),
     end: async (exitCode) => {
-      // A node that has failed must exit too, so that its supervisor can restart it.
+      // Stop waiting for stalled readers after a stop request, or if a node ran here: a failed node must exit to be
+      // restarted.
       const givenUp = (hasNode ? Promise.resolve() : signals.requested).then(() => sleep(READER_GRACE_MS, undefined));
       const problem = await Promise.race([stdout.end(), givenUp]);
       const isLost = problem !== undefined && exitCode === exitCodes.ok && !signals.isRequested;

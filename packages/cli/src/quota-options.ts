@@ -78,7 +78,7 @@ export async function sendQuota(client: SessionClient, limits: QuotaLimits): Pro
   try {
     return (await client.execute<'set-quota'>({ type: 'set-quota', ...limits })).existed;
   } catch (error) {
-    // A node of an earlier release names only the operation code.
+    // Reword an older node's error, which names only the unknown operation code.
     if (reasonOf(failureOf(error)) !== 'unknown-operation') throw error;
     const problem = 'quotas need release 0.3.0 or later: upgrade every member first';
     throw new RequestError({ code: 'NOT_SUPPORTED', problem }, { cause: error });

@@ -10,7 +10,7 @@ export function printLosses(output: Output, losses: Losses): void {
   const lines = [...logLines(losses), ...sessionLines(losses), ...otherLines(losses)];
   if (losses.backupsInDoubt) lines.push(['backups in doubt', 'restore --merge may decline even the newest backup']);
   if (lines.length === 0) lines.push(['dropped', 'nothing']);
-  // A long list would exceed the argument limit in `fields`.
+  // Print row by row, because `output.fields` spreads its rows into `Math.max`, which fails for a very long list.
   const width = lines.reduce((widest, [name]) => Math.max(widest, name.length), 0);
   for (const [name, value] of lines) output.fields([[output.isTTY ? name.padEnd(width) : name, text(value)]]);
 }
@@ -64,7 +64,7 @@ function describePosition(position: Position, otherwise: string): string {
   return position === null ? otherwise : `${quote(position.id)} in shard ${position.shard}`;
 }
 
-/** A byte order mark and similar characters would be invisible. */
+/** Quotes an ID, and escapes invisible characters such as a byte order mark. */
 function quote(id: string): string {
   const escapeUnit = (unit: string) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return JSON.stringify(id).replace(/\p{Cf}/gu, (invisible) => invisible.split('').map(escapeUnit).join(''));

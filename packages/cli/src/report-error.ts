@@ -42,7 +42,7 @@ function reportOf(error: unknown, invocation: Invocation): Report {
   if (isRequestError(error)) return ofFailure(error.failure, invocation.command);
   if (error instanceof CommanderError) return ofUsage(error, invocation);
   const report = ofOther(error);
-  // A backup is replayed in a temporary storage engine, whose own hints are written for a node.
+  // Replace the hint if the temporary engine that replays a backup failed, because the engine's hints assume a node.
   const isScratch = /^ENGINE_(FULL|FAILED)$/.test(report.code) && report.message.includes('holdfast-restore-');
   if (!isScratch) return report;
   const remedy = report.message.includes('file descriptors')
@@ -77,7 +77,7 @@ function hintOf(failure: Failure, command: string | undefined): string {
   if (failure.code === 'UNREACHABLE' && command === 'start') {
     return 'check that --join names a running member';
   }
-  // A node that cannot start has no clients that could delete sessions, and `status` cannot query it.
+  // The usual hint, to delete sessions or run `doctor`, is useless for a node that cannot start.
   if (failure.code === 'NO_SPACE' && command === 'start') return 'free disk space, then restart the node';
   if (failure.code === 'NO_QUORUM' && command === 'backup') {
     return 'start a majority of the voters; if their data is lost, stop a surviving node and back it up with --data DIR, or see holdfast recover --help';

@@ -15,7 +15,7 @@ export async function run(argv: readonly string[], io: Io): Promise<number> {
     const program = await programFor(argv, io);
     // Report `help WORD` as an unknown command if WORD is not a command. Commander would print the general help.
     const wanted = commandIn(argv);
-    // If an option comes first, the word may be its value, so the option is reported as the mistake.
+    // If an option comes first, `wanted` may be its value, so let Commander report the option instead.
     const isKnown =
       wanted === undefined || argv[0]?.startsWith('-') || commandTable.some(({ name }) => name === wanted);
     named = program.commands.find((command) => command.name() === wanted);
@@ -53,7 +53,7 @@ async function programFor(argv: readonly string[], io: Io): Promise<Command> {
     const command = entry.name === wanted ? await entry.load(io) : new Command(entry.name);
     program.addCommand(command.summary(entry.summary).helpGroup(helpGroupOf(entry.name)));
   }
-  // Without a command: the help, and a usage error.
+  // Without a command, print the help and exit with the usage error code.
   if (wanted === undefined && argv.length === 0) {
     program.action(() => {
       io.stderr.write(program.helpInformation());

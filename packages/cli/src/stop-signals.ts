@@ -26,7 +26,7 @@ export class StopSignals {
     });
     process.on('SIGTERM', () => this.#requestStop('SIGTERM', exitCodes.terminated));
     process.on('SIGHUP', () => {
-      // Node.js resets the SIGHUP handling that nohup sets, so nohup is recognized by stdin not being a terminal.
+      // Ignore SIGHUP under nohup, detected by stdin not being a terminal. Node.js resets nohup's own signal handling.
       this.#isHungUp = !hasTerminal;
       if (!this.#isHungUp) this.#requestStop('SIGHUP', exitCodes.hungUp);
     });
@@ -39,7 +39,7 @@ export class StopSignals {
   /** Routes the first stop request to `listener` instead of ending the process. A second request exits at once. */
   listen(listener: (reason: StopReason) => void): void {
     this.#listener = listener;
-    // Started by `dev`: do not outlive it, however it died.
+    // An IPC channel means that `holdfast dev` started this process, which must stop when that parent dies.
     if (process.channel) {
       process.once('disconnect', () => this.#requestStop('parent gone', exitCodes.ok));
       process.on('message', (message) => {

@@ -7,7 +7,7 @@ export interface KeyFileFlags {
   readonly json?: true;
 }
 
-/** Opens a data directory with the key file that `start` would use. */
+/** Returns the options for opening a stopped node's data directory, with the key file that `start` would use. */
 export function stoppedNodeOptions(io: Io, dataDirectory: string, flags: KeyFileFlags): StoppedNodeOptions {
   const encryptionKeyFile = flags.encryptionKeyFile ?? io.env.HOLDFAST_ENCRYPTION_KEY_FILE;
   const warn = warningsOf(io, flags);

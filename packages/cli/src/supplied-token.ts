@@ -1,4 +1,4 @@
-/** A token from a file. Configuration management creates it at every run, so a repetition must change nothing. */
+/** Helpers for `token create --from-file`, which must be idempotent because configuration management repeats it. */
 import {
   type CreateTokenCommand,
   isRequestError,
@@ -56,7 +56,7 @@ function rightsOf(token: TokenInfo | CreateTokenCommand): string {
   return `role ${token.role}, ${keys}`;
 }
 
-/** Nodes never disclose a verifier, so only a login can compare the secret. */
+/** Tests a token by logging in with it, because nodes never disclose the stored hashes of secrets. */
 async function isAccepted(io: Io, options: ClusterOptions, token: Uint8Array): Promise<boolean> {
   const client = await io.connect({ nodes: nodesOf(io, options), timeoutMs: options.timeout, token: () => [token] });
   try {

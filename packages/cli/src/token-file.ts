@@ -60,7 +60,10 @@ export async function readSecrets(
   return next === undefined || isSameAuthCode(current, next) ? [current] : [current, next];
 }
 
-/** @throws {RequestError} VALIDATION, also for a token: its holder would gain all rights */
+/**
+ * @throws {RequestError} VALIDATION, also if the file holds a client token, which as the root secret would grant all
+ *   rights
+ */
 export async function readRootSecrets(path: string, warn: (warning: string) => void): Promise<Secrets> {
   const secrets = await readSecrets(path, warn, ROOT_SECRET_HINT);
   const at = secrets.findIndex((secret) => tokenNameOf(secret) !== null);
@@ -76,7 +79,10 @@ function isDenied(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EACCES';
 }
 
-/** Giving the file to anyone but the node's user would lock the node out. */
+/**
+ * The hint for an unreadable token file. Clients are not told to chown it, because the node could then no longer read
+ * it.
+ */
 function accessHint(isClient: boolean): string {
   if (isClient) return 'run the command with sudo, or specify a token file that this user can read';
   // The hint uses the numeric ID, because a container's user may have no name on the host.

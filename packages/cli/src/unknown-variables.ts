@@ -1,13 +1,13 @@
 /** Finds the environment variables that look like settings, but are not. */
 import type { Io } from './io.ts';
 
-/** Meant for client commands, HAProxy, install scripts and tests, which may share the environment. */
+/** Variables that cause no warning, because client commands, HAProxy, install scripts or tests use them. */
 const forOtherPrograms = /^HOLDFAST_(NODE|TOKEN_FILE|REDIS_URL|MONITOR_TOKEN|VERSION|TEST_\w+)$/;
 /** Kubernetes sets these for each Service whose name begins with holdfast. Matches `NAME=value`. */
 const serviceLink = /^\w+_(SERVICE_(HOST|PORT)\w*=|PORT_\d+_(TCP|UDP|SCTP)\w*=|PORT=(tcp|udp|sctp):)/;
 const TYPOS_MAX = 2;
 
-/** @returns a description of each, without its value, which may be a secret */
+/** Returns a warning for each unknown HOLDFAST_* variable. It omits the value, which may be a secret. */
 export function unknownVariables(env: Io['env'], known: readonly string[]): string[] {
   return Object.entries(env).flatMap(([name, value]) => {
     if (!value || !/^HOLDFAST_/i.test(name) || known.includes(name)) return [];

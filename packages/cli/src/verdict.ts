@@ -13,7 +13,7 @@ export async function healthOf(
   if (overview?.checks !== undefined)
     return { verdict: overview.verdict, checks: overview.checks, offsiteBackup: overview.offsiteBackup ?? null };
   const { verdict, checks } = judge(judgedStatus(status, nowMs));
-  // The status does not show whether writes are accepted.
+  // Claim only a quorum, because `status` does not show whether writes are accepted.
   const title =
     verdict.level === 'good' ? 'A quorum is available; the other checks need a token without a scope' : verdict.title;
   return { verdict: { ...verdict, title }, checks };
@@ -29,7 +29,7 @@ export async function overviewOf(client: SessionClient): Promise<Overview | unde
   }
 }
 
-/** Each finding, followed by its command unless the next finding has the same one. */
+/** Formats each health finding, followed by its suggested command unless the next finding suggests the same. */
 export function findingLines(findings: readonly CheckFinding[]): string[] {
   return findings.flatMap(({ text, command }, i) => [
     printable(text),

@@ -88,7 +88,7 @@ function createCommand(io: Io): Command {
     });
 }
 
-/** The node's keys also encrypt the backup. */
+/** Backs up a stopped node's data directory. The node's encryption keys also encrypt the backup. */
 async function createOffline(io: Io, data: string, directory: string, options: CreateOptions): Promise<void> {
   const { readStoppedNode } = await import('@holdfast/node/offline');
   const { encryptionKeyFile, ...node } = stoppedNodeOptions(io, data, options);

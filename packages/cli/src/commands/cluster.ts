@@ -45,7 +45,8 @@ export function statusCommand(io: Io): Command {
 /** Tries a linearizable read, which needs a quorum. Returns its error, or undefined if the cluster serves requests. */
 async function problemOfService(client: SessionClient): Promise<unknown> {
   try {
-    // Any linearizable read will do: the second suits a monitor token, the third a scoped one.
+    // Any linearizable read will do. If `meta` is forbidden, try `stats` (monitor tokens), then `watch` (scoped
+    // tokens).
     await client
       .execute<'meta'>({ type: 'meta', id: 'status --check', stale: false })
       .catch(ifForbidden(() => client.execute<'stats'>({ type: 'stats' })))
@@ -57,7 +58,7 @@ async function problemOfService(client: SessionClient): Promise<unknown> {
   }
 }
 
-/** Exactly the documented fields, in their order. */
+/** Builds the output of `status --json`, with exactly the documented fields in the documented order. */
 function statusDocument({ clusterId, leader, term, commitIndex, nodes }: ClusterStatus): Record<string, unknown> {
   return {
     clusterId,

@@ -69,7 +69,7 @@ async function runDev(io: Io, { nodes, data, port, redisPort, proxyPort }: DevOp
       io.onUserSignal(() => cluster.revive());
       printWhatNext(io, cluster, data === undefined ? undefined : directory);
     });
-    // A stop during startup makes this promise reject when nothing awaits it any more.
+    // Avoid an unhandled rejection: a stop during startup rejects this promise when nothing awaits it any more.
     shown.catch(() => undefined);
     const outcome = await Promise.race([shown, stopRequested]);
     const reason = outcome ?? (await Promise.race([cluster.allEnded(), stopRequested]));
@@ -113,7 +113,7 @@ async function bringUp(io: Io, cluster: LocalCluster): Promise<void> {
 
 function printWhatNext(io: Io, cluster: LocalCluster, keptDirectory: string | undefined): void {
   const last = cluster.nodes.at(-1);
-  // All nodes are named, so that the commands still work after the reader has killed one.
+  // List all nodes, so that the printed commands still work after the user has killed one.
   const node = ` --node ${cluster.nodes.map(({ address }) => address).join(',')}`;
   const end = keptDirectory === undefined ? 'its data is removed' : `the data stays in ${keptDirectory}`;
   const lines = [

@@ -41,7 +41,8 @@ export function doctorCommand(io: Io): Command {
         else print(output, health);
         const { verdict, checks } = health;
         if (verdict.level === 'bad') throw new ExitWith(exitCodes.notReady);
-        // The `commands` check is exempt: one client's unsupported command must not fail a deployment for an hour.
+        // Exempt the `commands` check: it reports an unsupported Redis command for an hour, which must not block
+        // deployments.
         const failsStrict =
           options.strict === true && checks.some(({ name, level }) => level !== 'good' && name !== 'commands');
         if (verdict.level === 'warning' || failsStrict) throw new ExitWith(exitCodes.needsAttention);

@@ -13,7 +13,7 @@ import { unknownMember } from './membership.ts';
 
 const DRAINED_MS = 600_000;
 const WAIT_MS = 600_000;
-/** A voter that takes longer to respond is not one to rely on. */
+/** The timeout for querying a voter directly. With `--wait`, a slower voter does not count toward the remaining quorum. */
 const VOTER_TIMEOUT_MS = 3_000;
 
 interface DrainOptions extends ClusterOptions {

@@ -101,7 +101,7 @@ async function rotateAll(io: Io, options: ClusterOptions): Promise<void> {
   throw new RequestError({ code: 'UNREACHABLE', addresses: silent.map(([, address]) => address), problem });
 }
 
-/** A node that rewrites its files may answer late; its rotation continues regardless. */
+/** Polls a key rotation, with retries: a node that is re-encrypting its files may time out while the rotation continues. */
 async function poll(query: (rotate: boolean) => Promise<KeyReport>): Promise<KeyReport> {
   for (let attempt = 1; ; attempt += 1) {
     try {

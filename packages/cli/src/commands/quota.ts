@@ -85,7 +85,7 @@ function removeQuota(io: Io, token: string | undefined, options: ScopeOptions): 
 
 async function findScope(client: SessionClient, name: string | undefined, options: ScopeOptions): Promise<Scope> {
   const given = scopeOf({ prefix: options.prefix ?? null, db: options.db ?? null });
-  // An unset shell variable must not select the whole database.
+  // An empty prefix, as from an unset shell variable, would select the whole database.
   if (options.prefix === '') throw usageError('the prefix is empty', 'use --db alone for a whole database');
   if (name === undefined && given !== undefined) return given;
   if (name === undefined || given !== undefined)

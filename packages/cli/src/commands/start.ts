@@ -89,7 +89,7 @@ async function runNode(io: Io, options: StartOptions, ignoredVariables: readonly
 
 const STOP_AFTER_FAILURE_MS = 2_000;
 
-/** Reads holdfast.env if this node belongs to the Linux package, which is recognized by its token file. */
+/** Reads holdfast.env if the Linux package started this node, that is, if `--token-file` names the package's token file. */
 async function packageSettings({ packageDirectory }: Io, options: StartOptions): Promise<SettingsFile | undefined> {
   if (packageDirectory === undefined || options.tokenFile !== join(packageDirectory, 'token')) return undefined;
   const path = join(packageDirectory, 'holdfast.env');
@@ -97,7 +97,7 @@ async function packageSettings({ packageDirectory }: Io, options: StartOptions):
   return text === undefined ? undefined : { path, text };
 }
 
-/** A `RequestError` explains itself. Any other error is a bug, which only its stack can locate. */
+/** Logs the stack of any error but a `RequestError`, because other errors are bugs. */
 function logUnexpected(log: NodeSettings['log'], error: unknown): void {
   if (isRequestError(error) || !(error instanceof Error)) return;
   log('error', 'the node failed unexpectedly; please report this as a bug', { stack: error.stack ?? error.message });

@@ -66,7 +66,7 @@ export function cleanupCommand(io: Io): Command {
     });
 }
 
-/** A large cleanup takes minutes. A cheap linearizable read beside it detects an unavailable cluster. */
+/** Runs a cleanup, which can take minutes, while polling with a linearizable read to fail early if the cluster is down. */
 async function cleanUpWhileResponsive(client: SessionClient): Promise<Answers['cleanup']> {
   const done = new AbortController();
   const probe = async (): Promise<never> => {

@@ -107,7 +107,7 @@ function createToken(io: Io, name: string, options: CreateOptions): Promise<void
     const info = await client.execute<'create-token'>(command);
     if (scope !== undefined && hasQuotaOptions(options)) {
       await changeQuota(client, scope, options).catch(async (error: unknown) => {
-        // This only frees the name: nobody has seen the token.
+        // Revoke the token to free its name. A failure is harmless, because the token was never printed.
         await client.execute<'revoke-token'>({ type: 'revoke-token', name }).catch(() => undefined);
         throw error;
       });
@@ -126,12 +126,12 @@ async function createFromFile(io: Io, name: string, path: string, options: Creat
   await withClient(io, options, async (client, output) => {
     const find = () => findSuppliedToken(io, options, client, command, token);
     let listed = await find();
-    // Applications may hold the token already, so it must not work before its quota does.
+    // Set the quota first: applications may already hold the token, and could exceed the quota once the token is valid.
     if (scope !== undefined && hasQuotaOptions(options)) await changeQuota(client, scope, options);
     const info =
       listed ??
       (await client.execute<'create-token'>(command).catch(async (error: unknown) => {
-        // Several hosts may run this command at once.
+        // Another host may have just created the same token, so look it up again.
         if (isRequestError(error) && error.code === 'VALIDATION') listed = await find();
         if (listed === undefined) throw error;
         return listed;
@@ -181,7 +181,7 @@ function listTokens(io: Io, options: ClusterOptions): Promise<void> {
 function revokeToken(io: Io, name: string, options: ClusterOptions): Promise<void> {
   return withClient(io, options, async (client, output) => {
     const { revoked } = await client.execute<'revoke-token'>({ type: 'revoke-token', name });
-    // A mistyped name must not look like a revocation.
+    // Fail for an unknown name, so that a typo is not mistaken for a successful revocation.
     if (!revoked) throw usageError(`there is no token named ${name}`, 'see holdfast token list');
     if (output.json) output.document({ name, revoked });
     else output.line(`revoked ${name}`);

@@ -7,13 +7,19 @@ import { isRequestError, isRetryable, type MemberInfo, problemOf, RequestError }
 import { type DrainPorts, type Survey, type SurveyedNode, survey } from './survey.ts';
 
 const RETRY_MS = 500;
-/** How long to wait for competing drains to back off. A drained node disconnects its Redis clients after 5 s. */
+/**
+ * How long to wait for concurrent drains to back off. It is under the 5 s after which a drained node drops its Redis
+ * clients.
+ */
 const TIE_MS = 3_000;
 
 export interface DrainRequest {
   readonly member: MemberInfo;
   readonly forMs: number;
-  /** If true, retries every temporary obstacle and counts only voters that respond directly. If false, retries only lag. */
+  /**
+   * If true (`--wait`), the drain retries after any temporary failure, and counts only voters that respond directly. If
+   * false, it retries only while voters are lagging.
+   */
   readonly waits: boolean;
   readonly timeoutMs: number;
   readonly report: (message: string) => void;
@@ -29,7 +35,10 @@ export interface Drained {
 export class SafeDrain {
   readonly #ports: DrainPorts;
   readonly #request: DrainRequest;
-  /** Whether this drain marked the node. An earlier drain's mark stays: its operator may be about to stop the node. */
+  /**
+   * Whether this run marked the node as drained, and so may undo that. An operator may be relying on an earlier run's
+   * mark.
+   */
   #ownsMark = false;
 
   constructor(ports: DrainPorts, request: DrainRequest) {
@@ -62,7 +71,8 @@ export class SafeDrain {
     const { member, waits, report } = this.#request;
     let seen = this.#requireQuorum(await this.#survey());
     if (waits) {
-      // Marking a node moves its clients, so simultaneous drains are staggered by priority to avoid needless marks.
+      // Stagger concurrent drains by peer ID, because even a drain that then backs off drives clients away from its
+      // node.
       await sleep(RETRY_MS * seen.otherVoters.filter(this.#hasPriority).length);
       seen = this.#requireQuorum(await this.#survey());
     }
@@ -91,7 +101,10 @@ export class SafeDrain {
     return seen;
   }
 
-  /** A node that does not respond may still be stopped by hand, so only a drain that waits insists on the mark. */
+  /**
+   * Marks the node as drained. Without `waits`, most failures only warn, since an unresponsive node may still be
+   * stopped.
+   */
   async #mark({ target }: Survey): Promise<boolean> {
     const { member, forMs, waits, report } = this.#request;
     this.#ownsMark ||= target?.condition !== 'drained';

@@ -6,7 +6,7 @@ import { overviewOf } from '../verdict.ts';
 /** A voter that needs longer to apply what was committed before the survey is lagging. */
 const CATCH_UP_MS = 1_000;
 const CATCH_UP_POLL_MS = 100;
-/** Nodes gossip their state every two seconds. */
+/** How long to wait for gossip about a node that cannot be queried directly. Nodes gossip every two seconds. */
 const GOSSIP_MS = 2_500;
 
 /** `unconfirmed`: the node cannot be asked from here, but gossip says that it is ready. */
@@ -37,7 +37,8 @@ export async function survey(ports: DrainPorts, targetPeerId: string): Promise<S
   const voters = status.nodes.filter(({ role }) => role === 'leader' || role === 'follower');
   const gossipedAtMs = ports.monotonicMs() + GOSSIP_MS;
   const examine = async (node: NodeStatus): Promise<SurveyedNode> => {
-    // A target that only seems to be down must still be marked.
+    // Query the node being drained even if it is reported as down: if it is running, it must still be marked as
+    // drained.
     if (node.state === 'down' && node.peerId !== targetPeerId) return { ...node, condition: 'down' };
     const condition =
       (await queryDirectly(ports, node, status)) ?? (await queryByGossip(ports, node, status, gossipedAtMs));
@@ -51,7 +52,7 @@ export async function survey(ports: DrainPorts, targetPeerId: string): Promise<S
   return { leader: status.leader, target, otherVoters, voterCount: voters.length };
 }
 
-/** Undefined if the node itself does not respond. */
+/** Asks a node for its own condition. Returns undefined if it does not respond. */
 async function queryDirectly(
   ports: DrainPorts,
   node: NodeStatus,
@@ -96,12 +97,12 @@ async function queryByGossip(
 function progressOf({ peerId }: NodeStatus, before: ClusterStatus, now: ClusterStatus): Condition {
   const node = now.nodes.find((other) => other.peerId === peerId);
   if (node?.state !== 'up') return 'down';
-  // The node that reported the commit index may itself be behind.
+  // Use the highest index known, because the node that reported the commit index may itself be behind.
   const committed = Math.max(before.commitIndex, ...before.nodes.map(({ appliedIndex }) => appliedIndex ?? 0));
   return now.leader !== null && (node.appliedIndex ?? 0) >= committed ? 'ready' : 'lagging';
 }
 
-/** The finding is the only form in which every supported release reports a drain. */
+/** Looks for the `node-drained` health finding, the only sign of a drain that every supported release reports. */
 function isDrained({ name }: NodeStatus, { verdict }: Overview): boolean {
   return verdict.findings.some(({ code, text }) => code === 'node-drained' && text.startsWith(`${name} `));
 }

@@ -10,7 +10,7 @@ class ReaderGone extends Error {}
 
 /** Ends early if nobody reads stdout any more. @returns how many collections changed while they were read */
 export async function writeJsonLines(io: Io, reader: SessionReader, wallOffsetMs: () => number): Promise<number> {
-  // In a script, stderr is kept for the error document.
+  // Show progress only on a terminal, because scripts expect nothing but JSON on stderr.
   const progress = new ProgressLine(io, io.stderr.isTTY && !io.stdout.isTTY);
   const write = async (text: string): Promise<void> => {
     io.stdout.write(escapeUnicodeControls(text));
@@ -64,7 +64,7 @@ function headOf(
   };
 }
 
-/** @returns whether the members belong to the listed revision */
+/** Streams a large collection as one JSON line. Returns false if the collection has changed since it was listed. */
 async function writeCollection(
   reader: SessionReader,
   { id, metadata }: ListItem,

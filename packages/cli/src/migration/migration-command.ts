@@ -22,7 +22,7 @@ export const URL_HELP =
   'redis://HOST:PORT, redis://:PASSWORD@HOST:PORT/DATABASE, rediss://…, valkey[s]://… or unix:///PATH (or - for HOLDFAST_REDIS_URL)';
 export const FOLLOW_HELP = 'keep copying changes; Ctrl-C copies the remaining ones and exits';
 
-/** Keys listed per reason. */
+/** The most key names that the report prints for each reason why keys were skipped or altered. */
 const NAMES_MAX = 5;
 
 export function withTlsOptions(command: Command): Command {
@@ -55,7 +55,7 @@ export class Migration {
     this.#progress = new ProgressLine(io, flags.json !== true);
   }
 
-  /** From now on, a signal aborts the migration's own signal instead of ending the process. */
+  /** From now on, an OS signal stops the migration gracefully through `#stop`, instead of ending the process. */
   handleSignals(): void {
     this.#io.onStop((reason) => {
       this.#stopped = reason;

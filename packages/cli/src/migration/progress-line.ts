@@ -41,7 +41,7 @@ export class ProgressLine {
 
   #counted({ phase, done, total }: MigrationProgress, nowMs: number): string {
     const perSecond = Math.round((done * 1_000) / Math.max(1, nowMs - this.#startedAtMs));
-    // Keys may be added during the copy.
+    // `done` can exceed `total`, because keys may be added during the copy.
     const of = total === undefined ? '' : ` of ${Math.max(total, done)}`;
     return `${phase}: ${done}${of} keys, ${perSecond} per second`;
   }

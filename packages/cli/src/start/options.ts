@@ -231,7 +231,8 @@ function addOptions(command: Command): Command {
       .option(
         '--backup-dir <dir>',
         'directory for scheduled backups; requires --backup-every',
-        // Earlier releases accepted a URL here. Such a node must start after an upgrade, so only its backups fail.
+        // Do not reject a URL here: earlier releases accepted one, and the node must still start. Only its backups
+        // fail.
         uncheckedPathOption('--backup-dir'),
       )
       .option(
@@ -268,7 +269,10 @@ function addOptions(command: Command): Command {
 const dataPath = (value: string) => (value === '' ? value : pathOption('--data')(value));
 const interval = durationOption('--cleanup-interval', 0);
 
-/** A timeout below the default would be shorter than scripts may run. After 4 s, a silent peer is disconnected anyway. */
+/**
+ * Accepts 500 ms to 4 s. A Lua script could outlast a shorter timeout, and after 4 s a silent peer is disconnected
+ * anyway.
+ */
 function electionTimeout(value: string): number {
   const timeoutMs = durationOption('--election-timeout', 1)(value);
   if (timeoutMs >= timeouts.electionMs && timeoutMs <= timeouts.electionMsMax) return timeoutMs;

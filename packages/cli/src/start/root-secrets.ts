@@ -23,7 +23,7 @@ export class RootSecrets {
   current: Secrets;
   readonly #path: string;
   readonly #log: Logger;
-  /** The previous reading, or why it failed. */
+  /** The secrets that the previous poll read, or its error message. */
   #seen: Secrets | string;
   #reported: Secrets | string;
 
@@ -36,12 +36,12 @@ export class RootSecrets {
   }
 
   async follow(signal: AbortSignal, onReload: (reload: SecretsReload) => void): Promise<void> {
-    // A pipe can be read only once.
+    // Poll only a regular file, because a pipe can be read only once.
     if ((await stat(this.#path).catch(() => undefined))?.isFile() === false) return;
     while (await setTimeout(POLL_MS, true, { signal, ref: false }).catch(() => false)) await this.poll(onReload);
   }
 
-  /** Acts only on two equal readings: one may have caught a file that was being written. */
+  /** Reports a change only after two polls read the same contents, because one poll may catch a half-written file. */
   async poll(onReload: (reload: SecretsReload) => void): Promise<void> {
     const read = await readRootSecrets(this.#path, () => {}).catch(problemOf);
     const isStable = isDeepStrictEqual(read, this.#seen);

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 
 const POLL_MS = 5_000;
-/** These variables matter only while the data directory is empty. */
+/** Changes to these variables are not reported, because they matter only while the data directory is empty. */
 const forFirstStart = ['HOLDFAST_JOIN', 'HOLDFAST_EXPECT'];
 
 export interface SettingsFile {

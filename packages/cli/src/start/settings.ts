@@ -31,7 +31,7 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
       holdUpgrade: options.holdUpgrade,
       slowNodePolicy: options.slowNodePolicy,
       name: options.name,
-      // systemd expands %H when it loads a unit, which may be long before DHCP names the host.
+      // Replace `localhost` with the current host name: systemd may have expanded %H before DHCP named the host.
       defaultHost: /^localhost(\.|$)/.test(options.defaultHost ?? '') ? hostname() : options.defaultHost,
       backend: options.backend,
       compression: options.compression,
