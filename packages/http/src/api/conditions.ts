@@ -12,7 +12,7 @@ interface Guard {
   readonly ifAbsent?: boolean;
 }
 
-/** Tags that are not revisions are left out: they match nothing. */
+/** The revisions that a header's ETags name. Other ETags are left out, because they match nothing. */
 type Tags = '*' | readonly number[];
 type AnyCall = Call<Parameters, unknown>;
 
@@ -25,7 +25,7 @@ export function etagOf(revision: number): string {
 }
 
 /**
- * Runs an operation under the preconditions in its headers. One that a write cannot check is refused, not ignored.
+ * Runs an operation under its headers' preconditions. A write that cannot check a precondition is refused.
  * @throws {RequestError} VALIDATION; CONFLICT, with status 412 if a precondition fails
  */
 export async function runConditionally({ method, query = {}, run }: Operation, call: AnyCall): Promise<HttpResponse> {
@@ -46,12 +46,15 @@ function conditionalRead(response: HttpResponse, id: string, headers: IncomingHt
   if (!matches(parseTags(headers['if-match'], 'If-Match') ?? '*', currentRevision)) {
     throw new Refusal(412, { code: 'CONFLICT', id, currentRevision });
   }
-  // Not parsed strictly: a malformed validator only costs a full response.
+  // `If-None-Match` is not validated here, because a malformed value only causes a full response instead of a 304.
   const cached = headers['if-none-match'];
   return cached === '*' || cached?.includes(etag) ? { status: 304, headers: { etag }, body: '' } : response;
 }
 
-/** Guards the write with one revision that satisfies the headers, and retries while the current one does too. */
+/**
+ * Writes by compare-and-set on one revision. After a conflict, retries if the current revision also satisfies the
+ * headers.
+ */
 async function conditionalWrite(
   run: Operation['run'],
   call: AnyCall,
@@ -77,7 +80,7 @@ async function conditionalWrite(
       if (!isRequestError(error) || error.failure.code !== 'CONFLICT') throw error;
       guard = guardFor(error.failure.currentRevision);
       if (guard === neverHolds) throw new Refusal(412, error.failure);
-      // The cluster remembers this result under the request id.
+      // Do not retry with a request ID: the cluster would return the same cached conflict.
       if (requestId !== undefined) throw error;
     }
   }

@@ -37,7 +37,8 @@ export function routeOf(operation: Operation, backend: HttpBackend): Route {
       const { id, ...others } = given;
       if (!backend.hasStarted()) throw new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
       const { requester } = request;
-      // Authorize here, before the body is read. A deletion whose filter matches nothing would never be checked.
+      // Authorize before the body is read. Without this check, a deletion whose filter matches nothing would skip
+      // authorization.
       if (method !== 'GET') requester.require('write', operation.name);
       const call = {
         requester,

@@ -33,7 +33,7 @@ export function clusterRoutes(backend: HttpBackend): readonly Route[] {
         requester.require('monitor', 'overview', 'all');
         return {
           status: 200,
-          // Proxies must pass each document on at once.
+          // `x-accel-buffering` stops reverse proxies from buffering the events.
           headers: { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' },
           body: feed.follow(signal),
         };

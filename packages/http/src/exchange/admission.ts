@@ -95,7 +95,7 @@ function tokenIn(authorization = ''): Uint8Array | undefined {
   return login.subarray(login.indexOf(':') + 1);
 }
 
-/** The standard headers, and those of common proxies, meshes and CDNs, such as X-Real-IP and CF-Connecting-IP. */
+/** Matches the names of headers that proxies, meshes and CDNs add, such as Forwarded, X-Real-IP and CF-Connecting-IP. */
 const forwardingHeader = /forwarded|^via$|^x-(envoy|original)-|(real|client|connecting|originating|remote)-?(ip|addr)/;
 
 /** Detects a request relayed by a local proxy, whose real caller may be remote. */

@@ -18,7 +18,7 @@ export class Bodies {
   readonly #onChunk: (sizeBytes: number) => void;
   #heldBytes = 0;
   readonly #held = new Map<IncomingMessage, number>();
-  /** How to fail each unfinished upload, in the order of their latest chunks. */
+  /** A callback that fails each unfinished upload, starting with the upload that has been silent longest. */
   readonly #uploads = new Set<(error: Error) => void>();
 
   constructor(heldBytesMax = HELD_BYTES_MAX, onChunk: (sizeBytes: number) => void = () => {}) {
@@ -62,7 +62,7 @@ export class Bodies {
     return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);
   }
 
-  /** Call when the request has been carried out, whether or not its caller is still there. */
+  /** Stops counting a body against the limit. Call it once the request is handled, even if the client has disconnected. */
   release(request: IncomingMessage): void {
     this.#heldBytes -= this.#held.get(request) ?? 0;
     this.#held.delete(request);

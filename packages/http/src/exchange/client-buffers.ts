@@ -5,9 +5,9 @@ import type { BufferHolder, MemoryBudget } from '@holdfast/frontend';
 import { limits } from '@holdfast/protocol';
 import { whenEnded } from './ending.ts';
 
-/** A stalled event stream keeps a page of events, both encoded and decoded. */
+/** The memory charged to an event stream whose reader has stalled: one page of events, both encoded and decoded. */
 const STALLED_STREAM_BYTES = 2 * limits.eventPageBytesMax;
-/** A stream keeps its last chunk until the next one: as stored, as decoded and as text. */
+/** A streamed response holds its latest chunk in memory three times: as stored, as decoded and as text. */
 const COPIES_PER_CHUNK = 3;
 
 const bySocket = new WeakMap<Socket, ClientBuffers>();

@@ -38,7 +38,8 @@ class HttpSender extends Sender {
   }
 
   override isLate(nowMs: number): boolean {
-    // A request of several steps, such as a bulk deletion, continues while its steps complete.
+    // Pass `isReset` as false, so that a multi-write request, such as a bulk deletion, continues while it makes
+    // progress.
     if (!this.#socket.readable) this.onClose(nowMs, false);
     return super.isLate(nowMs);
   }
@@ -74,7 +75,7 @@ async function dispatch(
   const grant = 'route' in found && found.route.access === 'anyone' ? undefined : await admit(request, accessPolicy);
   const principal = grant?.principal;
   if (grant?.verifier !== undefined) {
-    // Event streams and slow uploads must not outlast a revocation.
+    // Close the connection if its token is revoked, or event streams and slow uploads would continue.
     const unwatch = accessPolicy.authenticator.watch(grant, () => request.socket.destroy());
     whenEnded(response, unwatch);
   }
@@ -144,7 +145,7 @@ async function send(request: IncomingMessage, response: ServerResponse, result: 
     'cache-control': String(headers['cache-control'] ?? 'no-store'),
   });
   if (request.method === 'HEAD') response.end();
-  // A socket that cannot send a string at once keeps both the string and its bytes.
+  // Convert a large string first, or a socket that cannot send it at once would hold both the string and its bytes.
   else if (typeof body === 'string' && sizeBytes > 65_536) response.end(Buffer.from(body));
   else if (isWhole) response.end(body);
   else {

@@ -2,7 +2,7 @@ import { belongsInSlowLog, firstIdOf, type MeteredRequest, Requester } from '@ho
 import { isErrorCode } from '@holdfast/monitoring';
 import { type FailureCode, isWrite, operationCodes, type Request } from '@holdfast/protocol';
 
-/** The requester of one HTTP exchange. It counts the exchange as one request, named after its first operation. */
+/** Submits the operations of one HTTP request, and records them in the statistics as one request, named after the first. */
 export class MeteredRequester extends Requester {
   #first: Request | undefined;
   #startedAtMs = 0;
@@ -31,7 +31,7 @@ export class MeteredRequester extends Requester {
     });
   }
 
-  /** The time starts here, so that a slow upload is not blamed on the cluster. */
+  /** Timing starts at the first operation, so that a slow upload does not count as the cluster's latency. */
   protected override submit(...args: Parameters<Requester['submit']>): Promise<unknown> {
     if (this.#first === undefined && belongsInSlowLog(operationCodes[args[0].type])) {
       [this.#first] = args;

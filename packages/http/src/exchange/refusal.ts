@@ -10,7 +10,7 @@ export class Refusal extends RequestError {
   }
 }
 
-/** @returns VALIDATION with another status than 400 */
+/** Creates a VALIDATION error with an HTTP status other than the default 400. */
 export function refused(status: number, problem: string, hint: string): Refusal {
   return new Refusal(status, { code: 'VALIDATION', problem, hint });
 }

@@ -1,4 +1,4 @@
-/** Inputs of the health rules that alerts need too. */
+/** Exports the values that the built-in health checks use, so that Prometheus alerts can use them too. */
 import { reloadProblems } from '@holdfast/monitoring';
 import { slowCauses } from '@holdfast/protocol';
 import { counter, gauge, type Metric, nodeGauge, sample } from './metric.ts';

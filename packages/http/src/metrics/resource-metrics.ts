@@ -52,7 +52,7 @@ export const resourceMetrics: readonly Metric[] = [
   ),
 ];
 
-/** Absent on a node without a budget. */
+/** Defines a gauge that has no samples on a node without a memory budget. */
 function budget(name: string, help: string, read: (memory: MemoryMeter) => Reading): Metric {
   return nodeGauge(name, help, ({ meters }) => (Number.isFinite(meters.memory.limitBytes) ? read(meters.memory) : []));
 }

@@ -32,7 +32,7 @@ export function ref(name: string): Schema {
   return { $ref: `#/components/schemas/${name}` };
 }
 
-/** Members whose names end in `?` may be missing. */
+/** Builds an object schema. Properties whose names end in `?` are optional. */
 export function object(members: Readonly<Record<string, Schema>>): Schema {
   const names = Object.keys(members);
   const properties = Object.entries(members).map(([name, schema]) => {

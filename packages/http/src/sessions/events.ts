@@ -81,7 +81,7 @@ const stream: Form = {
 };
 const lines: Form = {
   event: (event, wallOffsetMs) => `${JSON.stringify(eventDocument(event, wallOffsetMs))}\n`,
-  // JSON allows leading whitespace, whereas an empty line would break readers that parse every line.
+  // The heartbeat is a space, which JSON ignores. An empty line would break readers that parse every line.
   heartbeat: () => ' ',
   failure: (error) => `${JSON.stringify(errorDocument(error))}\n`,
 };
@@ -106,7 +106,7 @@ export async function* eventStream(
         next = watch.next();
       }
     }
-    // Completes the line that heartbeats may have begun.
+    // End NDJSON with an error document, so that heartbeat spaces do not form an unparsable last line.
     if (isLines) yield form.failure(new RequestError({ code: 'NOT_READY', problem: 'this node is stopping' }));
   } catch (error) {
     yield form.failure(error);

@@ -22,7 +22,7 @@ const PATH = '/v1/sessions/{id}';
 const session = { 'application/json': 'Session', [BYTES_TYPE]: 'Bytes' } as const;
 const changed = { 'application/json': 'Changed' } as const;
 
-/** An operation's body fields: those it has in a transaction, except the ID and condition, which the URL or headers give. */
+/** An operation's body fields: the same as in a transaction, except `id` and `ifRevision`, which the URL or headers give. */
 function shapeOf(type: string): Shape {
   return Object.fromEntries(
     Object.entries(txnShapes[type] ?? {}).filter(([name]) => !/^(id|ifRevision\?)$/.test(name)),

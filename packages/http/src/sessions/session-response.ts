@@ -30,7 +30,7 @@ function withRevision(response: HttpResponse, { revision }: SessionMetadata): Ht
   return { ...response, headers: { ...response.headers, etag: etagOf(revision) } };
 }
 
-/** The API's times are those of the members' wall clocks, which are this far ahead of log time. */
+/** The offset that converts stored timestamps, which follow the Raft log's clock, to the wall clock times of the API. */
 export function wallOffsetOf({ service }: Requester): number {
   return service.state.wallOffsetMs();
 }

@@ -6,7 +6,7 @@ export interface ErrorDocument {
 /** A failed request, with the node's error code, message and hint. */
 export class ApiError extends Error {
   readonly code: string;
-  /** May be empty. */
+  /** The suggested next step; may be empty. */
   readonly hint: string;
 
   constructor({ code, message, hint }: NonNullable<ErrorDocument['error']>) {

@@ -22,7 +22,7 @@ export class ClusterFeed {
     return this.ageMs > (document.hidden ? 3 * HIDDEN_EVERY_MS : SILENT_MS_MAX);
   }
 
-  /** The wall clock of the node: the viewer's may be wrong. */
+  /** The current time by the node's clock, because the browser's clock may be wrong. */
   get nowMs(): number {
     return this.overview === undefined ? Date.now() : this.overview.atMs + this.ageMs;
   }

@@ -10,7 +10,7 @@ import { panel } from '../parts/panel.ts';
 import { clientTraffic, tokenTraffic } from '../parts/traffic.ts';
 import type { Page } from './page.ts';
 
-/** The nodes and the latest events come first, so that they share a laptop's screen with the verdict. */
+/** The nodes and the latest events come first, so that they fit on a laptop's screen with the health banner. */
 export const overviewPage: Page = {
   title: 'Overview',
   draw: ({ overview, nowMs }) => {

@@ -38,7 +38,7 @@ export function sessionPage(id: string): Page {
     });
   const reveal = () =>
     attempt(async () => {
-      // This fails for a session that is not a collection. Any other problem recurs when the data is read.
+      // Ignore errors: the session may not be a collection, and `readData` below reports any other problem.
       const first = await readMembers(id, 0).catch(() => undefined);
       data =
         first !== undefined && needsTable(first)
@@ -76,7 +76,7 @@ export function sessionPage(id: string): Page {
   };
 }
 
-/** A small hash or set may be the object or array of a native client, which reads better as JSON. */
+/** A hash or set that fits on one page is shown as JSON instead, because it may be an application's object or array. */
 function needsTable({ type, nextOffset }: MemberPage): boolean {
   return (type !== 'hash' && type !== 'set') || nextOffset !== null;
 }

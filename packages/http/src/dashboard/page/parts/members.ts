@@ -6,7 +6,7 @@ import { table } from './table.ts';
 const CHARACTERS_MAX = 1_000;
 const typeNames = { hash: 'Hash', set: 'Set', list: 'List', zset: 'Sorted set', stream: 'Stream' } as const;
 
-/** @param offsets the start of each page up to this one; they are recorded because large members shorten a page */
+/** Shows one page of a collection. @param offsets the start of each page so far, for Previous, since page lengths vary */
 export function members(
   { type, count, items, nextOffset }: MemberPage,
   offsets: readonly number[],
@@ -38,7 +38,7 @@ export function members(
   );
 }
 
-/** JSON distinguishes text from bytes. Invisible characters are escaped, so that they cannot hide or reorder text. */
+/** Shows a value as JSON, to tell text from bytes. Invisible characters are escaped, so they cannot hide or reorder text. */
 function cellOf(value: unknown): { readonly shown: string; readonly below: string | undefined } {
   const text = JSON.stringify(value);
   return {

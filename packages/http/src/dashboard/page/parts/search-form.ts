@@ -38,7 +38,7 @@ export function searchForm(
       }),
     ),
   );
-  // Other filters get a new form element, which discards any typed text.
+  // Key the form by its filters, so that a change of filters recreates it and discards any typed text.
   const key = conditions.toString();
   return vnode(
     'form',

@@ -66,7 +66,7 @@ export function verdict(feed: ClusterFeed, isWhole: boolean): Child {
         'ul',
         {},
         ...findings.map(({ text, command: helps }, at) => {
-          // Show a shared command only once, beside its last finding, which is the one that names the node.
+          // If several findings suggest the same command, show it only beside the last, which names the affected node.
           const isLast = findings.map((finding) => finding.command).lastIndexOf(helps) === at;
           return vnode(
             'li',
@@ -89,7 +89,7 @@ function addressed(text: string, overview: Overview | undefined): string {
   return text.replaceAll(/ && holdfast |$/g, (next) => ` ${nodeOption(up)}${next}`);
 }
 
-/** Quoted where a shell would interpret an address, as it does the brackets of IPv6. */
+/** Builds the `--node` option, quoted if an address has shell metacharacters, such as the brackets of IPv6. */
 function nodeOption(addresses: readonly string[]): string {
   const list = addresses.join(',');
   return `--node ${/^[\w.:,-]+$/.test(list) ? list : `'${list.replaceAll("'", "'\\''")}'`}`;
