@@ -23,7 +23,7 @@ export class RedisClock {
     return elapsed.nowMs() + this.#offsetMs;
   }
 
-  /** Corrects the estimate only as far as the reply contradicts it, so a delayed reply does no harm. */
+  /** Reads TIME, and clamps the offset to the range that the round trip allows, so a delayed reply adds no error. */
   async synchronize(): Promise<void> {
     const sentMs = elapsed.nowMs();
     const reply = await this.#connection.tryCall(['TIME']);

@@ -16,7 +16,7 @@ export interface ImportContext {
   readonly applicationWrites: ApplicationWrites;
   readonly outcomes: Record<Outcome, number>;
   readonly skipped: KeyNotes;
-  /** Deletions that were not applied. Unlike skipped keys, a full sync cannot find them again. */
+  /** Keys gone from Redis that an application still uses in Holdfast. Never reset: a full sync cannot find them again. */
   readonly undeleted: KeyNotes;
   /** Reports each distinct message once. */
   readonly warn: (message: string) => void;

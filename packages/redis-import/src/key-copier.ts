@@ -45,7 +45,7 @@ export class KeyCopier {
     return this.#copy(database, batches(keys, PAGE_SIZE), false, false);
   }
 
-  /** Change tracking reports neither deliveries and acknowledgments, nor changes to groups or to a stream's last ID. */
+  /** Copies all streams again, because CLIENT TRACKING misses deliveries, acknowledgments, group changes and XSETID. */
   async copyStreamsAgain(database: number): Promise<void> {
     const keys = [...this.#streams].flatMap((id) => (databaseOf(id) === database && keyOf(database, id)) || []);
     if (keys.length > 0) await this.copyChanged(database, keys);
@@ -88,7 +88,7 @@ export class KeyCopier {
     }
   }
 
-  /** A skipped key is written like a missing one, so that no stale copy remains. */
+  /** Writes one key to the cluster. The session of a missing or skipped key is deleted, so that no stale copy remains. */
   async #write(database: number, found: SourceKey, isFirstCopy: boolean): Promise<void> {
     const { applicationWrites, outcomes, skipped } = this.#context;
     const { key, skipReason } = found;
@@ -122,7 +122,7 @@ export class KeyCopier {
     );
   }
 
-  /** Until the cluster upgrade is complete, a hash or set can be stored only as one value. */
+  /** Falls back to storing a hash or set as a single value, the only form that a partly upgraded cluster accepts. */
   async #writeInAnyForm(id: string, found: SourceKey, isFirstCopy: boolean): Promise<WriteResult> {
     try {
       return await this.#writer.write(id, found, isFirstCopy);

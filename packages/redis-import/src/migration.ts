@@ -34,14 +34,14 @@ export function startOf(phase: MigrationProgress['phase'], total?: number) {
 
 /** Keys per request. */
 export const PAGE_SIZE = 1_000;
-/** Beyond this backlog of changed keys, a full sync replaces the list. */
+/** If more changed keys than this wait to be copied, they are forgotten, and a full sync runs instead. */
 export const PENDING_MAX = 1_000_000;
-/** A source that needs one full sync after another must not keep the migration from finishing. */
+/** Limits consecutive full syncs, so that the migration can finish even if it keeps missing changes. */
 export const PASSES_MAX = 3;
 
 const POLL_MS = 100;
 const RETRY_MS = 500;
-/** Retries are unlimited while following. */
+/** Limits retries once the migration is finishing. While it follows changes, retries are unlimited. */
 const FINAL_RETRIES_MAX = 5;
 
 /** @param hasStarted failures before the start are probably configuration errors, and are not retried */

@@ -1,4 +1,4 @@
-/** Decides which source a server is, and which imported sessions belong to it. */
+/** Matches a Redis server to the named sources of earlier imports, and decides which sessions came from it. */
 import { invalid } from '@holdfast/protocol';
 import type { ServerState } from './redis/server.ts';
 import { keyWithin } from './scope.ts';
@@ -57,7 +57,8 @@ export class Ownership {
   /** The name of the source that a session came from. */
   ownerOf(id: string, { sourceId }: Marker): string {
     if (sourceId !== undefined) return this.#names.get(sourceId) ?? 'unknown';
-    // A legacy import replaced all imported keys in its scope, so the newest one is the owner.
+    // Imports before version 0.2 tagged no source, but replaced all imported keys in their scope, so the newest owns
+    // the key.
     const checkpoint = this.#legacy.find(({ scope }) => keyWithin(scope, id) !== undefined);
     return checkpoint === undefined ? 'legacy' : sourceNameOf(checkpoint);
   }
@@ -70,7 +71,7 @@ export class Ownership {
     return this.#owned.has(owner);
   }
 
-  /** Takes over the sessions of a legacy import. */
+  /** Treats the sessions of an import from before version 0.2 as this source's own. */
   adopt(owner: string): void {
     this.#owned.add(owner);
   }

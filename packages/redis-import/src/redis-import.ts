@@ -68,7 +68,7 @@ function syncWithRetries(context: ImportContext): Promise<SyncResult> {
 /** The check has its own connection, because some services disconnect a client that sends CONFIG. */
 async function warnOfFindings({ options, warn }: ImportContext): Promise<void> {
   try {
-    // The import sees all keys, and knows better whether there are none.
+    // Omit `no-keys`, which comes from a sample: the import scans all keys, and warns by itself if there are none.
     for (const { code, text, advice } of (await checkSource(options)).findings)
       if (code !== 'no-keys') warn(`${text} ${advice}`);
   } catch (error) {

@@ -21,7 +21,7 @@ interface Group {
   readonly missing: Buffer[];
 }
 
-/** Fewer deletions than this on a verified source are taken for ordinary logouts. */
+/** If the server is provably the one imported before, fewer deletions than this are never refused as a mass deletion. */
 const MASS_DELETION_MIN = 10;
 
 export class SyncPlanner {
@@ -72,7 +72,7 @@ export class SyncPlanner {
     for (const { id, metadata } of items) {
       const [key, marker] = [keyWithin(this.#context.scope, id), markerOf(metadata)];
       if (key === undefined || marker === undefined) continue;
-      // Such a copy is about to expire by itself.
+      // The key has expired in Redis, so its session is about to expire too, and need not be deleted.
       if (marker.expiresAt !== null && marker.expiresAt <= this.#clock.nowMs) continue;
       const [owner, database] = [this.#ownership.ownerOf(id, marker), databaseOf(id)];
       const name = `${database}:${owner}`;

@@ -97,7 +97,7 @@ export class Synchronizer {
     this.#server = server;
     for (let remaining = tracker.size; remaining > 0 && !tracker.needsFullSync; remaining -= PAGE_SIZE) {
       const keys = tracker.take(Math.min(remaining, PAGE_SIZE));
-      // After `take`, so that every database in which these keys changed is known.
+      // Refresh after `take`, so that the list includes every database in which these keys changed.
       await this.#refreshDatabases();
       for (const database of this.#databases) await this.#copier.copyChanged(database, keys);
     }
@@ -123,7 +123,7 @@ export class Synchronizer {
     return counts;
   }
 
-  /** Writes at once if more than the position has changed, otherwise at intervals. */
+  /** Saves the import's state: periodically if only the event position has advanced, otherwise at once. */
   async #checkpoint(isOpen: boolean): Promise<void> {
     const { client, scope, applicationWrites } = this.#context;
     const { position, change } = applicationWrites;

@@ -12,7 +12,7 @@ import { KeySample } from './key-sample.ts';
 
 export interface SourceCheck {
   readonly address: string;
-  /** The statistics cover at most this time. */
+  /** The server's uptime, which is the longest period that its statistics can cover. */
   readonly uptimeMs: number | null;
   readonly sampledKeys: number;
   /** Estimates of the selected keys, and of each node's memory and disk for them. Null if the keys were not seen. */
@@ -112,7 +112,7 @@ async function examine(connection: RedisConnection, scope: Scope, isEncrypted: b
   return { address: connection.address, uptimeMs, sampledKeys: sample.measuredKeys, size, findings };
 }
 
-/** Follows the manual's page on sizing. @param serverBytes the size of all data, as Redis reports it */
+/** Estimates a node's memory and disk by the manual's sizing formulas. @param serverBytes Redis's total data size */
 function sizeOf(sample: KeySample, serverBytes: number | undefined, scope: Scope): SourceCheck['size'] {
   let { keys, sizeBytes: dataBytes } = sample;
   // Prefer the server's total: a sample either misses rare huge keys or overweights them.

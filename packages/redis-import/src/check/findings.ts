@@ -31,8 +31,8 @@ export interface Observations {
 }
 
 /**
- * Commands of operators, replicas and library probes. Exporters, browsers and the import use the last line to inspect
- * keys.
+ * Commands that are never reported as unsupported: those of operators, replicas and library probes, and, on the last
+ * line, those with which monitoring tools, key browsers and the import inspect keys.
  */
 const harmless = new Set(
   `acl asking bgrewriteaof bgsave commandlog debug dump failover hotkeys lastsave latency lolwut migrate module monitor
@@ -40,7 +40,7 @@ const harmless = new Set(
   ft._list ft.config ft.info hpttl httl`.split(/\s+/),
 );
 const missingSubcommands = ['client|reply', 'function|load'];
-/** Low, because a script takes many times as long in Holdfast as in Redis. */
+/** A script that takes this long in Redis causes a warning, because it takes many times as long in Holdfast. */
 const SLOW_SCRIPT_MS = 20;
 
 export function finding(level: SourceFinding['level'], code: string, text: string, advice: string): SourceFinding {
@@ -108,7 +108,7 @@ function* eviction({ info, policy }: Observations): Generator<SourceFinding> {
 
 function* messages({ info, calls, hasSentinels, keyEvents }: Observations): Generator<SourceFinding> {
   const subscribed = ['pubsub_channels', 'pubsub_patterns'].reduce((sum, name) => sum + Number(info.get(name) ?? 0), 0);
-  // Sentinels publish on one channel of their own.
+  // Sentinels use one channel themselves, which must not count as an application's pub/sub.
   if (hasSentinels ? subscribed > 1 : subscribed > 0 || calls.get('publish') || calls.get('spublish')) {
     const text =
       'Pub/sub is in use. It works, but if a node fails, subscribers can miss messages without a disconnect.';

@@ -10,9 +10,12 @@ const KEYS_MAX = 20_000;
 const DURATION_MS_MAX = 2_000;
 /** Members sampled per collection. Few, because Redis runs hundreds of pipelined commands before serving another client. */
 const MEASURED_MEMBERS = 16;
-/** Assumed if MEMORY USAGE is denied. */
+/** The assumed size of a collection member if MEMORY USAGE is denied. */
 const MEMBER_BYTES = 64;
-/** A fifth of the keys that one script may write, because a BullMQ job can have several keys, and time is limited too. */
+/**
+ * A BullMQ queue with more finished jobs causes a warning, because one script may have to delete them all. This is a
+ * fifth of a script's key limit: a job can have several keys, and time is limited too.
+ */
 export const FINISHED_JOBS_MAX = 5_000;
 
 export class KeySample {
@@ -37,7 +40,7 @@ export class KeySample {
   async add(database: number, totalKeys: number, databases: number): Promise<void> {
     const deadlineMs = performance.now() + DURATION_MS_MAX / databases;
     let [scanned, measured, sizeBytes, scale] = [0, 0, 0, 1];
-    // With MATCH, the share of the keys that have the prefix would be unknown.
+    // Filter here instead of with MATCH, because the extrapolation needs the share of keys that have the prefix.
     for await (const page of scanKeys(this.#connection, Buffer.alloc(0))) {
       const keys = page.filter((key) => key.subarray(0, this.#prefix.length).equals(this.#prefix));
       sizeBytes += await this.#measure(database, keys);
@@ -66,7 +69,10 @@ export class KeySample {
     return sizeBytes;
   }
 
-  /** A sample easily misses the sets of a BullMQ queue, but not the hashes of its many jobs, named PREFIX:QUEUE:ID. */
+  /**
+   * Finds BullMQ queues with too many finished jobs. A sample easily misses a queue's two sets, so their names are
+   * derived from the many job hashes, named PREFIX:QUEUE:ID.
+   */
   async #findFinishedJobs(database: number, sized: readonly SizedKey[]): Promise<void> {
     const prefixes = sized.flatMap(({ key, type }) => (type === 'hash' && /^.*:/.exec(String(key))?.[0]) || []);
     const sets = [...new Set(prefixes)].flatMap((prefix) => [`${prefix}completed`, `${prefix}failed`]);

@@ -7,7 +7,7 @@ import { PENDING_MAX } from '../migration.ts';
 /** `touch`: only the expiry has moved. */
 export type Change = 'write' | 'touch';
 
-/** The history is short, so it is read in the background even while a long copy runs. */
+/** The cluster keeps few events, so they are polled in the background, even while a long copy runs. */
 const POLL_MS = 25;
 
 export class ChangeCollector {
@@ -52,7 +52,7 @@ export class ChangeCollector {
     return this.#inTurn(async () => {
       if (this.needsFullSync) return;
       const end = await currentPosition(this.#client);
-      // A quorum recovery may have discarded writes without an event.
+      // A revision jump this large means a quorum recovery, which may have discarded writes without an event.
       if (end.revision - this.#position.revision > RECOVERY_REVISION_GAP / 2) return this.#loseTrack();
       for (const filter of this.#filters) await this.#read(filter, end);
       this.#position = end;
@@ -77,7 +77,7 @@ export class ChangeCollector {
   async #read(filter: EventFilter, end: EventCursor): Promise<void> {
     for (let from = this.#position; isBefore(from, end); ) {
       const query = { type: 'watch', from, filter, waitMs: 0 } as const;
-      // A restore also empties the history.
+      // COMPACTED means that the events are gone, because they are too old or a restore has emptied the history.
       const page = await ignoring('COMPACTED', this.#client.execute<'watch'>(query, requestOptions));
       if (page === undefined || this.#pending.size > PENDING_MAX) return this.#loseTrack();
       for (const event of page.events) {

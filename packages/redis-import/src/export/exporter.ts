@@ -31,7 +31,7 @@ export class Exporter {
     this.#context = context;
     this.#connection = connection;
     this.#copier = new SessionCopier(context, connection, () => this.#step());
-    // Only a scope within one database can belong to a scoped token, which needs these filters.
+    // A scoped token may watch only its own prefixes. An export of all databases needs an unscoped token anyway.
     const filters = scope.database === undefined ? [{}] : reader.filters();
     this.#feed = new ChangeCollector(client, filters, (id) => reader.includes(id));
   }
@@ -128,7 +128,7 @@ export class Exporter {
     for (const blindSpot of guard.blindSpots) warn(`${blindSpot}, so the export cannot check that`);
     if (!guard.hasForeignWrites) return;
     const problem = `another client has written to Redis at ${this.#connection.address} during the export`;
-    // The statistics do not name keys, so the write may be outside a scope.
+    // A partial export only warns: the statistics name no keys, so the write may be outside the exported keys.
     if (options.replace === true || !isEverything(scope))
       return warn(`${problem}: if the application has switched, stop the export`);
     throw invalid(

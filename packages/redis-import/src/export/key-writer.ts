@@ -19,7 +19,7 @@ export type Entry = Expiring & { readonly commands: readonly RedisCommand[] };
 type Send = (commands: readonly RedisCommand[]) => Promise<readonly RedisReply[]>;
 
 const addCommands = { string: 'SET', hash: 'HSET', set: 'SADD', list: 'RPUSH', zset: 'ZADD' } as const;
-/** Even, so that pairs stay together. */
+/** Arguments per command. The number is even, so that field-value and score-member pairs stay together. */
 const ARGUMENTS_MAX = 2_000;
 /** Each page renews this TTL, so the staging key expires only if the export stops. */
 const STAGING_TTL_MS = 120_000;
@@ -101,7 +101,10 @@ export class KeyWriter {
     return Math.round(this.#clock.nowMs - (this.#cluster.clusterNowMs() ?? Date.now()));
   }
 
-  /** Redis answers a value that is too large by closing the connection. @param stagedKey names a staging key in errors */
+  /**
+   * Runs a transaction. If Redis disconnects, as it does for an oversized value, the error names the likely key.
+   * @param stagedKey the real key, which errors name instead of its staging key
+   */
   async #transaction(commands: readonly RedisCommand[], stagedKey?: Buffer): Promise<readonly RedisReply[]> {
     try {
       return await this.#connection.transaction(commands);

@@ -6,7 +6,7 @@ import type { ExportContext } from './context.ts';
 
 /** The sample size per database. SCAN returns keys in hash order, so the first keys are a fair sample. */
 const SAMPLED_KEYS_MIN = 1_000;
-/** Fewer deletions are suspicious only if no key stays. */
+/** Deleting fewer keys than this counts as a mass deletion only if they are all of the examined keys. */
 const MASS_DELETION_MIN = 10;
 
 /** Describes the loss if the export would delete most selected keys of a database, as one from the wrong cluster would. */

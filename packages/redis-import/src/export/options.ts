@@ -8,7 +8,7 @@ export interface ExportOptions extends MigrationOptions {
   readonly replace?: boolean | undefined;
   /** Lets `replace` overwrite and delete streams too. */
   readonly replaceStreams?: boolean | undefined;
-  /** Skips the check, and the warning, for a `replace` that deletes most keys. */
+  /** Skips the check that warns if `replace` would delete most of the target's keys. */
   readonly allowMassDelete?: boolean | undefined;
   /** Called before the first write, with any mass deletion warning. Rejecting cancels the export. */
   readonly confirm?: ((massDeletion: string | undefined) => Promise<void>) | undefined;
@@ -22,7 +22,7 @@ export interface ExportReport {
   readonly deleted: number;
   /** Sessions that Redis cannot represent. */
   readonly skipped: readonly NotedKeys[];
-  /** Sessions that were copied with a loss. */
+  /** Sessions whose copy in Redis lacks something, such as tags or native value types. */
   readonly altered: readonly NotedKeys[];
   readonly upToDateAtMs: number;
   /** Why the application should not switch to the target. Empty if the cutover is safe. */

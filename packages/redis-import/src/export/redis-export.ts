@@ -60,7 +60,7 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
       }
       return await new Exporter(context, connection).run();
     } finally {
-      // A failure is harmless: without the receipt, the next export merely requires --replace.
+      // The receipt lets the next export run without --replace, so failing to leave it is harmless.
       if (hasStarted) await guard.leaveReceipt(connection, streams.ownsAll).catch(() => {});
       connection.close();
     }

@@ -63,7 +63,7 @@ export function valueOfPage(kind: RedisValue['type'], items: MemberPage['items']
   return { type: kind, args, isConverted };
 }
 
-/** Whether the session has metadata that a Redis key lacks. The tags of an import are not the application's. */
+/** Whether the session has a user, lifetime or tags, which Redis cannot store. Tags that an import added do not count. */
 export function hasLabels({ user, tags, lifetimeMs }: SessionMetadata): boolean {
   return user !== null || lifetimeMs !== null || tags.some((tag) => !importTag.test(tag));
 }

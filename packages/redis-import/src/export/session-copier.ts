@@ -19,7 +19,7 @@ type Read = Located & { readonly content: Content };
 /** A larger session is read on its own. */
 const BATCH_BYTES_MAX = 1_048_576;
 const copiedTypes = new Set(['string', 'hash', 'set', 'list', 'zset', 'stream', 'none']);
-/** Checkpoints, locks and staging sessions. */
+/** Matches the IDs of an import's checkpoints, locks and staging sessions, which are not reported as skipped. */
 const importRecord = new RegExp(`^${DATABASE_SIGN}import(-lock|-staging)?:`);
 const CONVERSION = 'native values converted to strings or sets';
 const SPARED_STREAMS = 'streams in Redis are left unchanged; --replace --replace-streams overwrites or deletes them';
@@ -60,7 +60,7 @@ export class SessionCopier {
       const key = this.#locate(id, metadata[i]);
       if (key !== undefined) (change === 'touch' ? touched : written).push(key);
     }
-    // A copy may have expired before the touch reached it.
+    // If setting the expiry fails, as when the Redis key has already expired, copy the whole session.
     written.push(...(await this.#setExpiry(touched)));
     for (const batch of batches(written, BATCH_BYTES_MAX, ({ metadata }) => metadata?.sizeBytes ?? 0))
       await this.#write(await Promise.all(batch.map((key) => this.#read(key))));
@@ -119,7 +119,7 @@ export class SessionCopier {
     return failed;
   }
 
-  /** A skipped session is written like a missing one, so that no stale copy remains. */
+  /** Writes the sessions to Redis. The key of a missing or skipped session is deleted, so that no stale copy remains. */
   async #write(reads: readonly Read[]): Promise<void> {
     const { outcomes, notes, guard, streams } = this.#context;
     for await (const all of this.#byDatabase(reads)) {
@@ -148,7 +148,7 @@ export class SessionCopier {
     }
   }
 
-  /** Omits writes that would delete one of the target's own streams, or replace it with a possibly outdated copy. */
+  /** Omits writes that would delete a Redis stream that no export wrote, or replace it with a possibly outdated copy. */
   async #skipProtected(reads: readonly Read[]): Promise<Read[]> {
     const { streams, notes, warn } = this.#context;
     const candidates = reads.filter(({ content }) => content.kind === 'absent' || isStream(content));
@@ -178,7 +178,7 @@ export class SessionCopier {
       return isWhole;
     });
     if (isExact) return;
-    // The concurrent change has an event, so the key will be copied again.
+    // The collection changed during the copy. That change's event makes the export copy the key again.
     if ((await reader.metadata(id)) === undefined) await this.#writer.delete([key]);
     else notes.inexact.set(database, key, 'changed while it was copied');
   }

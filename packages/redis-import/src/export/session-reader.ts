@@ -68,8 +68,8 @@ export class SessionReader {
   }
 
   /**
-   * Reads one session, because that tells the client the cluster's time. Until then it believes every node that it
-   * connects to, and one that is still starting reports the time of its last log entry.
+   * Reads one session, because the response gives the client the cluster's time. Until then, the client takes the time
+   * from whichever node it connects to, and a starting node reports the outdated time of its last log entry.
    */
   async learnClusterTime(): Promise<void> {
     for (const filter of this.filters()) {

@@ -8,7 +8,7 @@ export class StreamCommands {
   readonly #losses = new Set<string>();
   readonly #version: number;
   readonly #groups = new Map<number, Buffer>();
-  /** Held until XSETID writes it, which must follow the entries and precede the groups. */
+  /** The stream's last ID and counters, kept for XSETID, which must follow the entries and precede the groups. */
   #head: StreamRow<'head'> | undefined;
   #lastName: Uint8Array = new Uint8Array(0);
   #lastId = 0n;
@@ -52,7 +52,7 @@ export class StreamCommands {
     const group = 'group' in row ? this.#groups.get(row.group) : undefined;
     if (row.type === 'head') {
       this.#head = row;
-      // Only MKSTREAM creates a stream without using up an ID.
+      // Create the empty stream through a temporary group, because XADD would use up an entry ID.
       yield ['XGROUP', 'CREATE', key, 'export', 0, 'MKSTREAM'];
       yield ['XGROUP', 'DESTROY', key, 'export'];
     } else if (row.type === 'entry') {

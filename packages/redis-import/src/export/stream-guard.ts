@@ -25,7 +25,7 @@ export class StreamGuard {
     return this.#mayReplace || (this.#foundNone && !this.#guard.hasForeignWrites && this.#guard.blindSpots.size === 0);
   }
 
-  /** Runs before the first write. */
+  /** Checks whether the target has streams that this export did not write. Call before the first write. */
   async inspect(connection: RedisConnection, scope: Scope): Promise<void> {
     this.#foundNone = true;
     if (this.#mayReplace || (await this.#guard.hasReceipt(connection, 'streams'))) return;

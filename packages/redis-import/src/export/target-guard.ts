@@ -20,7 +20,7 @@ const flushCommands = new Set(['flushall', 'flushdb', 'swapdb']);
 const restarted = { writes: 0, flushes: 0, evictions: 0 };
 const UNSEEN_WRITES = 'INFO commandstats of Redis does not show whether another client has written';
 const UNSEEN_EVICTIONS = 'INFO stats of Redis does not show whether keys were evicted';
-/** The fallback if COMMAND is unavailable. Any other command counts as a write, which errs toward stopping. */
+/** The commands that count as reads if COMMAND is unavailable. Counting all others as writes at worst stops the export. */
 const harmlessCommands = new Set(
   `acl auth client cluster command config echo hello info latency memory module ping quit role select slowlog time
   bgrewriteaof bgsave lastsave psync replconf save sync wait discard exec multi unwatch watch eval evalsha script
@@ -61,7 +61,7 @@ export class TargetGuard {
     const now = await this.#read(connection);
     const last = this.#last === undefined ? now : this.#last.runId === now.runId ? this.#last : restarted;
     this.hasForeignWrites ||= now.writes > last.writes + (last === restarted ? 0 : this.#sent);
-    // The statistics were reset, or miss even the writes of the export.
+    // The statistics are unreliable if they were reset, or do not count even the export's own writes.
     const isUncounted = now.writes < last.writes || (now.writes === 0 && this.#sent > 0);
     if (isUncounted && last !== restarted) this.blindSpots.add(UNSEEN_WRITES);
     [this.#last, this.#sent] = [now, 0];
@@ -84,7 +84,7 @@ export class TargetGuard {
     if (ownsStreams) await connection.tryCall(['SCRIPT', 'LOAD', this.#receipt('streams')]);
   }
 
-  /** Whether, as of the last check, nothing has been written since the same export left its receipt. */
+  /** Whether Redis has had no write between an earlier run's `leaveReceipt` and the last `check`. */
   async hasReceipt(connection: RedisConnection, subject: 'export' | 'streams' = 'export'): Promise<boolean> {
     const reply = await connection.tryCall(['SCRIPT', 'EXISTS', sha1(this.#receipt(subject))]);
     return this.blindSpots.size === 0 && Array.isArray(reply) && reply[0] === 1;
@@ -119,7 +119,7 @@ async function readWriteCommands(connection: RedisConnection): Promise<(command:
   );
   // From Redis 7 on, only XGROUP's subcommands are flagged as writes.
   if (writes.size > 0) writes.add('xgroup');
-  // The fallback knows neither subcommands nor modules.
+  // `harmlessCommands` lists no subcommands or module commands, so names with `|` or `.` do not count as writes.
   return (command) => (writes.size > 0 ? writes.has(command) : !harmlessCommands.has(command) && !/\W/.test(command));
 }
 

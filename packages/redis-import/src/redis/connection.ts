@@ -70,7 +70,7 @@ export class RedisConnection {
       if (!(reply instanceof ReplyError) || reply.message.startsWith('NOPERM')) return connection;
       if (!/AUTH|WRONGPASS|invalid password/.test(reply.message)) throw new RedisUnavailable(address, reply.message);
       throw invalid(
-        // An "unknown command" error echoes the arguments.
+        // Cut off the arguments that an "unknown command" error echoes, because they include the password.
         `authentication to Redis at ${address} failed: ${reply.message.replace(/, with args.*/, '')}`,
         'check the credentials in the URL: redis://USER:PASSWORD@HOST:PORT',
       );

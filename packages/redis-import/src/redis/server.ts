@@ -16,7 +16,7 @@ export interface ServerState {
   readonly swaps: number | undefined;
 }
 
-/** Bounds the probing of a proxy that accepts any database number. */
+/** Limits the search for databases with SELECT, because some Redis proxies accept any database number. */
 const PROBED_DATABASES_MAX = 1_024;
 
 /** @throws {RequestError | RedisUnavailable} if the server does not hold a complete and current data set */
@@ -74,7 +74,7 @@ export function callsOf(info: ReadonlyMap<string, string>): Map<string, number> 
   );
 }
 
-/** Key counts of the non-empty databases. If INFO lists none, they are probed: only `selected`, if it is given. */
+/** Key counts of the non-empty databases. If INFO lists none, runs DBSIZE on `selected`, or else on every database. */
 export async function countKeys(
   connection: RedisConnection,
   selected: number | undefined,
@@ -92,7 +92,7 @@ export async function countKeys(
       if (count > 0) counts.set(database, count);
     }
   };
-  // If the probe only confirms an empty INFO, a denied command is not an error.
+  // If INFO worked and listed no keys, probing only double-checks that, so a denied SELECT or DBSIZE is ignored.
   await (info === undefined ? probe() : ignoring('VALIDATION', probe()));
   return counts;
 }

@@ -79,7 +79,8 @@ export class KeyReader implements SourceClock {
       if (attempt === ATTEMPTS_MAX)
         throw new RedisUnavailable(this.#connection.address, `${remaining[0]} keeps changing type`);
       const sized = await measureKeys(this.#connection, remaining);
-      // A string that keeps growing would always exceed its measured length.
+      // On a retry, read up to the size limit, because a string that keeps growing would always exceed its measured
+      // length.
       if (attempt > 0) for (const entry of sized) entry.bytes = Math.max(entry.bytes, limits.valueBytesMax);
       const unread = sized.filter((entry) => !isReadable(entry));
       if (unread.length > 0) yield unread.map(withoutValue);
@@ -171,7 +172,7 @@ function readCommand(entry: SizedKey, cursor = '0'): RedisCommand {
   const { key, type, bytes } = entry;
   // The range is inclusive: one extra byte reveals that the string has grown.
   if (type === 'string') return ['GETRANGE', key, 0, bytes];
-  // A stream's own commands are sent separately, because a source that denies them must not fail the whole batch.
+  // Send only TYPE for a stream, and read it separately, so that denied stream commands cannot fail the whole batch.
   if (type === 'stream') return ['TYPE', key];
   if (!needsScan(entry)) {
     if (type === 'list') return ['LRANGE', key, 0, -1];

@@ -47,7 +47,7 @@ export async function measureKeys(
   const counts = await connection.pipeline(collections.map(({ key, type }) => [countCommands[type], key]));
   for (const [i, entry] of collections.entries()) {
     const count = counts[i];
-    // A stream that may not be read is skipped later.
+    // A denied XLEN is not fatal: `KeyReader` skips streams that it may not read.
     if (count instanceof ReplyError && entry.type !== 'stream' && !count.message.startsWith('WRONGTYPE'))
       throw commandError(connection.address, countCommands[entry.type], count);
     entry.elements = Number(count) || 0;

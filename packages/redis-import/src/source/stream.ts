@@ -92,7 +92,7 @@ export class SourceStream {
     this.content = hash.digest();
   }
 
-  /** Entries and groups that are newer than the description are left to the next copy. Redis 6 lacks the counters. */
+  /** Yields the rows as of the XINFO reply; a later copy gets newer entries and groups. Redis 6 lacks some counters. */
   async *#rows(): AsyncGenerator<StreamRow> {
     const info = this.#info;
     const groups = (info.get('groups') as Items).map(infoOf);
@@ -132,7 +132,7 @@ export class SourceStream {
       for (const [text, owner, idleMs, count] of page) {
         const [id, consumer] = [idOf(text), owner as Buffer];
         let number = numbers.get(consumer.toString('latin1'));
-        // The consumer is newer than the description.
+        // The consumer was created after the XINFO reply, so add a row for it.
         if (number === undefined) {
           number = this.#nextNumber++;
           numbers.set(consumer.toString('latin1'), number);
@@ -145,7 +145,7 @@ export class SourceStream {
     }
   }
 
-  /** Reads about `count` items that begin with an ID. It ends early if the key or group is gone. */
+  /** Pages through about `count` items of XRANGE or XPENDING. Ends early if the key or group is gone. */
   async *#pages(count: number, commandFrom: (id: string) => RedisCommand): AsyncGenerator<Items> {
     for (let from = 0n, left = count; left > 0 && from <= STREAM_ID_MAX; ) {
       const command = commandFrom(formatStreamId(from));

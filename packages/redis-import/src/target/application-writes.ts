@@ -25,7 +25,7 @@ const USED_ON_BOTH_SIDES =
 
 interface Replay {
   readonly end: EventCursor;
-  /** The events that compaction has removed. Touches are retained separately, and usually go first. */
+  /** The kinds of events that compaction has removed. Touch events are retained separately, and usually dropped first. */
   readonly lost: 'nothing' | 'touches' | 'changes';
 }
 
@@ -34,7 +34,10 @@ export class ApplicationWrites {
   readonly #scope: Scope;
   readonly #warn: (message: string) => void;
   readonly #written = new Set<string>();
-  /** The keys, by ID, that Redis still had after an application wrote them. Their copies may have lost the import's tag. */
+  /**
+   * Keys, by ID, that Redis still had after an application wrote them in Holdfast. A full sync needs this list, because
+   * their sessions may have lost the import's tag.
+   */
   readonly onBothSides = new Map<string, Buffer>();
   position: EventCursor;
   /** Describes the first application write during this run. */
@@ -80,7 +83,7 @@ export class ApplicationWrites {
       if (isSuperseded || !overlap(scope, this.#scope)) continue;
       const change = checkpoint.change ?? (await this.#findChange(checkpoint));
       if (change !== undefined) {
-        // Keep refusing after the event has left the history.
+        // Save the finding, so that later imports are refused even after the event has been compacted.
         if (covers(this.#scope, scope)) await writeCheckpoint(this.#client, { ...checkpoint, change });
         throw alreadyInUse(change);
       }
@@ -92,7 +95,7 @@ export class ApplicationWrites {
     const { scope, source, position, isOpen } = checkpoint;
     let change: string | undefined;
     const { lost } = await this.#replay(position, (event) => {
-      // The updates and deletions of an interrupted legacy import look like an application's.
+      // If an import before version 0.2 was interrupted, its own updates and deletions look like an application's.
       const isAmbiguous = source === undefined && isOpen && event.type !== 'touch' && hasImportedExpiry(event.metadata);
       if (!isAmbiguous && keyWithin(scope, event.id) !== undefined) change ??= describe(event);
     });
@@ -101,7 +104,7 @@ export class ApplicationWrites {
     return change;
   }
 
-  /** The fallback after the history was compacted. It cannot detect deletions. */
+  /** Scans the sessions for an application's write, for when the events were compacted. It cannot detect deletions. */
   async #findModifiedSession({ scope, position }: Checkpoint): Promise<string | undefined> {
     for await (const items of listSessions(this.#client, {}, true)) {
       for (const { id, data, metadata } of items) {

@@ -68,7 +68,7 @@ export async function writeCheckpoint(client: ClusterClient, checkpoint: Checkpo
   await client.execute<'store'>(storeCommand(id, encodeValue(stored), { tags: [TAG] }), requestOptions);
 }
 
-/** Each legacy checkpoint counts as a source of its own. */
+/** A checkpoint from before version 0.2 names no source, so it gets a name derived from its scope. */
 export function sourceNameOf({ source, scope }: Checkpoint): string {
   return source?.name ?? `legacy-${hashOf(scope).slice(0, 6)}`;
 }

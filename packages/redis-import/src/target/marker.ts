@@ -47,8 +47,8 @@ export function markerOf({ tags }: SessionMetadata): Marker | undefined {
 }
 
 /**
- * Whether the session has a marker and the expiry that the import gave it. An import recreates a session
- * instead of updating it, so the TTL counts from `createdAt` until an application touches it, however long the write took.
+ * Whether the session has an import's tag, and still the expiry that the import set. Imports always recreate a session,
+ * so `expiresAt - createdAt` equals the tagged TTL until an application changes the expiry.
  */
 export function hasImportedExpiry(metadata: SessionMetadata): boolean {
   const { createdAt, expiresAt, ttlMs } = metadata;
@@ -57,11 +57,14 @@ export function hasImportedExpiry(metadata: SessionMetadata): boolean {
   if (expiresAt === null || marker.expiresAt === null) return expiresAt === marker.expiresAt;
   const countsFromCreation = expiresAt - createdAt === ttlMs;
   if (marker.sourceId !== undefined) return countsFromCreation && ttlMs === marker.ttlMs;
-  // Legacy imports updated in place, which leaves only an approximate comparison.
+  // Imports before version 0.2 updated sessions in place, so their expiry can only be compared approximately.
   return countsFromCreation || Math.abs(marker.expiresAt - expiresAt) <= LEGACY_TOLERANCE_MS;
 }
 
-/** A collection can be too large to read back. The cluster tags it with the revision and expiry that it was given. */
+/**
+ * Whether an imported collection is unchanged. It may be too large to read back, so this checks the tag in which the
+ * cluster recorded its revision and expiry at the upload.
+ */
 export function isUnmodifiedCollection(metadata: SessionMetadata): boolean {
   return metadata.tags.includes(loadedTag(metadata)) && markerOf(metadata) !== undefined;
 }

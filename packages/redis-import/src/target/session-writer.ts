@@ -44,7 +44,7 @@ export class SessionWriter {
     const result = isCreated ? 'created' : await this.#reconcile(id, key, true);
     if (key.expiresAt !== null && this.#clock.nowMs - startedMs > EXPIRY_LAG_MS_MAX)
       await this.#reconcile(id, key, false);
-    // Read the session once: a quota may evict unread sessions with a TTL, but these belong to real users.
+    // Read the session once to mark it as used: a quota may evict expiring sessions that were never read.
     if (key.expiresAt !== null && (result === 'created' || result === 'updated')) await this.#read(id);
     return result;
   }
@@ -88,7 +88,7 @@ export class SessionWriter {
     }
     if (this.#isLiveCollection(key)) return (await this.#upload(id, revision, key)) ? 'updated' : undefined;
     const store = this.#storeCommand(id, key);
-    // The session is recreated, not updated: see `hasImportedExpiry`.
+    // Delete and recreate the session, because `hasImportedExpiry` needs the TTL to count from its creation.
     const thenDo: TxnOperation[] = [
       storeCommand(id, encodeValue(null), { ...(ttlMs !== null && { ttlMs }), tags: [DELETION_TAG] }),
       { type: 'delete', ids: [id] },
@@ -106,8 +106,8 @@ export class SessionWriter {
 
   /** False if the session is not at this revision. */
   async #upload(id: string, ifRevision: number | null, { data, expiresAt }: CollectionKey): Promise<boolean> {
-    // Compute the digest first, because that sorts a collection's members. Uploading a large stream recomputes its
-    // digest.
+    // Evaluate `content` before the upload, because computing it sorts the members. It is read again below, because
+    // uploading a large stream recomputes it.
     void data.content;
     return uploadCollection(this.#client, data, () => {
       this.#lock.assertHeld();
