@@ -29,6 +29,6 @@ export interface RedisBackend extends Omit<Backend, 'authenticator'> {
   /** Defers `run` until this event loop turn has read all available input. */
   readonly soon: (run: () => void) => void;
   readonly random: () => number;
-  /** The time on the members' wall clocks. */
+  /** The cluster's wall-clock time, in Unix milliseconds. */
   readonly timeMs: number;
 }

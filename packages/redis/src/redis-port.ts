@@ -129,7 +129,7 @@ export class RedisPort {
     }
     const others = open().some(({ moving }) => moving?.wantsAddress) ? await this.#backend.otherPorts() : [];
     const targets = others.filter(({ isAdvertised }) => isAdvertised).map(({ address }) => address);
-    // Clients ignore a MOVING sequence number that they have seen from any node.
+    // Use the time as the sequence number, because clients ignore a MOVING whose number they have seen from any node.
     const number = Date.now();
     for (const connection of open()) {
       const push = movingPush(connection, targets, number);
@@ -140,8 +140,8 @@ export class RedisPort {
     const restingPolls = new Map<RespConnection, number>();
     await this.#pollUntil(MOVING_SECONDS * 1_000, (elapsedMs) => {
       for (const connection of open()) {
-        // Unblock the client, which moves only once it has all replies. Clients behind a load balancer can simply
-        // reconnect.
+        // A client follows MOVING to a new address only once it has all replies, so end its blocking command with a
+        // null. A client that wants no address is behind a load balancer, and can simply reconnect.
         if (this.#moving.has(connection) && connection.moving?.wantsAddress) connection.waiter?.unblock(nullList);
         const polls = connection.isAtRest && connection.idleMs >= POLL_MS ? (restingPolls.get(connection) ?? 0) + 1 : 0;
         restingPolls.set(connection, polls);

@@ -2,7 +2,7 @@ import { SLOW_ENTRIES_MAX, slowReasons } from '@holdfast/monitoring';
 import type { SlowEntry } from '@holdfast/protocol';
 import { BoundedCache } from './bounded-cache.ts';
 
-/** The full logs of 32 nodes. */
+/** Enough entry IDs for the full slow logs of 32 nodes. */
 const REMEMBERED_MAX = 32 * slowReasons.length * SLOW_ENTRIES_MAX;
 
 /**

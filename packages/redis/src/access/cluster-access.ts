@@ -48,7 +48,10 @@ export interface ClusterAccess {
   watch(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']>;
   /** The listed sessions for which TYPE replies with `type`. */
   ofType(requester: Requester, items: readonly ListItem[], type: string): Promise<readonly ListItem[]>;
-  /** @param newcomers the clients that have just begun to wait, and must learn of every later change */
+  /**
+   * Reads the sizes of the keys that blocking pops wait for.
+   * @param newcomers the clients that have just begun to wait, and must learn of every later change
+   */
   queueSizes(queues: readonly WaitQueue[], newcomers: readonly Requester[]): Promise<Map<WaitQueue, number>>;
   /** A log index that includes the caller's writes. */
   writtenIndex(requester: Requester): Promise<number>;
@@ -64,7 +67,7 @@ export interface ClusterAccess {
   publish(requester: Requester, publication: Publication): number | Promise<number>;
   /** Publishes a message from a script or transaction, without waiting. */
   deliver(requester: Requester, publication: Publication): void;
-  /** Resolves when the nodes that respond count the caller's current subscriptions. */
+  /** Resolves when all responsive nodes have the caller's current subscriptions in their subscriber counts. */
   announceSubscriptions(requester: Requester): Promise<unknown>;
   /** Resolves when a connection that has changed its token gets the changes and messages of the new one. */
   onTokenChange(session: Caller): Promise<void>;

@@ -6,9 +6,9 @@ import { isOwnFault } from '../execution/problems.ts';
 import { failed } from '../execution/run-dispatcher.ts';
 import type { Run } from '../execution/unit.ts';
 
-/** A lone GET is not batched: it gains nothing, and the node might leave its key unread. */
+/** Fewer GETs than this are sent as native reads: a batch of one gains nothing, and the node might return it unread. */
 const batchKeysMin = new Threshold('proxy.getBatchKeysMin', 2, [1, 1]);
-/** After a read of this size, a connection's GETs travel as they do to a node that does not support batches. */
+/** A connection's GETs are not batched if its last read returned at least this many bytes. */
 const unbatchedReadBytes = new Threshold('proxy.unbatchedReadBytes', LARGE_READ_BYTES, [1, 16]);
 /** The least that a GET adds to the size of its batch, which limits a batch to 256 keys. */
 const GET_BYTES_MIN = 1_024;
@@ -30,8 +30,8 @@ interface Batch {
 type Values = Answers['redis-get']['values'];
 
 /**
- * Sends a proxy's GETs as `redis-get`: one request for each pipeline, and one for the single GETs of a turn. The node stops
- * at a key that would hold up the others, such as one with a large value. That key then travels like any other read.
+ * Batches a proxy's GETs into `redis-get` requests: one per pipeline, and one for all single GETs of an event loop
+ * iteration. The node stops at a key that would delay the others, such as a large one, which is then read separately.
  */
 export class GetBatcher {
   readonly #ports: GetBatcherPorts;
@@ -51,11 +51,11 @@ export class GetBatcher {
     batch.runs.push(run);
     batch.ids.push(id);
     batch.expectedBytes += Math.max(GET_BYTES_MIN, run.sizeBytes + (run.requester.history.readBytes ?? 0));
-    // Half of the response is left for values that are larger than expected.
+    // Close the batch at half the response limit, because values may be larger than expected.
     if (2 * batch.expectedBytes >= getBatchBytes.defaultValue) this.#batches.delete(upstream);
   }
 
-  /** @param fallBack executes the run as `redis-read` */
+  /** Reads a pipeline of GETs. @param fallBack sends them as a general `redis-read` request instead */
   readPipeline(run: Run, ids: readonly string[], fallBack: () => void): void {
     const settle = (values: Values): void => (values.length === 0 ? fallBack() : run.done(values.map(outcomeOf)));
     if (this.#upstreamFor(run) === undefined) fallBack();
@@ -72,7 +72,7 @@ export class GetBatcher {
     const batch: Batch = { runs: [], ids: [], expectedBytes: 0 };
     this.#batches.set(upstream, batch);
     this.#ports.soon(() => {
-      // A read that joined a batch in flight could miss an acknowledged write.
+      // Close the batch before sending it: a read that joined it in flight could miss an acknowledged write.
       this.#batches.delete(upstream);
       send(batch);
     });
@@ -102,7 +102,7 @@ function targetOf(runs: readonly Run[], settle: (values: Values) => void): Reply
     reply: (_number, _operation, response) => settle((response as Answers['redis-get']).values),
     fail(_number, failure) {
       const error = new RequestError(failure);
-      // One bad key must not fail the others, and a failover may have taken the request to an older node.
+      // Retry without batching: one bad key must not fail the others, and a failover may have reached an older node.
       if (isOwnFault(error) || failure.code === 'FORBIDDEN') settle([]);
       else for (const { units, done } of runs) done(failed(units, error));
     },

@@ -99,7 +99,7 @@ export class LocalAccess implements ClusterAccess {
   }
 
   async writtenIndex(requester: Requester): Promise<number> {
-    // The local replica may lack the writes that were forwarded to a peer.
+    // Catch up with a linearizable read first: the local replica may lack writes that were forwarded to a peer.
     await readView(requester, () => ({}), { commands: 0 });
     return requester.service.state.committed().index;
   }
@@ -113,7 +113,7 @@ export class LocalAccess implements ClusterAccess {
 
   deliver(_requester: Requester, publication: Publication, id = this.#nextId()): void {
     const added = this.#shared.backlog.add(id, publication);
-    // Duplicates are forwarded too: the first node may have failed before it reached all peers.
+    // Forward a resent message too: the node that first accepted it may have failed before it reached all peers.
     this.#peers.forward(added ?? { ...publication, ...id });
   }
 
@@ -144,7 +144,7 @@ function get(run: Run, ports: ReadPorts, ids: readonly string[], mayForward = tr
   requester.send(gets, gets);
 }
 
-/** @param ids the keys, if the run consists of GETs */
+/** Sends reads to another node. @param ids the keys, if all commands are GETs */
 function forward(run: Run, ports: ReadPorts, ids: readonly string[] | undefined, fallBack?: () => void): void {
   const { requester, done } = run;
   if (ids !== undefined && (ids.length === 1 || mayReadMuch(requester))) forwardGet(requester, ids, done, fallBack);

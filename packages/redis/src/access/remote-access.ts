@@ -20,7 +20,7 @@ import { databaseOf, keyOf } from '../values/ids.ts';
 import type { Caller, ClusterAccess, ReadPorts } from './cluster-access.ts';
 import { GetBatcher, type GetBatcherPorts } from './get-batcher.ts';
 
-/** How long a proxy waits for the sections that describe the cluster. INFO must also work during an outage. */
+/** How long a proxy's INFO waits for the sections that come from a node. INFO must also work during an outage. */
 const NODE_WAIT_MS = 1_000;
 
 /** A proxy's pub/sub streams, one per token. */
@@ -92,7 +92,7 @@ export class RemoteAccess implements ClusterAccess {
   async queueSizes(queues: readonly WaitQueue[], newcomers: readonly Requester[]): Promise<Map<WaitQueue, number>> {
     await Promise.allSettled(newcomers.map((requester) => this.changes.follow(requester)));
     return countByToken(this.#readUnits, queues).catch((error) => {
-      // The waiters of a revoked token have been disconnected by now, and the others must not fail with them.
+      // A token was revoked, and its clients are disconnected by now. Retry, so that the other waiters do not fail.
       if (isRequestError(error) && error.code === 'NOT_AUTHORISED') return countByToken(this.#readUnits, queues);
       throw error;
     });
@@ -134,7 +134,7 @@ export class RemoteAccess implements ClusterAccess {
   }
 
   reportUnsupported(session: Caller, name: string): void {
-    // The node refuses the command too, so the error is expected.
+    // Sending the command makes the node log it as unsupported, so the error is expected.
     callOnNode(session, [name]).catch(() => {});
   }
 
@@ -157,12 +157,12 @@ export class RemoteAccess implements ClusterAccess {
     tracker?.invalidateAll();
   }
 
-  /** Executes the first units of a read-only run, at least one. */
+  /** Executes read-only commands or transactions in order. It may stop early, but executes at least one. */
   readonly #readUnits = async (requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[]> =>
     (await readOnNode(requester, units)) ?? executeOnLeader(this, requester, units);
 }
 
-/** Undefined: only the leader can execute the first unit. */
+/** Executes reads on the connected node. Undefined if only the leader can execute the first of them. */
 async function readOnNode(requester: Requester, units: readonly Unit[]): Promise<readonly Outcome[] | undefined> {
   try {
     const omitsScripts = omitScripts(requester, units);

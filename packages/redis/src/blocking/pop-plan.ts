@@ -6,7 +6,7 @@ import type { Waiter, WaitQueue } from './waiter.ts';
 export interface PopPlan {
   /** Each batch is one request with one token. Batches share no key, so they may execute in any order. */
   readonly batches: readonly (readonly Waiter[])[];
-  /** The waiters that get an element only after the batches have run. */
+  /** The waiters that have an element to pop, but must wait until these batches have run. */
   readonly deferred: readonly Waiter[];
 }
 
@@ -15,7 +15,7 @@ export function planPops(sizes: ReadonlyMap<WaitQueue, number>, newcomers: reado
   const left = new Map(sizes);
   const batches = new Map<string, { readonly waiters: Waiter[]; sizeBytes: number }>();
   const deferred: Waiter[] = [];
-  /** For each queue, the token whose batch may pop from it. Null: no batch may, because a waiter is deferred. */
+  /** For each queue, the token whose batch may pop from it. Null: none, because it would overtake a deferred waiter. */
   const owners = new Map<WaitQueue, string | null>();
   for (const waiter of candidatesOf(sizes, newcomers)) {
     const { count, sizeBytes } = waiter.request;

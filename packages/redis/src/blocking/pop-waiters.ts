@@ -9,7 +9,8 @@ export class PopWaiters extends Waiters {
     try {
       sizes = await this.#readSizes(newcomers, queues);
     } catch (error) {
-      // Fail the waiters: otherwise they would stay blocked while other nodes could serve them.
+      // The sizes are unreadable here. Fail the waiters, or they would stay blocked although another node could serve
+      // them.
       const blocked = queues.flatMap(({ waiters }) => [...waiters].filter(({ isBlocked }) => isBlocked));
       this.fail(newcomers.concat(blocked), error, true);
       this.revisit(queues);
@@ -20,7 +21,7 @@ export class PopWaiters extends Waiters {
     const unserved = newcomers.filter((waiter) => !chosen.has(waiter));
     for (const waiter of unserved) if (waiter.queues.every((queue) => sizes.get(queue) === 0)) this.block(waiter);
     const results = await Promise.all(batches.map((batch) => this.pop(batch)));
-    // The elements that the other newcomers saw have gone to earlier waiters.
+    // If every pop succeeded, earlier waiters have taken all elements, so the remaining new waiters block.
     if (deferred.length === 0 && results.every(Boolean)) for (const waiter of unserved) this.block(waiter);
     // A failed or unsent pop leaves its element without a change event, so check the key again.
     for (const [queue, size] of sizes) if (size > 0) this.revisit([queue]);

@@ -1,4 +1,7 @@
-/** Reads how many elements the keys of waiters have. It writes nothing to the log, unless the node is forwarding. */
+/**
+ * Reads the sizes of the keys that blocked clients wait for. This uses the log only while the local replica is
+ * unavailable.
+ */
 import type { Requester } from '@holdfast/frontend';
 import type { StateView } from '@holdfast/protocol';
 import { Call } from '../commands/call.ts';

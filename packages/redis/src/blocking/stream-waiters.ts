@@ -10,10 +10,10 @@ import { EncodedReply, isError, type Reply, ReplyError, type Status } from '../p
 import type { Waiter, WaitQueue } from './waiter.ts';
 import { isNull, Waiters } from './waiters.ts';
 
-/** The read that tells a waiter what to do next. */
+/** The read-only command that is executed for a blocked client: its XREAD, or `streamProbe`. */
 interface Query {
   readonly call: Call;
-  /** Equal for the readers of the same entries, or the consumers of the same group. */
+  /** A hash that is equal for queries that can share a reply: XREADs of the same entries, or probes of the same group. */
   readonly subject: string;
 }
 
@@ -47,7 +47,7 @@ export class StreamWaiters extends Waiters {
     await Promise.all(batches.map((batch) => this.pop(firstRun(batch))));
   }
 
-  /** Executes the distinct queries of one token. @param probes receives the results for consumers */
+  /** Executes each distinct query of one token's waiters once. @param probes collects the replies for XREADGROUP waiters */
   async #query(waiters: readonly Waiter[], probes: Map<Waiter, string>): Promise<void> {
     // A newly arrived XREADGROUP shares no query, because it must learn whether its consumer exists.
     const shared = groupBy(waiters, (waiter) =>
@@ -81,8 +81,8 @@ export class StreamWaiters extends Waiters {
     const { call } = waiter.request;
     // As in Redis, an XREAD goes on waiting if its key gets another type.
     if (waiter.isBlocked && call.isRead && waiter.queues.length === 1 && lineOf(error).startsWith('WRONGTYPE')) return;
-    // Via the leader, a read can fail like a write, even because another waiter's client has gone. Such a read is
-    // retried.
+    // A read that went through the leader can fail like a write: with an unknown outcome, or because another client in
+    // its batch gave up. Retry it in both cases.
     const mayRepeat = error instanceof OutcomeUnknown || (error instanceof LateWrite && !call.requester.isLate());
     if (error instanceof Overloaded) this.fail([waiter], error, true);
     else if (!mayRepeat) waiter.finish(error);

@@ -22,7 +22,10 @@ export interface PopRequest extends BlockingPop {
   readonly onDone: (reply: Reply | undefined) => void;
 }
 
-/** A blocking command that has no reply yet. Nothing ends it while its pop is in flight, or the element would be lost. */
+/**
+ * A blocking command without a reply yet. Timeouts and cancellations wait for a pop in flight, or its element would be
+ * lost.
+ */
 export class Waiter {
   readonly request: PopRequest;
   /** The arrival sequence number. */

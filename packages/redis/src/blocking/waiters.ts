@@ -79,7 +79,10 @@ export abstract class Waiters implements ChangeListener {
     this.#isServing = false;
   }
 
-  /** Ends or blocks waiters. A newcomer that is neither ended nor blocked is part of a later round too. */
+  /**
+   * Reads the queues' keys, and replies to or blocks their waiters. A new waiter left undecided is passed in again
+   * later.
+   */
   protected abstract runRound(newcomers: readonly Waiter[], queues: readonly WaitQueue[]): Promise<void>;
 
   /** Makes these queues part of a later round, even if their keys do not change. */
@@ -87,7 +90,10 @@ export abstract class Waiters implements ChangeListener {
     for (const queue of queues) this.#queues.markChanged(queue);
   }
 
-  /** Limits changed keys and newcomers separately, so that neither starves. A newcomer's keys are read together. */
+  /**
+   * Selects the next round's changed keys and new waiters, with a limit for each so that neither starves. All keys of a
+   * new waiter are in the same round.
+   */
   #takeWork(): { newcomers: Waiter[]; queues: WaitQueue[] } {
     const newcomers: Waiter[] = [];
     const queues = new Set<WaitQueue>();

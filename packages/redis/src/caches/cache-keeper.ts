@@ -32,7 +32,7 @@ export class CacheKeeper {
       try {
         if (this.#node.isLeader()) await evictor.run();
       } catch (error) {
-        // The next run retries. Without a quorum, the cache cannot grow either.
+        // Eviction is retried at the next interval. If the cause is a lost quorum, the cache cannot grow meanwhile.
         if (!this.#isStopped) this.#node.report('warn', `cache eviction scan failed: ${problemOf(error)}`);
       }
     }

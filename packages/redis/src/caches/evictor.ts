@@ -11,7 +11,7 @@ import { databaseOf, prefixOf } from '../values/ids.ts';
 
 /** Eviction shrinks a cache to this share of its limit. */
 const TARGET_SHARE = 0.9;
-/** The pause between scans for idle keys is at least this share of the idle timeout, and this multiple of a scan's time. */
+/** The pause between scans for idle keys is the longer of 1% of the idle timeout and 20 times the last scan's duration. */
 const IDLE_INTERVAL_SHARE = 0.01;
 const IDLE_PAUSE_FACTOR = 20;
 /** Deletions are small, because other requests wait while one is applied. */
@@ -45,7 +45,7 @@ export class Evictor {
       await this.#evictIdle(unusedMsMax);
     }
     if (totals.sizeBytes <= sizeBytesMax) return;
-    // Removing expired keys may be enough.
+    // Measure again without the expired keys, which may bring the cache under its limit.
     const sizeBytes = (await state.totals(databaseOf, nowMs())).get(database)?.sizeBytes ?? 0;
     if (sizeBytes > sizeBytesMax) await this.#evictLeastRecentlyUsed();
   }

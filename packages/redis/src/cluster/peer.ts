@@ -1,10 +1,13 @@
 import { type Clock, Threshold, type Timer } from '@holdfast/base';
 
-/** A peer that owes a response for this long is silent. A distant or slow one gets up to twice as long. */
+/**
+ * A peer that has not responded for this long is marked `isSilent`. Its last response time is added, up to as much
+ * again.
+ */
 const silenceMs = new Threshold('redis.peerSilenceMs', 300, [1, 100]);
-/** Silence is counted in timer steps, so that a pause of this process counts as only one step. */
+/** The timeout is split into this many consecutive timers, so that a pause of this process uses up only one of them. */
 const STEPS = 6;
-/** Redis clients must not exhaust the RPC streams that members need for other queries. */
+/** Limits the requests to one peer, so that Redis clients cannot exhaust the RPC streams between nodes. */
 const IN_FLIGHT_MAX = 4;
 
 /** The requests to the `SharedState` of one other node, and whether that node responds. */
@@ -35,7 +38,7 @@ export class Peer {
       this.#watch(0);
       return response;
     } catch (error) {
-      // Drop a silent peer's queued requests. No client waits for them, so they would pile up.
+      // Drop an unresponsive peer's queued requests. No client waits for them, so they would pile up.
       if (this.isSilent) for (const { fail } of this.#queue.splice(0)) fail(error);
       throw error;
     } finally {
@@ -45,7 +48,7 @@ export class Peer {
     }
   }
 
-  /** Waits for `work`, which never rejects, for as long as the peer is not silent. */
+  /** Waits for `work`, which must not reject. Resolves to undefined once the peer counts as unresponsive. */
   unlessSilent<T>(work: Promise<T>): Promise<T | undefined> {
     if (this.isSilent) return Promise.resolve(undefined);
     return new Promise((resolve) => {

@@ -70,7 +70,7 @@ export class Peers {
     });
   }
 
-  /** A silent peer gets the request too, because it may only be busy. */
+  /** Sends to all reachable peers. An unresponsive peer may only be busy, so it gets the request, but is not awaited. */
   async broadcast(request: Request): Promise<void> {
     await Promise.all(this.reachable.map((nodeId) => this.of(nodeId).unlessSilent(this.request(nodeId, request))));
   }

@@ -10,10 +10,10 @@ export interface ScanPosition {
 
 const CACHE_BYTES_MAX = 8 * 1_048_576;
 const OVERHEAD_BYTES = 256;
-/** Cursors stay below 2^53, as some clients keep them in doubles. Those below 2^32 belong to scripts. */
+/** Cursors stay below 2^53, as some clients keep them in doubles. SCAN in a script or transaction uses those below 2^32. */
 const CURSORS_PER_NODE = 2 ** 32;
 
-/** Maps the numbers that clients hold to positions. A node asks its peers about a number that it did not issue. */
+/** Maps numeric SCAN cursors to scan positions. A node asks its peers about a cursor that it did not issue. */
 export class ScanCursors {
   readonly cache = new BoundedCache<number, ScanPosition>(
     CACHE_BYTES_MAX,

@@ -48,7 +48,10 @@ export class SharedState {
     this.cursors = new ScanCursors(this.#peers, random());
   }
 
-  /** Periodically updates peers that have joined, restarted or failed. This also detects a silent peer's recovery. */
+  /**
+   * Periodically sends subscriber counts, to update new or restarted peers and to detect an unresponsive peer's
+   * recovery.
+   */
   start(clock: Clock): void {
     this.#timer = clock.after(REPAIR_INTERVAL_MS, () => this.start(clock));
     this.backlog.trim(clock.monotonicMs());
@@ -61,7 +64,7 @@ export class SharedState {
     this.#timer?.cancel();
   }
 
-  /** Resolves when all responsive peers count this node's current subscriptions. It never rejects. */
+  /** Resolves when all responsive peers have this node's current subscriber counts. It never rejects. */
   announceSubscriptions(): Promise<unknown> {
     this.#announcement ??= Promise.resolve().then(() => {
       this.#announcement = undefined;

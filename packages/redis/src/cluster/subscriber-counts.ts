@@ -52,7 +52,7 @@ export class SubscriberCounts {
     return true;
   }
 
-  /** Counts receivers for PUBLISH. It stops matching patterns at the cost limit, where delivery disconnects subscribers. */
+  /** Counts receivers for PUBLISH. If matching patterns exceeds `MatchBudget`, the remaining patterns are not counted. */
   receivers({ channel, database, isSharded }: Publication): number {
     const matching: CountedAudience[] = [];
     const { spend } = new MatchBudget();

@@ -51,7 +51,8 @@ export class SubscriptionFeed {
 
   async #sendChanges(): Promise<'applied' | 'gap' | 'failed'> {
     if (!this.hasStarted) this.#stream = Math.floor(this.#random() * 2 ** 32);
-    // Shard channels go last, so that an older peer without them has applied the rest before it fails.
+    // `#take` pops from the end, so shard channels are sent last: an older peer rejects them, but has applied the rest
+    // by then.
     const pending = subscriptionKinds.flatMap((kind) => {
       const names = [...(this.hasStarted ? this.#changed[kind] : this.#channels[kind].audiences.keys())];
       this.#changed[kind].clear();

@@ -1,6 +1,6 @@
 /**
- * Database and connection commands as scripts and transactions run them: on the keyspace, atomically with the rest.
- * Outside of those, the database commands work in steps and have no size limit.
+ * The versions of SCAN, FLUSHDB, PUBLISH and the like that run atomically inside a script or transaction. The
+ * standalone database commands work in batches instead, and have no size limit.
  */
 import { crc32 } from 'node:zlib';
 import type { Keyspace } from '../execution/keyspace.ts';
@@ -51,7 +51,7 @@ const lastScans = new WeakMap<Keyspace, Scan>();
 function scan(keyspace: Keyspace, call: Call): Reply {
   const { pattern, type, count } = optionsIn(call.args);
   if (!/^\d{1,20}$/.test(call.word(1))) throw new ReplyError('ERR invalid cursor');
-  // A cursor from a SCAN outside a script or transaction is larger. Starting over may repeat keys, but omits none.
+  // A cursor of 2^32 or more comes from a standalone SCAN, so start over. That may repeat keys, but omits none.
   const cursor = Number(call.word(1)) < 2 ** 32 ? Number(call.word(1)) : 0;
   const name = `${call.database}:${pattern.toString('latin1')}`;
   let last = lastScans.get(keyspace);

@@ -157,7 +157,7 @@ function applyField(value: Buffer, { action, isSigned, width, offset, operand, o
   for (let i = 0; i < width; i += 1) bits = (bits << 1n) | BigInt(bitAt(value, offset + i));
   const before = wrap(width, bits);
   if (action === 'GET') return before;
-  // To set an unsigned field to a negative number overflows upwards.
+  // As in Redis, SET reads a negative operand for an unsigned field as a huge 64-bit number, so SAT gives the maximum.
   const exact = action === 'SET' ? wrap(64, operand) : before + operand;
   let after = wrap(width, exact);
   if (after !== exact && overflow === 'FAIL') return null;

@@ -57,7 +57,7 @@ export interface KeyCommand extends Named {
    * @throws {ReplyError}
    */
   readonly blocking?: (call: Call) => BlockingPop | undefined;
-  /** Runs the command in steps, if it has too many keys for one atomic write. */
+  /** Runs the command as several writes, if it has too many keys for one atomic write. */
   readonly inParts?: (call: Call) => Promise<Reply>;
 }
 
@@ -106,7 +106,7 @@ export class Call {
     return this.command.name === 'get';
   }
 
-  /** Potentially slow commands are followed by pauses, like scripts. See `pacing.ts`. */
+  /** Whether the command may block the event loop for long, so that `pacing.ts` must pause after it. */
   get mayBeSlow(): boolean {
     return this.command.isLinear === true || (this.isRead && this.args.length > QUICK_ARGUMENTS_MAX);
   }

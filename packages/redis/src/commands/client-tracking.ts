@@ -30,10 +30,11 @@ export function tracking(session: ClientSession, args: readonly Buffer[]): Reply
   // Without a prefix, broadcast mode covers all keys.
   const prefixes = mode === 'bcast' && given.prefixes.length === 0 && !own.includes('') ? [''] : given.prefixes;
   const options = { mode, isNoLoop: given.flags.has('noloop'), redirectId: given.redirectId };
-  // The connection may have ended during its transaction.
+  // Do not track a closed connection. Inside MULTI, this command runs after the commit, when the client may be gone.
   if (!sessions.has(session.id)) return ok;
   tracking.enable(session, options, prefixes);
-  // If `follow` fails, the proxy keeps trying, and invalidates every read meanwhile.
+  // A proxy must first subscribe to key changes. If that fails, it retries, and meanwhile invalidates every key that is
+  // read.
   const done = (): Reply => ok;
   return session.port.changes.follow?.(session.requester).then(done, done) ?? ok;
 }

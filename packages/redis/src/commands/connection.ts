@@ -19,7 +19,7 @@ const pong = new Status('PONG');
 function ping(session: ClientSession, args: readonly Buffer[]): Reply {
   if (args.length > 2) throw wrongArity('ping');
   if (isOnlyListening(session)) return ['pong', args[1] ?? ''];
-  // Subscribers use PING as a keepalive, and messages need no quorum.
+  // A subscriber's PING succeeds even in an outage: it is a keepalive, and pub/sub needs no quorum.
   const health = session.subscriptions > 0 ? 'ready' : session.port.backend.health();
   if (health === 'no_quorum') throw new ReplyError(NO_QUORUM);
   if (health === 'not_ready') throw new ReplyError('LOADING this node is not ready');
@@ -136,7 +136,7 @@ function authenticate(session: ClientSession, user: string, password: Uint8Array
   return session.login.authenticate(user, password).finally(() => {
     session.port.channels.principalChanged(session);
     if (readableKeys(session.principal) !== before) session.tracker?.invalidateAll();
-    // During a rotation, two secrets are named root, so an equal name may still be a change.
+    // During a rotation of the root secret, both secrets are named `root`, so that name always counts as a change.
     const name = session.principal?.name;
     const hasChanged = name !== undefined && (name !== nameBefore || name === 'root');
     return hasChanged ? session.port.cluster.onTokenChange(session) : undefined;

@@ -13,7 +13,7 @@ import { failAfter } from './many-keys.ts';
 import { audit, requireDatabase } from './permissions.ts';
 import { scan } from './scan.ts';
 
-/** Other requests wait while one batch of a flush is applied. */
+/** Keys deleted per write during a flush. Batches are small, because other requests wait while one is applied. */
 const FLUSH_BATCH_KEYS = 500;
 
 function keys(database: Database, args: readonly Buffer[]): Promise<Reply> {
@@ -75,7 +75,7 @@ export function flushCommand({ principal }: Requester, database: number | 'all')
   return { type: 'flush', scope: principal.scope ?? (database === 'all' ? null : { prefix: '', db: database }) };
 }
 
-/** Logs the flush before the keys are listed, so that a restore cannot bring keys back in between. */
+/** Logs the flush before its keys are listed, so that a concurrent restore cannot add keys that the listing misses. */
 async function announce(requester: Requester, database: number | 'all'): Promise<void> {
   try {
     await requester.request(flushCommand(requester, database));

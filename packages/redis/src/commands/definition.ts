@@ -12,7 +12,7 @@ export type CommandGroup = 'messages' | 'subscriptions';
 /** A command about the connection or the node. */
 export interface ConnectionCommand extends Named {
   readonly kind: 'connection';
-  /** Every role has `monitor`. A command that names keys or channels checks them with `permissions.ts`. */
+  /** The required right; every role has `monitor`. The command checks its own keys and channels with `permissions.ts`. */
   readonly access: AccessLevel;
   /** Subcommands that need another right. */
   readonly subcommandAccess?: ReadonlyMap<string, AccessLevel>;

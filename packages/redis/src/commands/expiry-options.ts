@@ -20,7 +20,7 @@ export const units = {
 type Now = Pick<StateView, 'nowMs' | 'wallOffsetMs'>;
 
 /**
- * Converts an argument to an expiry time on the log's clock, capped at the longest TTL.
+ * Converts an argument to an expiry in log time (the clock of Raft entry timestamps), capped at the longest TTL.
  * @throws {ReplyError} for a time that does not fit 64 bits, as in Redis
  */
 export function timeIn(call: Call, at: number, unit: TimeUnit, { nowMs, wallOffsetMs }: Now): number {

@@ -4,9 +4,9 @@ import { Abort } from '../execution/interruptions.ts';
 import { ReplyError } from '../protocol/reply.ts';
 
 const SEGMENT_BYTES_MAX = 1_024;
-/** Matching blocks the node. This many steps take about 100 ms. */
+/** Limits the comparison steps of pattern matching, which blocks the node. This many take about 100 ms. */
 export const STEPS_MAX = 20_000_000;
-/** The budget that each searched key adds. An ordinary pattern takes one or two steps per byte. */
+/** Each searched key adds these steps to the `MatchBudget`. An ordinary pattern takes one or two steps per byte. */
 const STEPS_PER_KEY = 1_024;
 const STEPS_PER_BYTE = 32;
 const STAR = 0x2a;
@@ -44,7 +44,7 @@ export function literalStart(pattern: Buffer): Buffer {
   return Buffer.from(start);
 }
 
-/** Bounds the steps of one request. */
+/** Limits the pattern-matching work of one request. */
 export class MatchBudget {
   #left = STEPS_MAX;
 

@@ -36,7 +36,10 @@ function renamenx(keyspace: Keyspace, call: Call): Reply {
   return 1;
 }
 
-/** A scoped token cannot leave its database, so the new ID is in its scope too. */
+/**
+ * The destination ID of MOVE or COPY. It needs no further scope check, because a scoped token cannot name another
+ * database.
+ */
 function destinationOf(call: Call, database: number, key: Buffer): string {
   const id = idOf(database, key);
   if (id === call.key) throw new ReplyError('ERR source and destination objects are the same');

@@ -1,4 +1,4 @@
-/** MSET and DEL run in steps if they have more keys than one atomic write holds. */
+/** MSET and DEL are split into several writes (steps) if they have too many keys for one atomic write. */
 
 import { checkCommand, IdMap, isRequestError, isShed, limits, storeCommand } from '@holdfast/protocol';
 import { isResultDropped } from '../execution/problems.ts';
@@ -28,7 +28,7 @@ export async function setMany(call: Call): Promise<Reply> {
   // For a repeated key, the last value wins.
   const values = new IdMap<Buffer>();
   for (const [i, id] of call.keys.entries()) values.set(id, call.bytes(2 + i * 2));
-  // A value that is too long must not leave the command half done.
+  // Validate large values before the first write, so that an oversized value cannot leave the command half done.
   for (const [id, bytes] of values)
     if (bytes.length > STEP_BYTES_MAX) checkCommand(storeCommand(id, encodeText(bytes), {}));
   // A node sheds a proxy's write that has queued too long, so retry it.
@@ -50,11 +50,11 @@ export async function setMany(call: Call): Promise<Reply> {
   return ok;
 }
 
-/** Reports partial progress. A later step's own error would tell the client that nothing was written. */
+/** Returns an error handler that reports how many keys were done. The original error would say that nothing was written. */
 export function failAfter(keys: number): (error: unknown) => never {
   return (error) => {
     if (!isRequestError(error) || error.code === 'OUTCOME_UNKNOWN' || isResultDropped(error)) throw error;
-    // The requester splits a deletion of large values further, so even the first step may be partly done.
+    // `Requester.delete` splits a deletion of large values further, so even the first batch may be partly done.
     if (error.failure.code === 'TIMEOUT' && error.failure.problem !== undefined)
       throw new ReplyError('ERR only some keys were processed: repeat the command');
     if (keys === 0) throw error;

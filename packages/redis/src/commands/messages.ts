@@ -44,7 +44,7 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
       channels[kind].add(session, name);
       return confirmation(session, verb, kind, name);
     };
-    // The connection may have ended while the watch began.
+    // The connection may close during the awaits below, and must not be subscribed then.
     const subscribe = (): Reply => (sessions.has(session.id) ? new Push(names.map(add)) : null);
     const wantsKeys = kind !== 'shard' && names.some(isAboutKeys);
     if (wantsKeys) await changes.follow?.(session.requester);
@@ -52,7 +52,7 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
     await session.port.cluster.announceSubscriptions(session.requester);
     return reply;
   };
-  // Keyspace subscriptions must wait for their watch to start, so they cannot overlap with other subscriptions.
+  // A subscription to keyspace notifications waits for the event watch to start, so it runs alone to keep its order.
   const group: ConnectionCommand['group'] = (args) =>
     args.some((name) => isAboutKeys(name.toString('latin1', 0, CHANNEL_BYTES_MAX))) ? undefined : 'subscriptions';
   return { ...ofSubscribers, name: verb, access: 'read', arity: -2, group, run };

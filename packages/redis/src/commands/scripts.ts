@@ -34,7 +34,7 @@ function keyCountOf(call: Call): number {
   return count;
 }
 
-/** Caches the script of EVAL, if it is valid. If not, executing it reports the error. */
+/** Compiles and caches the script of an EVAL. Errors are ignored here, because executing the script reports them. */
 function bindText(args: readonly Buffer[], session: ClientSession): readonly Buffer[] | Promise<readonly Buffer[]> {
   const { scripts } = session.port.shared;
   const source = args[1] ?? Buffer.alloc(0);

@@ -116,7 +116,7 @@ export const server: readonly ConnectionCommand[] = [
     run: config,
   },
   { ...one, name: 'cluster', arity: -2, run: cluster },
-  // As in Valkey, clients may declare this without cluster mode. Reads stay linearizable.
+  // As in Valkey, READONLY and READWRITE are accepted without cluster mode. Reads stay linearizable.
   { ...one, name: 'readonly', arity: 1, run: () => ok },
   { ...one, name: 'readwrite', arity: 1, run: () => ok },
   { ...one, name: 'function', subcommandAccess: new Map([['flush', 'admin']]), arity: -2, run: functions },

@@ -27,7 +27,7 @@ async function run({ requester, port }: ClientSession, args: readonly Buffer[]):
   if (subcommand === 'reset') return read(0, true).then(() => ok);
   const count = args[2] === undefined ? DEFAULT_COUNT : Number(integerIn(args[2]));
   if (!(count >= -1)) throw new ReplyError('ERR count should be greater than or equal to -1');
-  // Read all entries, because those beyond the count must be numbered too.
+  // Read all entries, even beyond `count`, because `renumber` must see each one to give consecutive IDs.
   const entries = port.slowLogNumbers.renumber((await read(Number.MAX_SAFE_INTEGER)).entries);
   return entries.slice(0, count === -1 ? undefined : count).map(replyOf);
 }

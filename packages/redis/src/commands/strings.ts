@@ -10,7 +10,7 @@ import { integerIn } from './numbers-in-text.ts';
 import { comparisonWords, expiryWords, type OptionGroups, StringOptions } from './string-options.ts';
 
 const empty = Buffer.alloc(0);
-/** A longer string would be refused when written, so it is never allocated. */
+/** SETRANGE checks this limit before it allocates, because a longer string could not be stored. */
 const LENGTH_MAX = limits.valueBytesMax;
 
 const setWords: OptionGroups = [['NX', 'XX', ...comparisonWords], ['GET'], ['KEEPTTL', ...expiryWords]];

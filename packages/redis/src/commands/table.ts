@@ -67,7 +67,7 @@ export function commandOf(name: Buffer): Command | undefined {
   return asSent.get(textAt(name, 0, name.length)) ?? commands.get(name.toString('latin1').toLowerCase());
 }
 
-/** The form of a command that runs on a keyspace. A node of a later release may forward one that is unknown here. */
+/** The command's implementation on a `Keyspace`. An unknown name, which a newer node may forward, replies with an error. */
 export function executableOf(name: Buffer): KeyCommand {
   const command = commandOf(name) ?? [replicasAt, streamProbe].find((internal) => internal.name === String(name));
   return command?.kind === 'keys' ? command : (atomicCommands.get(command?.name ?? '') ?? unknown);

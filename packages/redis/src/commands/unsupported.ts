@@ -45,7 +45,7 @@ export function missingFeatureOf(command: string): MissingFeature | undefined {
   return Object.values(missingFeatures).find(({ commands }) => commands.test(command));
 }
 
-/** Appends the explanation, if there is one. Libraries recognize the start of Redis's own message. */
+/** Appends advice about a missing feature, if any. Redis's own message stays in front, because libraries match it. */
 export function withUnsupportedHint(message: string, name: Buffer | undefined): string {
   const feature = nameOf(name) === 'module' ? missingFeatures.module : missingFeatureOf(nameOf(name));
   return feature === undefined ? message : `${message.trimEnd()} (${explained(feature)})`;

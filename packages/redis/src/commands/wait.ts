@@ -50,7 +50,7 @@ async function run(session: ClientSession, args: readonly Buffer[]): Promise<Rep
   ) {
     await new Promise<void>((resolve) => {
       clock.after(Math.min(pollMs, leftMs()), resolve);
-      // Without a leader the count stays as it is.
+      // A poll that fails, as without a leader, leaves the replica count unchanged.
       void poll()
         .catch(() => 0)
         .then((count) => {

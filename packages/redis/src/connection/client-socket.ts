@@ -8,9 +8,12 @@ import { RequestReader } from '../protocol/request-reader.ts';
 export const UNSENT_BYTES_MAX = 1_048_576;
 /** The read-ahead limit while replies are unread: many clients send a whole pipeline before they read. */
 const PIPELINE_BYTES_MAX = 256 * 1_048_576;
-/** The read-ahead limit after a process pause, when a client's close may wait behind full TCP buffers at both ends. */
+/**
+ * The read-ahead limit after a process pause. To see whether a client has closed, both ends' TCP buffers must be
+ * drained.
+ */
 const CATCH_UP_BYTES_MAX = 16 * 1_048_576;
-/** A client that fills the read-ahead buffer and reads nothing for this long is deadlocked. */
+/** A client that fills the read-ahead buffer and reads nothing for this long is deadlocked, and is disconnected. */
 const DEADLOCK_MS = 2_000;
 
 /** Flow control of one connection. Requests that were received remain available after the client has gone. */
@@ -38,7 +41,7 @@ export class ClientSocket {
       onData(bytes.length);
     });
     socket.on('drain', () => {
-      // Time spent reading replies does not count as waiting for the node.
+      // The client was busy reading replies, so restart its wait time. A close after a long wait would drop its writes.
       sender.onProgress(clock.monotonicMs());
       onChange();
     });
@@ -73,7 +76,7 @@ export class ClientSocket {
     this.#mayBeCongested = true;
   }
 
-  /** @param isStarved the connection waits for the rest of a request */
+  /** Pauses or resumes reading from the socket. @param isStarved the connection waits for the rest of a request */
   regulate(isStarved: boolean, isCatchingUp: boolean): void {
     const { isCongested, reader } = this;
     const aheadBytesMax = isCongested ? PIPELINE_BYTES_MAX : isCatchingUp ? CATCH_UP_BYTES_MAX : READ_AHEAD_BYTES;

@@ -86,7 +86,7 @@ export class CommandMeter {
     return command;
   }
 
-  /** Returns the size of the reply. AUTH and HELLO count for the token that they present. */
+  /** Records a reply, and returns its size. AUTH and HELLO are attributed to the token that they authenticate. */
   replied(reply: Reply, command = new MeteredCommand(this.#stats, this.#receivedBytes)): number {
     command.caller = this.#session.principal;
     command.sentBytes = replyBytes(reply);

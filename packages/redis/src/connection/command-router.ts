@@ -55,7 +55,7 @@ export class CommandRouter {
   #next: (() => void) | undefined;
   #pauses = 0;
   #pendingReplies = 0;
-  /** Set while the pending commands belong to a group. Any other command waits for them. */
+  /** Set while the pending commands are all publishes, or all subscription changes. Any other command waits for them. */
   #group: CommandGroup | undefined;
   /** Whether the client's last INFO arrived while the node was cut off from the quorum. */
   #knowsOutage = false;
@@ -83,7 +83,7 @@ export class CommandRouter {
     this.#meter.takenAtMs = this.#session.lastReadAtMs;
   }
 
-  /** Starts the pipeline's next run. */
+  /** Submits the pipeline's next batch of commands. */
   advance(isClientGone: boolean): void {
     this.#meter.takenAtMs = Number.NaN;
     if (isClientGone) {
@@ -139,7 +139,7 @@ export class CommandRouter {
   #take(args: readonly Buffer[]): void {
     const name = args[0] ?? Buffer.alloc(0);
     const command = commandOf(name);
-    // A subscriber's health check must not hold up its next subscription.
+    // A command outside the pending group waits. PING is exempt, or it would delay a subscriber's next SUBSCRIBE.
     if (this.#group !== undefined && command?.name !== 'ping' && groupOf(command, args) !== this.#group) {
       this.#next = () => this.#take(args);
       return;
@@ -263,7 +263,7 @@ export class CommandRouter {
     const { requestBytes: sizeBytes } = this.#reader;
     let command = this.#meter.start([call]);
     const onWake = (): void => {
-      // Time spent blocked does not count as waiting for the node.
+      // Restart the client's wait time, so that a close after a long block is not taken for a client timeout.
       this.#session.sender.onProgress(this.#ports.requests.clock.monotonicMs());
       this.#meter.takenAtMs = Number.NaN;
       command = this.#meter.start([call]);
@@ -398,7 +398,8 @@ export class CommandRouter {
       this.#pendingReplies -= 1;
       if (this.#pendingReplies === 0) this.#group = undefined;
       this.#repeats.settled(writes, reply);
-      // Record progress here, because a command such as KEYS may run long without completing any request.
+      // Restart the client's wait time, so that a close after a long command such as KEYS is not taken for a client
+      // timeout.
       if (isAlone && !(reply instanceof ReplyError))
         this.#session.sender.onProgress(this.#ports.requests.clock.monotonicMs());
       // HELLO replies in the version that it selects.

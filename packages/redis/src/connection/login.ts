@@ -23,7 +23,7 @@ export class Login {
   readonly #onWait: (() => void) | undefined;
   #grant: Grant | undefined;
   #unwatch: (() => void) | undefined;
-  /** A caller that has presented a token never falls back to the rights of a local caller. */
+  /** Once set, the connection never falls back to the rights that loopback clients have without a password. */
   #hasPresentedToken = false;
   #isClosed = false;
 

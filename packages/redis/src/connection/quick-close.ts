@@ -14,7 +14,7 @@ const PAUSE_SHRINKS_FOR_MS = 450;
 const cutOffMs = new Threshold('redis.stopCutOffMs', 600, [1, 20]);
 /** Extra time to finish a pipeline. Some libraries resend the whole of an interrupted pipeline. */
 const pipelineMs = new Threshold('redis.stopPipelineMs', 200, [0, 1]);
-/** See `ClientSocket.end`. */
+/** How long a closing socket still accepts input, to avoid a TCP reset. See `ClientSocket.end`. */
 const LINGER_MS = 100;
 
 /**
@@ -35,7 +35,7 @@ export async function closeInPauses(
 
   const mayClose = (connection: RespConnection): boolean => {
     const { waiter, isAtRest, lastReadAtMs } = connection;
-    // A blocked client gets no reply, because a null would mean that its timeout has passed.
+    // Close a blocked client without a reply, because a null reply would claim that its timeout has passed.
     if (waiter?.isBlocked === true && !waiter.isPopping) return true;
     const sinceMs = pausedSinceMs.get(connection);
     if (!isAtRest) pausedSinceMs.delete(connection);

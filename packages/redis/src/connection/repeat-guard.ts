@@ -9,7 +9,7 @@ import type { Reply } from '../protocol/reply.ts';
 export class RepeatGuard {
   /** The writes of the pipeline that have been or may still be executed. */
   #writes = 0;
-  /** The writes that have no reply slot yet, as in an open transaction. */
+  /** Counts the writes whose reply is not yet reserved in the `ReplyQueue`, as in an open transaction. */
   #unassigned = 0;
 
   get hasWrites(): boolean {

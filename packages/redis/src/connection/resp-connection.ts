@@ -22,16 +22,19 @@ import type { Transaction } from './transaction.ts';
 
 /** A connection stops reading at this many pending commands. */
 const openCommands = new Threshold('redis.openCommands', 1_024, [1, 4]);
-/** The limit on pending commands while all connections together have more than `BUSY_UNITS`. */
+/** A connection's limit of pending commands while all connections together have more than `BUSY_UNITS` pending. */
 const OPEN_MAX_WHEN_BUSY = 16;
 const BUSY_UNITS = 32_768;
-/** A small memory budget lowers `BUSY_UNITS` to one command, of about 1 KiB, per 32 KiB. */
+/** With little memory, `BUSY_UNITS` is lowered to one command (about 1 KiB) per 32 KiB of the memory budget. */
 const BUSY_UNITS_PER_BYTE = 1 / 32_768;
 /** A connection also stops reading beyond this many bytes of pending requests and replies. */
 const OPEN_BYTES_MAX = 8 * 1_048_576;
-/** Commands taken per turn from a disconnected client. No replies pace them, and hundreds may disconnect at once. */
+/**
+ * After this many buffered commands of a disconnected client, yield to the event loop. Such a client causes no
+ * backpressure, and hundreds may disconnect at once.
+ */
 const ABANDONED_PER_TURN = 64;
-/** A read of this size shows a bulk load that is still being sent, whose client is not waiting for replies yet. */
+/** A socket read this large restarts the client's wait time: it is still sending a bulk load, not awaiting replies. */
 const BULK_READ_BYTES = 16_384;
 /** A client that has not authenticated within this time is disconnected. */
 const AUTH_TIMEOUT_MS = 10_000;
@@ -116,7 +119,8 @@ export class RespConnection implements ClientSession, BufferHolder {
       if (this.principal === undefined) this.close();
     };
     const timer = ports.requests.clock.after(AUTH_TIMEOUT_MS, () => {
-      // A proxy's local client may need no password. It stays connected while the cluster cannot confirm that.
+      // A proxy must ask the cluster whether a local client needs a password. If that fails, the client stays
+      // connected.
       if (this.login.isUndecided) this.login.decide().then(closeIfUnauthenticated, () => {});
       else closeIfUnauthenticated();
     });
@@ -224,7 +228,7 @@ export class RespConnection implements ClientSession, BufferHolder {
     this.#ports.flushSoon(this);
   }
 
-  /** Closes the connection once all received commands have been taken. */
+  /** Closes the connection after the replies to all commands received so far. */
   closeAfterInput(lingerMs: number): void {
     this.#lingerMs = lingerMs;
     this.#endsAfterInput = true;

@@ -8,7 +8,7 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 
 export const COMMANDS_MAX = 100_000;
-/** Limits the replies to connection commands. COMMAND's reply takes many times its encoded size in memory. */
+/** Limits a transaction's replies to connection commands, because COMMAND's takes many times its encoded size in memory. */
 const DEFERRED_BYTES_MAX = 4 * 1_048_576;
 /** Connection commands yield to the event loop after this long. */
 const SLICE_MS = 20;
@@ -40,7 +40,7 @@ export class Transaction {
     this.databaseBefore = databaseBefore;
   }
 
-  /** Past the limits, commands are only counted. */
+  /** Queues a command. Once the transaction is too large, commands are counted but not stored, and EXEC fails. */
   add(command: Call | Deferred, sizeBytes: number): void {
     this.sizeBytes += sizeBytes;
     this.#count += 1;
@@ -71,8 +71,9 @@ export class Transaction {
   }
 
   /**
-   * An abort fails EXEC itself, because ioredis ignores errors inside its array. But phpredis, which waits for each
-   * QUEUED, hangs unless it gets an array, so such clients get the error for each command.
+   * The reply to EXEC. If the transaction was aborted, pipelining clients get a single error, because ioredis ignores
+   * errors inside the array. Clients that wait for each QUEUED get an array of errors, because phpredis hangs
+   * otherwise.
    */
   replyOf(result: Reply): Reply {
     return result instanceof Abort && !this.isPipelined && this.#count <= 10 * COMMANDS_MAX

@@ -13,7 +13,7 @@ import { pastByteLimit } from './problems.ts';
 import type { Outcome, ReadSet, Unit } from './unit.ts';
 
 const packLimits = { depthMax: 5, itemsMax: Number.MAX_SAFE_INTEGER };
-/** Allows the longest command, or many watched keys. Items are limited because they take far more memory when decoded. */
+/** Decoding limits for a proxy's request, which fit the longest command. Items take far more memory once decoded. */
 const clientPackLimits = { ...packLimits, itemsMax: 1.5 * ARGUMENTS_MAX };
 /** An argument of at least this size, such as a script, is sent once per request, and then referenced by number. */
 const NUMBERED_BYTES_MIN = 256;
@@ -101,8 +101,8 @@ function readUnits(fields: Fields, requester: Requester, commandOf: CommandOf): 
 }
 
 /**
- * @param tookMs an integer; 0 unless the execution was slow
- * @param isWritten see `ReadSet`
+ * @param tookMs the execution time as an integer, or 0 unless it was slow
+ * @param isWritten whether the commands changed the state
  */
 export function encodeOutput(
   outcomes: readonly Outcome[],
@@ -141,7 +141,7 @@ export function decodeOutput(output: Uint8Array): Outcome[] {
   }));
 }
 
-/** Encodes a deferral: nothing was written, and the sender must queue the request again for a result of this size. */
+/** Encodes the leader's refusal of a large result. Nothing was written, and the sender queues again with `resultBytes`. */
 export function encodeDeferral(tookMs: number, resultBytes: number): Uint8Array {
   return encodeArray([[], tookMs, [], resultBytes]);
 }
@@ -150,7 +150,7 @@ export function resultBytesOf(deferral: Uint8Array): number {
   return Number(decodeArray(deferral, 'a deferral')[3]);
 }
 
-/** Reads only the `tookMs` of an output. A fast run has none, and needs no decoding. */
+/** Reads only the execution time from an output. A fast execution omits it, which the first byte shows. */
 export function tookMsOf(output: Uint8Array): number {
   if (output[0] === ARRAY_OF_ONE) return 0;
   const fields = open(output, 'the replies to Redis commands');
@@ -158,7 +158,7 @@ export function tookMsOf(output: Uint8Array): number {
   return fields.integer('tookMs');
 }
 
-/** Reads the sharded messages of one unit, and puts them back between its plain ones. */
+/** Reads the SPUBLISH messages of one outcome, and merges them with its PUBLISH messages in the original order. */
 function interleave(plain: readonly Publication[], from: Fields): Publication[] {
   const sharded = new Map(rows(from, (row) => [row.integer('position'), readPublication(row, true)]));
   let next = 0;

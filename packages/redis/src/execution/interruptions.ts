@@ -4,10 +4,10 @@ import { ReplyError } from '../protocol/reply.ts';
 /** Unlike other errors, an abort discards the earlier writes of its transaction or script. */
 export class Abort extends ReplyError {}
 
-/** A local read that fails with this is repeated on the leader, which may take longer after warning its followers. */
+/** A time limit was exceeded. A local read is then repeated on the leader, which can allow it more time. */
 export class WorkTimeExceeded extends Abort {}
 
-/** Makes the leader defer the request, so that the sender queues it again with this size. */
+/** Stops a write that turns out to be large. Its sender queues it again, with this size, among the other large writes. */
 export class AdmissionNeeded extends Abort {
   readonly sizeBytes: number;
 

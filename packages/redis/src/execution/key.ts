@@ -9,7 +9,7 @@ export class Key {
   /** Undefined until a command stores or deletes the key. */
   isPresent: boolean | undefined;
   value: Value | EncodedValue | PagedValue | undefined;
-  /** See `MemoryUse.hold`. */
+  /** The size of the data newly written to this key, as counted by `MemoryUse.hold`. */
   newBytes = 0;
   /** Stays set if the key is deleted afterwards. */
   isValueChanged = false;
@@ -17,7 +17,7 @@ export class Key {
   areTimesChanged = false;
   /** The key was deleted at some point, so any later value is a new session. */
   isEnded = false;
-  /** A write found the key missing, which must be logged. */
+  /** A write found the key missing. That is logged as a deletion, so that a restore does not bring the key back. */
   isMissed = false;
   /** The key was overwritten, so it loses the user, tags and lifetime that were read. */
   isReplaced = false;

@@ -27,9 +27,9 @@ import { type Plan, planOf } from './plan.ts';
 import { pastByteLimit, pastMemberLimit, WRONG_TYPE } from './problems.ts';
 import { requestStall } from './stalls.ts';
 
-/** A write that changes this many members warns the followers of a stall. */
+/** Once a write changes this many collection members, the leader warns its followers that it may miss heartbeats. */
 const BULK_MEMBERS = 10_000;
-/** Decoding a hash or set of this size may take as long as a bulk write. */
+/** The leader sends the same warning before it decodes a hash or set of this size. */
 const BULK_BYTES = 262_144;
 
 /** The services that commands may use besides keys, on whichever node executes them. */
@@ -94,7 +94,7 @@ export class Keyspace {
     const key = this.#key(id);
     if (key.isPresent !== undefined) return key.isPresent;
     const { loaded } = key;
-    // Only loading the data counts as an access, so read again if only the metadata was loaded.
+    // Read again if only the metadata was loaded. Only a read with data updates the key's access statistics.
     const lacksData = withData && loaded !== null && (loaded?.data ?? loaded?.collection) === undefined;
     if (loaded === undefined || lacksData) {
       key.loaded = this.view.read(id, withData);
@@ -224,7 +224,8 @@ export class Keyspace {
     const key = this.#key(id);
     this.noteIfMissing(id);
     if (!this.has(id)) return false;
-    // Count the value, because the delete event carries it. For paged collections, the state machine bounds the event.
+    // The value counts as memory in use, because the delete event carries it. The state machine bounds a tree's event
+    // itself.
     if (key.value === undefined && key.loaded?.collectionKind === undefined)
       this.#memory.countDeleted(key.loaded?.metadata.sizeBytes ?? 0);
     this.#remove(key);
@@ -232,7 +233,7 @@ export class Keyspace {
     return true;
   }
 
-  /** Records that a write named a missing key. See `LeaderView.recordsMisses`. */
+  /** Marks a missing key that a write named as deleted, if a restore could bring it back (`LeaderView.recordsMisses`). */
   noteIfMissing(id: string): void {
     if (this.view.leader?.recordsMisses && !this.has(id)) this.#key(id).isMissed = true;
   }
@@ -289,7 +290,7 @@ export class Keyspace {
     const { kind, size, sizeBytes } = value.collection;
     if (changedMembers.isExceededBy(size * treesOf(value))) throw pastMemberLimit();
     if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
-    // Sorting the members into insertion order cannot be interrupted, so warn the followers first.
+    // Sorting the members into insertion order cannot be interrupted, so warn the followers that heartbeats may pause.
     if (size >= BULK_MEMBERS) requestStall(this.view);
     const copy = new PagedValue(this.view.newCollection(kind), null);
     this.set(to, copy, expiresAt);
@@ -347,7 +348,7 @@ export class Keyspace {
     const key = this.#key(id);
     const isFirst = key.value !== value || !key.isValueChanged;
     this.#memory.count(sizeBytes);
-    // The first change of an inline value rewrites all of it.
+    // A hash or set stored as one value is rewritten whole, so its first change counts all its members.
     this.#countMembers(isFirst && !(value instanceof PagedValue) ? value.size : 1);
     if (value.size === 0) return void this.delete(id);
     this.set(id, value);

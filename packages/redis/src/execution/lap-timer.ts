@@ -24,7 +24,7 @@ export class LapTimer {
     return elapsedMs;
   }
 
-  /** Costs a system call. The clock may include other threads, so the elapsed time is an upper bound. */
+  /** The CPU time used, at the cost of a system call. It may include other threads, so it is capped at the elapsed time. */
   cpuMs(): number {
     return Math.min(this.elapsedMs, (this.#clock.cpuMs?.() ?? Number.POSITIVE_INFINITY) - this.#startCpuMs);
   }

@@ -33,14 +33,14 @@ import { isLargeValue, mustDefer, slowRunMs } from './slow-runs.ts';
 import { afterNotice, isSlowToDecode, requestStall, StallNoticePending } from './stalls.ts';
 import type { Outcome, Unit } from './unit.ts';
 
-/** All writes of the cluster wait while a unit lists keys. */
+/** Limits KEYS, SCAN and the like inside a script or transaction, because all writes of the cluster wait meanwhile. */
 const LISTING_MS_MAX = 1_500;
 const LISTED_KEYS_MAX = 100_000;
 /** The maximum encoded size of an operation, cause or command, excluding IDs, data and labels. */
 const OVERHEAD_BYTES = 48;
-/** Executing and applying a write to values of this size can outlast the election timeout on a busy host. */
+/** From this size of values, the leader warns its followers, because the write may outlast their election timeout. */
 const STALL_BYTES = 4 * 1_048_576;
-/** Replaces a collection's member changes during validation, because the limits of one value do not apply to them. */
+/** MessagePack nil. It stands in for a collection's changes in `checkCommand`, whose value limits do not apply to them. */
 const nil = Uint8Array.of(0xc0);
 const lacksScript: Effects = { operations: [], causes: [], output: new Uint8Array(0), isDeferred: true };
 
@@ -80,15 +80,15 @@ function withWaiting(units: readonly Unit[], context: RunContext): Effects | Pro
 }
 
 /**
- * Executes while earlier writes are pending. Undefined if the units must wait. Declared keys are checked first, to save
- * work.
+ * Executes the commands although earlier writes are not yet applied. Returns undefined if they must wait instead. Their
+ * declared keys are checked for conflicts first, to avoid a wasted execution.
  */
 function withoutWaiting(
   units: readonly Unit[],
   context: RunContext,
   isPending: (id: string) => boolean,
 ): Effects | undefined {
-  // Tracking needs the revision of the whole state.
+  // CLIENT TRACKING needs the revision of the whole state, which is unknown while writes are pending.
   if (units.some(({ tracking }) => tracking !== undefined)) return undefined;
   let hasConflict = false;
   for (const { calls } of units)
@@ -98,7 +98,7 @@ function withoutWaiting(
   return result instanceof ListingNeeded || result instanceof StallNoticePending ? undefined : result;
 }
 
-/** Fails only the first unit; the rest are resent. Throwing would drop the whole batch, with other clients' requests. */
+/** Fails only the first command or transaction; the rest are resent. Throwing would drop other clients' requests too. */
 function failFirstUnit(error: unknown): Effects {
   const reply = new Abort(replyErrorOf(error, true).message);
   return { operations: [], causes: [], output: encodeOutput([{ reply }], []) };
@@ -118,8 +118,8 @@ function attempt(units: readonly Unit[], context: RunContext): Effects | Listing
 function effectsOf(units: readonly Unit[], context: RunContext): Effects | ListingNeeded {
   const startMs = context.clock.monotonicMs();
   const { view } = context;
-  // All writes wait while the leader executes, so defer an unsized request at its first large value, without finishing
-  // it.
+  // If the log is busy and a request of unknown size reaches a large value, stop at once, and let its sender queue it
+  // as a large write. Finishing it first would hold up all other writes.
   const onGrowth = (sizeBytes: number): void => {
     const isUnsized = isLargeValue(sizeBytes) && units[0]?.resultBytes === 0;
     if (isUnsized && mustDefer(units, sizeBytes, view.leader?.backlogBytes?.() ?? 0))
@@ -179,7 +179,7 @@ function idsOf(operation: Effect): readonly string[] {
 function grows(operation: Effect, keyspace: Keyspace): boolean {
   const { view } = keyspace;
   if (operation.type === 'store') {
-    // Removing members from a small hash or set stores the rest again.
+    // A store that shrinks a hash or set is allowed, because that is how members are removed from a small one.
     const { id, data } = operation;
     return data.length >= (view.read(id, false)?.metadata.sizeBytes ?? 0) || typeOf(data) === 'string';
   }
@@ -208,7 +208,7 @@ async function withListings(units: readonly Unit[], context: RunContext, first: 
   const deadline = new AbortController();
   const timer = clock.after(LISTING_MS_MAX, () => deadline.abort());
   const late = new Promise<Abort>((resolve) => deadline.signal.addEventListener('abort', () => resolve(tooWide())));
-  // A script may ask for a different pattern in each execution.
+  // Refuse new listings after the deadline, or a script that uses a new pattern in each execution would never end.
   const listings = (name: string) => listed.get(name) ?? (deadline.signal.aborted ? tooWide() : undefined);
   const draws: number[] = [];
   const execute = async (): Promise<Effects | ListingNeeded> => {

@@ -7,7 +7,7 @@ export const VALUE_BYTES_MAX = 512 * 1_048_576;
 /** Limits the new data held at once. It exceeds the log's limit, because a script may delete its temporary keys. */
 const NEW_BYTES_MAX = 64 * 1_048_576;
 
-/** The limits that a node's memory budget puts on the values of one unit. */
+/** The limits that a node's memory budget puts on the values of one command, script or transaction. */
 export interface ValueLimits {
   readonly sizeBytesMax: number;
   /** Measures how many more bytes fit into memory. That is costly, so it is called only beyond `ALWAYS_ALLOWED_BYTES`. */
@@ -17,7 +17,7 @@ export interface ValueLimits {
 /** Called whenever the values that a keyspace has read or written have doubled. It may throw to end the execution. */
 export type OnGrowth = (sizeBytes: number) => void;
 
-/** Any command on one value works, however little memory is free. */
+/** Up to this size, memory limits are not checked, so that a command on a single value always works. */
 const ALWAYS_ALLOWED_BYTES = limits.valueBytesMax + 1_048_576;
 
 /** Bounds the memory of a keyspace. Sizes are approximate. */
@@ -30,7 +30,7 @@ export class MemoryUse {
   #reportedBytes = 0;
   #affordableBytes: number | undefined;
 
-  /** @param limits deleted values are exempt from them: deletions must work when memory is low */
+  /** @param limits do not apply to deleted values, because deletions must work when memory is low */
   constructor(limits?: ValueLimits, onGrowth?: OnGrowth) {
     this.#onGrowth = onGrowth;
     this.#limits = limits;

@@ -1,9 +1,9 @@
 /**
- * A request names cached scripts by their SHA-1 instead of carrying their texts. If the node that executes it lacks one,
- * it executes nothing, and the sender repeats the request with the texts.
+ * A request names cached scripts by their SHA-1 instead of carrying their texts. If the node that executes it lacks
+ * one, it executes nothing, and the sender repeats the request with the texts.
  *
- * For a write, only the leader decides that, and logs it as a deferral. A node that refused the write by itself could not
- * know whether another copy of it has been applied.
+ * For a write, only the leader reports a missing script, and does so through the log. Another node could not know
+ * whether an earlier attempt of the same write has been applied.
  */
 import { Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
@@ -14,19 +14,19 @@ import { isCachedText, shaOf } from '../lua/script-text.ts';
 import { isScript, isScriptBySha, namesScript } from './slow-units.ts';
 import type { Unit } from './unit.ts';
 
-/** A text that is no longer than its SHA-1 is always sent. The hits count the requests that found a script missing. */
+/** A script of up to this length, that of a SHA-1, is always sent in full. `hits` counts requests with a missing script. */
 const sentScriptBytes = new Threshold('redis.sentScriptBytes', 40, [1, 512]);
 const evalNames = { write: Buffer.from('eval'), read: Buffer.from('eval_ro') };
 const evalshaNames = { write: Buffer.from('evalsha'), read: Buffer.from('evalsha_ro') };
 
-/** Sets and returns `Unit.omitsScripts`, by default true if the request has scripts and every member supports omission. */
+/** Decides, once per request, whether to send scripts as SHA-1s, which every node must support. Sets `omitsScripts`. */
 export function omitScripts({ service }: Requester, units: readonly Unit[]): boolean {
   if (units[0] === undefined || !units.some(({ calls }) => calls.some(namesScript))) return false;
   units[0].omitsScripts ??= service.state.committed().version >= sinceVersion.omittedScripts;
   return units[0].omitsScripts;
 }
 
-/** Makes every further request that begins with these units carry the texts. */
+/** Makes every retry of these commands carry the full script texts. */
 export function includeScripts(units: readonly Unit[]): readonly Unit[] {
   if (units[0] !== undefined) units[0].omitsScripts = false;
   return units;

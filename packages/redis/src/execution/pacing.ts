@@ -13,7 +13,7 @@ const PAUSE_MS_MIN = 15;
 /** The default Raft tick. Work that lasts a tick is followed by a pause of at least one heartbeat interval. */
 const TICK_MS = 50;
 
-/** Keyed by clock, because nodes that share a clock share an event loop. */
+/** When slow commands may run again. Keyed by clock, because nodes that share a clock share an event loop. */
 const resumeAtMs = new WeakMap<Clock, number>();
 
 function pauseMs(clock: Clock): number {
@@ -33,14 +33,14 @@ export function paced<T>(clock: Clock, run: () => T, earnsPause = (): boolean =>
   }
 }
 
-/** Cancels the pause for work that restarts after its own wait. Otherwise each attempt would delay the next forever. */
+/** Cancels the pending pause, for work that is interrupted and will restart. Otherwise each attempt would delay the next. */
 export function waivePause(clock: Clock): void {
   resumeAtMs.delete(clock);
 }
 
 export function mustPause(clock: Clock, units: readonly Unit[]): boolean {
   if (units.some(({ calls }) => calls.some(({ command }) => command.name.startsWith('eval')))) {
-    // Loading the VM is paced separately, so that it does not lengthen the first script's turn.
+    // Load the VM with its own pause, so that loading and the first script do not block the event loop back to back.
     paced(clock, () => lua.load());
   } else if (!units.some(({ calls }) => calls.some((call) => call.mayBeSlow))) return false;
   return pauseMs(clock) >= PAUSE_MS_MIN;

@@ -12,7 +12,10 @@ const discarded: Outcome = {
 };
 
 const RETRY_AFTER_MS = 50;
-/** A shed run backs off in proportion to its size, or the node would spend its time receiving the same values again. */
+/**
+ * A batch that the node shed waits 1 ms more per this many bytes, so that resending large values does not swamp the
+ * node.
+ */
 const RESENT_BYTES_PER_MS = 128;
 const RESEND_AFTER_MS_MAX = 4_000;
 
@@ -26,7 +29,7 @@ function onlyReadsKeys({ calls }: Unit): boolean {
 interface QueuedUnit extends Unit {
   readonly requester: Requester;
   readonly sizeBytes: number;
-  /** See `writeCost`. 0 for a read, which needs no admission. */
+  /** The load that admission control counts for a write (`writeCost`). 0 for a read. */
   readonly cost: number;
   readonly settle: (outcome: Outcome) => void;
 }
@@ -48,9 +51,9 @@ export class Pipeline implements Share, RunHistory {
   readonly #service: RequestService;
   #queue: QueuedUnit[] = [];
   #run: Run | undefined;
-  /** The length of the run in flight. */
+  /** The number of entries at the head of `#queue` that are in flight. */
   #running = 0;
-  /** The size of the units queued behind the run in flight. */
+  /** The size of the queued commands that are not in flight. */
   #waitingBytes = 0;
   #waitingCost = 0;
   #isAbandoned = false;
@@ -64,7 +67,7 @@ export class Pipeline implements Share, RunHistory {
     return this.#queue.length === 0;
   }
 
-  /** Whether enough units are queued for the next run. Further commands stay unparsed, which takes less memory. */
+  /** Whether the next batch is full. Further commands then stay unparsed, which takes less memory. */
   get isFull(): boolean {
     if (runUnits.isReachedBy(this.#queue.length - this.#running) || runBytes.isExceededBy(this.#waitingBytes))
       return true;
@@ -77,7 +80,7 @@ export class Pipeline implements Share, RunHistory {
     this.#dispatcher.openUnits += 1;
   }
 
-  /** Starts the next run, unless one is in flight. */
+  /** Submits the next batch of commands, unless one is in flight. */
   advance(isAlone = false): void {
     const first = this.#queue[0];
     if (first === undefined) this.#setWaiting(false);
@@ -136,7 +139,7 @@ export class Pipeline implements Share, RunHistory {
     this.#waitingCost += sign * unit.cost;
   }
 
-  /** Settles units that were taken from behind the run in flight. */
+  /** Replies with `outcome` to commands that were removed from the queue without being sent. */
   #drop(units: readonly QueuedUnit[], outcome: Outcome): void {
     this.#dispatcher.openUnits -= units.length;
     for (const unit of units) this.#countWaiting(unit, -1);
@@ -151,7 +154,7 @@ export class Pipeline implements Share, RunHistory {
     this.#drop(waiting.filter(onlyReadsKeys), skipped);
   }
 
-  /** Refuses the units that are not in flight. */
+  /** Fails the queued commands that are not in flight. */
   discard(): void {
     this.#isAbandoned = true;
     this.#setWaiting(false);
@@ -160,7 +163,8 @@ export class Pipeline implements Share, RunHistory {
 
   #done(outcomes: readonly Outcome[]): void {
     const last = this.#queue[outcomes.length - 1];
-    // A read that went to the leader with writes may have exceeded the limits of the log. Alone, it runs locally.
+    // Retry an aborted read alone, so that it runs locally: batched with writes, its reply may have exceeded the log's
+    // limits.
     const repeatsLast = this.#running > 1 && outcomes.at(-1)?.reply instanceof Abort && last?.cost === 0;
     const count = outcomes.length - Number(repeatsLast);
     this.#account(count, outcomes[0]?.reply instanceof ReplyError);
@@ -175,7 +179,10 @@ export class Pipeline implements Share, RunHistory {
     if (repeatsLast) this.advance(true);
   }
 
-  /** The run in flight has ended after its first `count` units. The others wait again. */
+  /**
+   * Updates admission control after a batch, of which the first `count` entries were executed. The rest count as queued
+   * again.
+   */
   #account(count: number, hasFailed: boolean): void {
     let servedCost = 0;
     for (let at = 0; at < this.#running; at += 1) {

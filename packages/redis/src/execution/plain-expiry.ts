@@ -1,4 +1,4 @@
-/** An unconditional EXPIRE or PEXPIRE, the most frequent write of a session store. The leader need not execute it. */
+/** A fast path for an unconditional EXPIRE or PEXPIRE, a session store's most frequent write. It is proposed directly. */
 import type { Requester } from '@holdfast/frontend';
 import { type RefreshCommand, sinceVersion } from '@holdfast/protocol';
 import { plainCall, type Unit } from './unit.ts';
@@ -8,7 +8,7 @@ export function plainRefresh({ service }: Requester, units: readonly Unit[]): Re
   const call = units.length === 1 && units[0] !== undefined ? plainCall(units[0]) : undefined;
   const ttlMs = call?.command.plainTtlMs?.(call);
   if (call === undefined || ttlMs === undefined) return undefined;
-  // Check the version here: the request may be forwarded to any member before the local replica checks it.
+  // Check the state machine version here, because the request may bypass the local replica and reach an older node.
   return service.state.committed().version >= sinceVersion.refresh
     ? { type: 'refresh', id: call.key, ttlMs }
     : undefined;

@@ -1,4 +1,4 @@
-/** GET, the most frequent command. A run of them, of any length, is one view of the state and needs no `Keyspace`. */
+/** A fast path for GET, the most frequent command. Consecutive GETs read one view of the state, without a `Keyspace`. */
 import { LARGE_READ_BYTES, type Requester } from '@holdfast/frontend';
 import {
   type Failure,
@@ -22,7 +22,7 @@ import { type OnOutcomes, type Outcome, plainCall, type Unit } from './unit.ts';
 const absent: Outcome = { reply: null };
 const notFound: Failure = { code: 'NOT_FOUND', id: '' };
 
-/** The keys of the units. Undefined unless all are GETs. */
+/** The keys of the commands. Undefined unless all are GETs. */
 export function plainGets(units: readonly Unit[]): string[] | undefined {
   return units.every(isPlainGet) ? units.map(keyOf) : undefined;
 }
@@ -30,7 +30,10 @@ export function plainGets(units: readonly Unit[]): string[] | undefined {
 const isPlainGet = (unit: Unit): boolean => plainCall(unit)?.isGet === true;
 const keyOf = ({ calls }: Unit): string => calls[0]?.key ?? '';
 
-/** Reads the first keys, at least one, from the local replica. The object is both the query and its reply target. */
+/**
+ * Reads keys from the local replica until the values exceed `sliceBytes`. The object is both the query and its reply
+ * target.
+ */
 export class LocalGets implements ViewQuery, ReplyTarget {
   readonly type = 'view';
   readonly stale = false;
@@ -71,7 +74,7 @@ export class LocalGets implements ViewQuery, ReplyTarget {
   }
 }
 
-/** The request metrics count a single GET like a native read. */
+/** Makes the request metrics count a single GET of a missing key as NOT_FOUND, like a native read. */
 function failureIn(response: object): Failure | undefined {
   const outcomes = response as Outcome[];
   return outcomes.length === 1 && outcomes[0] === absent ? notFound : undefined;

@@ -90,7 +90,7 @@ export function planOf(keys: IdMap<Key>, view: StateView, pageBytes: number): Pl
   for (const [id, key] of keys) {
     const { loaded, cause } = key;
     if (cause !== undefined) causes.push({ id, cause });
-    // During a restore, the deleted session may exist only in the backup.
+    // During a restore, log the deletion even of a missing key, because the backup may contain it.
     const hasEnded = key.isMissed || (key.isEnded && (loaded !== null || view.leader?.recordsMisses === true));
     if (hasEnded && key.isPresent === true) endings.push({ type: 'delete', ids: [id] });
     operations.push(...operationsOn(id, key, view, writer));
@@ -102,7 +102,7 @@ function operationsOn(id: string, key: Key, view: StateView, writer: ValueWriter
   const { loaded, value, expiresAt } = key;
   if (key.isPresent === false || (key.isPresent === undefined && key.isMissed)) {
     const remove: Effect = { type: 'delete', ids: [id] };
-    // WATCH must notice a key that was created and deleted again.
+    // For a key that was created and deleted again, log both changes, so that WATCH sees them.
     const isTransient = key.isValueChanged && view.read(id, false) === null;
     return isTransient ? [storeCommand(id, encodeValue(Buffer.alloc(0)), {}), remove] : [remove];
   }

@@ -12,7 +12,10 @@ export class OutcomeUnknown extends ReplyError {
   }
 }
 
-/** A write was dropped as too late. Later commands must not overtake it, so its connection executes nothing further. */
+/**
+ * A write was dropped because its client had given up. The connection executes nothing further, to keep commands in
+ * order.
+ */
 export class LateWrite extends ReplyError {
   constructor() {
     super('ERR not executed: the command has waited too long, and the client has closed its connection');
@@ -22,7 +25,7 @@ export class LateWrite extends ReplyError {
 /** A queue was full, and nothing was written. */
 export class Overloaded extends ReplyError {}
 
-/** The write of a proxy has waited too long for its turn on the node. */
+/** The node refused a proxy's write, unexecuted, because it had been queued too long. The proxy sends it again. */
 export class HandedBack extends Overloaded {}
 
 /** The cluster did not take the request in time, and nothing was written. */

@@ -30,7 +30,7 @@ import { writeEffects } from './requests.ts';
 import { isLargeValue, type LeaderRun, type SlowRuns, scriptOf } from './slow-runs.ts';
 import { isRead, type OnOutcomes, type Outcome, type Run, soleCall, type Unit } from './unit.ts';
 
-/** One request has at most this many units and bytes, unless its first unit alone is larger. */
+/** Limits the commands and bytes of one request. A transaction counts as one command, and the first command always fits. */
 export const runUnits = new Threshold('redis.runUnits', 1_024, [1, 4]);
 export const runBytes = new Threshold('redis.runBytes', 524_288, [16, 256]);
 
@@ -44,13 +44,13 @@ const noTime = (): number => 0;
  * executes all other runs, and logs their effects. Slow or large writes first queue in `SlowRuns`.
  */
 export class RunDispatcher {
-  /** Units that wait in the pipelines of all connections. */
+  /** The number of commands and transactions pending in all connections' pipelines. */
   openUnits = 0;
   readonly #slowRuns: SlowRuns;
   readonly #cluster: ClusterAccess;
   readonly #readPorts: ReadPorts;
   readonly #soon: (run: () => void) => void;
-  /** The runs for the leader that have arrived in this turn. */
+  /** The batches for the leader from this event loop iteration, grouped by token and first key. */
   readonly #groups = new TransientMap<string, Run[]>();
 
   constructor(
@@ -110,7 +110,7 @@ export class RunDispatcher {
     const done: OnOutcomes = (outcomes) => {
       const tookMs = Math.round(outcomes.length * (outcomes[0]?.tookMs ?? 0));
       const hasRunScript = script !== undefined && units.slice(0, outcomes.length).some(this.#hasScript);
-      // A run that was refused or timed out has no measurement, and must not count as fast.
+      // A request that was refused or timed out has no execution time, and must not be recorded as fast.
       const reply = outcomes[0]?.reply;
       const isMeasured = !(reply instanceof ReplyError) || reply instanceof Abort;
       if (isMeasured) this.#slowRuns.record(history, hasRunScript ? script : undefined, tookMs);
@@ -122,7 +122,10 @@ export class RunDispatcher {
     else this.#execute([run], costMs);
   }
 
-  /** Joins the runs of one token that begin with the same key, so that a hot key is decoded and logged once for all. */
+  /**
+   * Merges batches with the same token and first key into one request, so that a hot key is decoded and logged only
+   * once.
+   */
   #join(run: Run): void {
     const { name, role, scope } = run.requester.principal;
     const key = `${name}\n${role}\n${scope?.db}\n${scope?.prefix}\n${run.units[0]?.calls[0]?.key}`;
@@ -139,7 +142,7 @@ export class RunDispatcher {
     });
   }
 
-  /** A request may execute only its first units, or none. The runs that it did not reach go into the next one. */
+  /** Sends the batches to the leader, which may execute only the first few, or none. The rest go into a further request. */
   #execute(runs: Run[], costMs: LeaderRun['costMs']): void {
     const { units, requestBytes } = firstUnits(runs);
     const [run, unit] = [runs[0], units[0]];
@@ -149,7 +152,7 @@ export class RunDispatcher {
       const outcomes = await executeOnLeader(this.#cluster, run.requester, units).catch((error) =>
         failed(units, error),
       );
-      // Settle first: that records the run times by which `finish` chooses the next run.
+      // `settle` records the execution time, which `finish` needs to choose the next queued request.
       settle(outcomes);
       finish(outageIn(outcomes));
     };
@@ -163,7 +166,7 @@ function outageIn([first]: readonly Outcome[]): Unavailable | undefined {
   return first?.reply instanceof Unavailable ? first.reply : undefined;
 }
 
-/** Returns the runs to resend. After a `LateWrite`, those are the runs whose own clients are not late. */
+/** Delivers the outcomes, and returns the unexecuted batches. A `LateWrite` fails only those whose client has given up. */
 function settleRuns(runs: readonly Run[], outcomes: readonly Outcome[]): Run[] {
   const isLate = outcomes[0]?.reply instanceof LateWrite;
   const left: Run[] = [];
@@ -189,7 +192,10 @@ function firstUnits(runs: readonly Run[]): { units: Unit[]; requestBytes: number
   return { units, requestBytes };
 }
 
-/** Returns the outcomes of the first units. There is at least one, unless the leader has raised `Unit.resultBytes`. */
+/**
+ * Returns the outcomes of the commands that the leader executed, at least the first. If it refused a large result
+ * instead, there are none, and `Unit.resultBytes` is raised to that size.
+ */
 export async function executeOnLeader(
   cluster: ClusterAccess,
   requester: Requester,
@@ -217,7 +223,8 @@ export async function executeOnLeader(
     if (isResultDropped(error)) throw new OutcomeUnknown();
     if (!isRequestError(error)) throw error;
     const call = units[0] && soleCall(units[0]);
-    // Fall back to a plain delete, which has reserved capacity in a full queue, and splits itself at the work budget.
+    // Retry a refused DEL as a native delete, for which a full queue reserves capacity, and which is split if it is too
+    // large.
     const isRefused = error.code === 'OVERLOADED' || (error.code === 'TOO_LARGE' && units.length === 1);
     if (isRefused && call?.command.inParts === deleteMany) {
       return [{ reply: await deleteMany(call) }];

@@ -16,14 +16,20 @@ import { recordExecution } from './slow-units.ts';
 import { bulkArguments, LOCAL_STALL_MS, requestStall, STALL_TICKS_MAX, StallNoticePending } from './stalls.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
-/** A run starts no further unit after this long, or after using this many bytes since its first unit. */
+/** A batch starts no further command after this long, or after using `sliceBytes` beyond its first command's values. */
 const SLICE_MS = 20;
 export const sliceBytes = new Threshold('redis.sliceBytes', 524_288, [1, 128]);
-/** A transaction that outlasted the election timeout of 10 ticks would be resent, and depose the next leader too. */
+/**
+ * A transaction's time limit. If it outlasted the election timeout of 10 ticks, its retry would depose the next leader
+ * too.
+ */
 const LEADER_TICKS_MAX = 8;
 const TICK_MS_MIN = 50;
 const LOCAL_MS_MAX = 2_000;
-/** A local transaction that has run for this long starts again after a stall notice, so that nobody takes the node for frozen. */
+/**
+ * After this long, a local transaction is restarted once clients have been warned, so that they do not presume the node
+ * dead.
+ */
 const localNoticeMs = new Threshold('redis.localNoticeMs', 100, [0, 5]);
 
 export interface RunContext {
@@ -34,8 +40,9 @@ export interface RunContext {
 }
 
 /**
- * Executes the first units, at least one. Nothing is ever undone: after an abort, or if the result is past a limit, fewer
- * units are executed on a fresh keyspace. A unit that fails alone gets the error as its reply, and writes nothing.
+ * Executes a prefix of `units` (commands, scripts or transactions), at least one. There is no rollback: after an abort
+ * or an oversized result, a shorter prefix is executed on a fresh keyspace. A unit that fails alone gets the error as
+ * its reply, and writes nothing.
  * @param finish builds the result, and throws if that is past a limit
  * @throws {StallNoticePending | AdmissionNeeded} on the leader only
  * @throws {StallNoticeNeeded} in a local read only
@@ -68,7 +75,7 @@ export function executeRun<Result>(
       } else if (count === 0) {
         const unit = units[aborted.length];
         aborted.push({ reply: error instanceof Abort ? error : new Abort(replyErrorOf(error, true).message) });
-        // Stop after an aborted read: the receiving node retries it locally, and later units must not overtake it.
+        // Stop after an aborted read: the client's node retries it locally, and later commands must not overtake it.
         if (unit !== undefined && !isRead(unit) && clock.monotonicMs() < untilMs) count = 1;
       }
     }
@@ -86,7 +93,7 @@ function executeSlice(units: readonly Unit[], keyspace: Keyspace, clock: Clock, 
     try {
       reply = executeUnit(unit, keyspace, clock);
     } catch (error) {
-      // Only the first unit fails for good: a later one is executed again.
+      // An abort is final only for the first command or transaction of a batch. A later one is executed again.
       const isFinal = error instanceof Abort && !(error instanceof AdmissionNeeded) && unit === units[0];
       recordExecution(unit, clock.monotonicMs() - startMs, isFinal ? error : undefined);
       throw error;
@@ -123,7 +130,8 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
       throw new StallNoticeNeeded(LOCAL_STALL_MS);
     }
     if (elapsedMs > limitMs) {
-      // On a busy host only CPU time counts, up to the time that followers wait after a stall notice.
+      // If the CPU time is within the limit, the host is merely busy: warn the followers, and allow up to
+      // `STALL_TICKS_MAX`.
       const capMs = watch.cpuMs() <= limitMs && requestStall(view) ? tickMs * STALL_TICKS_MAX : limitMs;
       if (elapsedMs > capMs) {
         throw new Abort(`ERR the transaction ran longer than ${capMs} ms, and nothing was written: split it`);

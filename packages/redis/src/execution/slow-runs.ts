@@ -8,31 +8,35 @@ import type { Call } from '../commands/call.ts';
 import { scriptShaOf } from './slow-units.ts';
 import type { RunHistory, Unit } from './unit.ts';
 
-/** A run that takes this long on the leader is slow. */
+/** If a batch takes this long on the leader, the next batch of its connection or script queues in `SlowRuns`. */
 export const slowRunMs = new Threshold('redis.slowRunMs', 5, [1, 2]);
-/** Limits the total expected time of a node's slow runs in flight. A single run may exceed it. */
+/** Limits the total expected execution time of a node's slow batches in flight. A single batch may exceed it. */
 const budgetMs = new Threshold('redis.slowRunBudgetMs', 50, [1, 5]);
 const SCRIPTS_MAX = 4_096;
 /**
- * Once a node or proxy has this many bytes in flight, only runs within their fair share start. Even with the largest
- * value on top, small writes still fit into the replica, and into the 12 MiB of a proxy's native connection.
+ * Once a node or proxy has this many bytes in flight, batches larger than their equal share must queue. The limit is
+ * low enough that, even with one maximal value on top, small writes fit into the replica's queue and a proxy's 12 MiB
+ * buffer.
  */
 const budgetBytes = new Threshold('frontend.admissionBytes', 3 * 1_048_576, [64, 4_096]);
-/** Fractions of `budgetBytes`: a run of up to 4 KiB does not count, and a result of up to 32 KiB is never deferred. */
+/** Fractions of `budgetBytes`: a batch of up to 4 KiB is not charged, and `mustDefer` accepts any result of up to 32 KiB. */
 const SMALL_RUN_SHARE = 1 / 768;
 const SMALL_RESULT_SHARE = 1 / 96;
-/** From 768 KiB, a value counts even if a write only reads it, or rewrites it without logging it. */
+/**
+ * A value of 768 KiB or more is charged to `budgetBytes` even if a write only reads it, or rewrites it without logging
+ * it.
+ */
 const LARGE_VALUE_SHARE = 1 / 4;
 
 export interface LeaderRun {
   /** The size of the request, or of the result if that is known to be larger. */
   readonly sizeBytes: number;
-  /** The current estimate, from `SlowRuns.costMs`. It changes when another connection runs the same script. */
+  /** The expected execution time, from `SlowRuns.costMs`. It changes when another connection runs the same script. */
   readonly costMs: () => number | undefined;
-  /** Must lead to one call of `finish`, with the error if the run found no quorum. */
+  /** Sends the request. It must call `finish` once afterwards, passing the error if there was no quorum. */
   readonly start: (finish: (outage?: unknown) => void) => void;
   readonly refuse: (outage: unknown) => void;
-  /** Assigned by the queue. A run that is added with a position keeps it. */
+  /** The sort key in the fair queue, which `SlowRuns.add` assigns. A resent request keeps its earlier position. */
   position?: { readonly finishTime: number; readonly arrival: number } | undefined;
 }
 
@@ -45,8 +49,8 @@ export function isLargeValue(sizeBytes: number): boolean {
 }
 
 /**
- * Whether the leader discards a result, because its log is busy and the request was admitted for less than half of that size.
- * Each deferral therefore doubles the admitted size at least, so a request is deferred only a few times.
+ * Whether the leader discards a result and makes the sender queue again, because the log is busy and the result is over
+ * twice the size that the request queued with. That size at least doubles each time, so this happens only a few times.
  */
 export function mustDefer(units: readonly Unit[], resultBytes: number, backlogBytes: number): boolean {
   const admittedBytes = units[0]?.resultBytes;
@@ -57,10 +61,10 @@ export function mustDefer(units: readonly Unit[], resultBytes: number, backlogBy
 }
 
 /**
- * The leader executes and logs runs in order of arrival. So a node sends it only a few slow or large runs at once. The
- * others wait here, where no timeout runs, connections take turns, and cheaper runs get more of them (fair queueing). Small,
- * fast runs go straight to the leader. A run's time is judged by the last one of its connection, and of its script.
- * A node has one such queue, for its own connections and for all proxies.
+ * A fair queue for runs (batches of commands) that are slow or large. The leader works in order of arrival, so a node
+ * sends it only a few of them at once. The rest wait here without a timeout, and cheaper runs start more often. Small,
+ * fast runs skip the queue. Execution time is predicted from the last run of the same connection, and of the same
+ * script. A node has one queue, for its own connections and all proxies.
  */
 export class SlowRuns {
   readonly #scriptsMs = new BoundedCache<string, number>(SCRIPTS_MAX, () => 1);
@@ -73,7 +77,7 @@ export class SlowRuns {
   #largeInFlight = 0;
   #isAdvancing = false;
 
-  /** 0 unless the run is expected to be slow, and undefined for a new script on a new connection. */
+  /** Predicts a batch's execution time: 0 unless it is slow, and undefined for a new script on a new connection. */
   costMs({ lastRunMs }: RunHistory, script: string | undefined): number | undefined {
     const scriptMs = script === undefined ? 0 : this.#scriptsMs.get(script);
     return scriptMs === undefined ? lastRunMs : Math.max(scriptMs, lastRunMs ?? 0);
@@ -89,7 +93,10 @@ export class SlowRuns {
     if (script !== undefined || costMs > 0 || history.lastRunMs !== undefined) history.lastRunMs = costMs;
   }
 
-  /** A run of unknown cost queues as if it took no time, but takes the whole time budget while in flight. */
+  /**
+   * Starts or queues a batch. With an unknown execution time, it is sorted as if fast, but takes all of `budgetMs` in
+   * flight.
+   */
   add(run: LeaderRun): void {
     const partBytes = budgetBytes.value / (this.#largeInFlight + this.#waiting.length + 1);
     if (run.costMs() === 0 && (isSmallRun(run.sizeBytes) || run.sizeBytes <= partBytes)) {
@@ -104,13 +111,13 @@ export class SlowRuns {
     if (this.#fits(run, chargedMs(run))) this.#advance();
   }
 
-  /** Removes a run that has not started. */
+  /** Removes a batch that has not started. */
   withdraw(run: LeaderRun): void {
     this.#waiting = this.#waiting.filter((other) => other !== run);
   }
 
   #advance(): void {
-    // A run that fails at once finishes before `start` returns.
+    // Prevents recursion: a batch that fails synchronously calls `#advance` from within `#start`.
     if (this.#isAdvancing) return;
     this.#isAdvancing = true;
     try {
@@ -124,7 +131,7 @@ export class SlowRuns {
     }
   }
 
-  /** Slow runs keep their order, and so do large ones, but neither kind waits for the other to start. */
+  /** The next batch that fits. Slow batches start in order, and so do large ones, but neither kind waits for the other. */
   #next(): LeaderRun | undefined {
     let hasTime = true;
     return this.#waiting.find((run) => {
@@ -138,7 +145,8 @@ export class SlowRuns {
   #fits({ sizeBytes }: LeaderRun, costMs = budgetMs.value): boolean {
     const hasBytes = isSmallRun(sizeBytes) || !budgetBytes.isReachedBy(this.#inFlightBytes);
     if (costMs === 0) return hasBytes;
-    // One slow run always starts, or a large one might never find both budgets free.
+    // If no slow batch is in flight, start regardless of size. Otherwise a batch that is both slow and large could
+    // starve.
     return this.#inFlightMs === 0 || (hasBytes && !budgetMs.isExceededBy(this.#inFlightMs + costMs));
   }
 
@@ -148,7 +156,7 @@ export class SlowRuns {
     this.#count(costMs, sizeBytes);
     run.start((outage) => {
       this.#count(-costMs, -sizeBytes);
-      // In an outage, refuse all waiting runs, or each would time out in turn.
+      // In an outage, fail all queued batches, or they would time out one after another.
       if (outage !== undefined && sizeBytes > 0) for (const waiting of this.#waiting.splice(0)) waiting.refuse(outage);
       if (costMs + sizeBytes > 0) this.#advance();
     });
@@ -161,17 +169,20 @@ export class SlowRuns {
   }
 }
 
-/** A run that fills the byte budget is limited by that alone, so that small, slow runs need not wait for its replication. */
+/**
+ * The time charged to `budgetMs`. A batch over `budgetBytes` is charged none, or slow batches would wait for its
+ * replication.
+ */
 function chargedMs({ costMs, sizeBytes }: LeaderRun): number | undefined {
   return sizeBytes > budgetBytes.value ? 0 : costMs();
 }
 
-/** The run's share of the time or byte budget, whichever is larger. Time is capped, as a process pause may inflate it. */
+/** The batch's share of the time or byte budget, whichever is larger. Time is capped, as a process pause may inflate it. */
 function shareOf({ costMs, sizeBytes }: LeaderRun): number {
   return Math.max(Math.min(1, (costMs() ?? 0) / budgetMs.value), sizeBytes / budgetBytes.value);
 }
 
-/** The SHA-1 of the first script in these units. */
+/** The SHA-1 of the first script among these commands. */
 export function scriptOf(units: readonly Unit[], mayRunScript: (call: Call) => boolean): string | undefined {
   const call = units.find(({ calls }) => calls.some(mayRunScript))?.calls.find(mayRunScript);
   return call && scriptShaOf(call);

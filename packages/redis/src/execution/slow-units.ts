@@ -7,7 +7,7 @@ import { replyBytes } from '../protocol/reply-size.ts';
 import { Abort } from './interruptions.ts';
 import type { Unit } from './unit.ts';
 
-/** @param reply undefined if the unit will be executed again */
+/** @param reply undefined if the command or transaction will be executed again */
 export function recordExecution({ calls, watched }: Unit, durationMs: number, reply: Reply | undefined): void {
   const first = calls[0];
   if (first === undefined) return;
@@ -37,7 +37,7 @@ export function describeCalls(
   return { protocol: 'redis', operation: name.toUpperCase(), id, script: script && scriptShaOf(script) };
 }
 
-/** Scripts choose their own error messages, which may hold values, so only known prefixes are kept. */
+/** The outcome for the slow log. Only known error codes are kept, because a script's error message may contain user data. */
 export function outcomeOf(reply: Reply): string {
   if (!isError(reply)) return 'ok';
   const text =
@@ -45,7 +45,7 @@ export function outcomeOf(reply: Reply): string {
   return /^(LOADING|OOM|NOPERM|NOSCRIPT|WRONGTYPE|EXECABORT) /.exec(text)?.[1] ?? 'ERR';
 }
 
-/** EVALSHA has become EVAL by now, unless its script is unknown or omitted. */
+/** Whether the call carries a script's text. An EVALSHA is rewritten to EVAL once its script is found. */
 export function isScript({ command: { name } }: Call): boolean {
   return name === 'eval' || name === 'eval_ro';
 }

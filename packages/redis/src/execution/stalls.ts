@@ -5,17 +5,17 @@ import { type StateView, scan, tooManyItems } from '@holdfast/protocol';
 
 /** A command or transaction with this many arguments is a bulk write. */
 export const bulkArguments = new Threshold('redis.bulkArguments', 4_000, [4, 12]);
-/** Decoding needs a stall notice if a request has more values than this multiple of `bulkArguments`. */
+/** Before decoding a request with over this many times `bulkArguments` values, the node warns that it may block. */
 const BULK_VALUES_FACTOR = 8;
 /** A conservative decoding speed, even for a busy node. */
 const DECODED_BYTES_PER_MS = 1_024;
-/** Covers the time limit of a local read, the command that exceeds it, and the reply. */
+/** The stall that a node announces for a long local read. It covers the time limit, one last command, and the reply. */
 export const LOCAL_STALL_MS = 3_000;
 
 /** The time limit of a bulk write, in Raft ticks. Warned followers wait for at least 50. */
 export const STALL_TICKS_MAX = 30;
 
-/** The leader waits until its warning has been sent, and then executes the unit again. */
+/** Interrupts a command until the leader has warned its followers of a stall. The command is then executed again. */
 export class StallNoticePending extends Error {
   readonly sent: Promise<void>;
 
@@ -26,7 +26,7 @@ export class StallNoticePending extends Error {
 }
 
 /**
- * Returns whether the unit may run for `STALL_TICKS_MAX`.
+ * Warns the followers that the leader may block. Returns whether the command may run for `STALL_TICKS_MAX`.
  * @throws {StallNoticePending}
  */
 export function requestStall({ leader }: StateView): boolean {
@@ -35,13 +35,16 @@ export function requestStall({ leader }: StateView): boolean {
   return result;
 }
 
-/** Whether encoded units have so many values that decoding them alone could be taken for a freeze. */
+/** Whether a request has so many values that decoding it could make the node appear dead. */
 export function isSlowToDecode(encoded: Uint8Array): boolean {
   const itemsMax = BULK_VALUES_FACTOR * bulkArguments.value;
   return encoded.length > itemsMax && scan(encoded, { depthMax: 5, itemsMax }) === tooManyItems(itemsMax);
 }
 
-/** Runs `step` after announcing a stall. Clients detect no failure meanwhile, so its length depends on the input size. */
+/**
+ * Warns clients that the node may block, then runs `step`. The warning suspends failure detection, so it is sized to
+ * the input.
+ */
 export function afterNotice<T>({ state }: RequestService, encoded: Uint8Array, step: () => T | Promise<T>): Promise<T> {
   return state.announceStall(Math.min(LOCAL_STALL_MS, Math.ceil(encoded.length / DECODED_BYTES_PER_MS))).then(step);
 }

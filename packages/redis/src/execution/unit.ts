@@ -11,46 +11,46 @@ export interface Unit {
   /** Undefined unless it is a transaction. */
   readonly watched: readonly WatchedKey[] | undefined;
   readonly version: ProtocolVersion;
-  /** Requests `Outcome.reads`. `exclusive`: the write must not share a revision with another connection's write. */
+  /** Set for CLIENT TRACKING, to get `Outcome.reads`. `exclusive`: the write also needs its own revision, for NOLOOP. */
   readonly tracking?: 'shared' | 'exclusive' | undefined;
   /**
-   * In the first unit of a request: the size of effects and replies for which the request was admitted, or 0 if that is not
-   * known yet. The leader may defer a much larger result. Without it, the leader logs a result of any size.
+   * Set in a request's first unit: the expected size of its effects and replies, or 0 if unknown. If the result is much
+   * larger, the leader may discard it and make the request queue again. If unset, the leader logs a result of any size.
    */
   resultBytes?: number;
-  /** In the first unit of a request: nothing is executed unless the script of every EVALSHA is in the receiver's cache. */
+  /** Set in a request's first unit if scripts are sent as SHA-1s. A receiver that lacks one of them executes nothing. */
   omitsScripts?: boolean;
 }
 
-/** The keys that a unit has read, for client-side caching. */
+/** The keys that a command or transaction has read, for client-side caching. */
 export interface ReadSet {
   /** The keys of read-only commands, including those that a script called. */
   readonly ids: readonly string[];
-  /** The revision of the state that the run executed on. */
+  /** The revision of the state that was read. */
   readonly revision: number;
-  /** Whether the run changed the state. Its changes then have the next revision. */
+  /** Whether the request changed the state. Its changes then have the next revision. */
   readonly isWritten?: boolean;
 }
 
 export interface Outcome {
   readonly reads?: ReadSet | undefined;
   readonly reply: Reply;
-  /** To be delivered by the receiving node, after the commit. */
+  /** Pub/sub messages, which the client's node or proxy delivers after the commit. */
   readonly publications?: readonly Publication[] | undefined;
-  /** The unit's share of its request's execution time on the leader, if that was slow. */
+  /** The request's execution time on the leader, divided by its number of outcomes. Reported only if it was slow. */
   readonly tookMs?: number | undefined;
 }
 
-/** Receives the outcomes of the first units of a run, at least one. The others have not been executed. */
+/** Receives the outcomes of a batch's first commands, at least one. The others have not been executed. */
 export type OnOutcomes = (outcomes: readonly Outcome[]) => void;
 
-/** A connection's history, which predicts the cost of its next run. */
+/** A connection's history, which predicts the execution time of its next batch of commands. */
 export interface RunHistory {
-  /** How long its last run took on the leader: 0 if it was not slow, undefined before the first script or slow run. */
+  /** How long the last batch took on the leader: 0 if it was not slow, undefined before the first script or slow batch. */
   lastRunMs: number | undefined;
 }
 
-/** Consecutive units of one connection. */
+/** A batch of consecutive commands and transactions from one connection. */
 export interface Run {
   readonly requester: Requester;
   readonly units: readonly Unit[];
@@ -67,7 +67,7 @@ export function areReads(calls: Unit['calls']): boolean {
   return calls.every((call) => call.isRead);
 }
 
-/** The call of a unit that may bypass `executeRun`. */
+/** The command, if it may take a fast path such as that of GET: it is neither in a transaction nor under CLIENT TRACKING. */
 export function plainCall(unit: Unit): Call | undefined {
   return unit.tracking === undefined ? soleCall(unit) : undefined;
 }

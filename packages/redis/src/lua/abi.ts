@@ -42,7 +42,7 @@ export function decodeArguments(bytes: Buffer): Buffer[] {
   for (let at = 4; at < bytes.length; ) {
     const end = at + 4 + bytes.readUInt32LE(at);
     const arg = bytes.subarray(at + 4, end);
-    // A short argument that is stored must not keep a long one in memory.
+    // Copy an argument that is a small part of a large buffer, or storing it would keep the whole buffer in memory.
     args.push(bytes.length > SHARED_BYTES_MAX && 2 * arg.length < bytes.length ? Buffer.from(arg) : arg);
     at = end;
   }
@@ -83,7 +83,10 @@ export function writeChunks(chunks: readonly Chunk[], memory: Buffer, start: num
   }
 }
 
-/** Returns chunks, so that a reply that repeats a large value is assembled only in the VM's bounded memory. */
+/**
+ * Encodes a reply as chunks, which are joined only in the VM's bounded memory: a reply may repeat a large value many
+ * times.
+ */
 export function encodeReply(reply: Reply, isResp3: boolean, to: Chunk[] = []): Chunk[] {
   if (typeof reply === 'string' || reply instanceof Uint8Array) scalar(tag.bulk, reply, to);
   else if (typeof reply === 'number' || typeof reply === 'bigint')

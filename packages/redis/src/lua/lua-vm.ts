@@ -27,7 +27,7 @@ const MEMORY_MIB = 128;
 const BUILT_IN_STACK_BYTES = 65_536;
 const STACK_BYTES = 4 * 1_048_576;
 const ITERATIONS_PER_INTERRUPT = 20_000;
-/** The import `fd_close`, which no script can reach, serves as the interrupt. */
+/** The index of the import that loops call to check the time limit. It reuses `fd_close`, which no script can reach. */
 const INTERRUPT_IMPORT = 16;
 /** The offset of the `readonly` field in a Lua table. */
 const READONLY_OFFSET = 8;
@@ -35,7 +35,7 @@ const READONLY_OFFSET = 8;
 /** Whatever these functions throw ends the evaluation. */
 export interface Host {
   readonly command: (args: Buffer[]) => Reply;
-  /** Serves the prelude; scripts cannot call it. */
+  /** Handles calls from the Lua code in `prelude.ts`. Users' scripts cannot reach it. */
   readonly helper: (args: Buffer[]) => Reply;
   readonly interrupt: () => void;
   readonly elapsedMs: () => number;
@@ -77,7 +77,7 @@ export function limitLuaMemory(sizeBytes: number): void {
 }
 
 export class LuaVm {
-  /** After a trap, memory outside the images may be damaged too. */
+  /** After a WebAssembly trap, the VM must be replaced: memory that `restore` does not overwrite may be damaged. */
   hasTrapped = false;
   readonly #vm: Exports;
   readonly #memory: Buffer;
@@ -96,7 +96,8 @@ export class LuaVm {
     this.#vm = new WebAssembly.Instance(compiled, { env, wasi_snapshot_preview1: env }).exports;
     this.#memory = Buffer.from(this.#vm.memory.buffer);
 
-    // The break starts at the top of the stack. Moving both makes the stack larger.
+    // Enlarge the C stack by moving the heap up. The program break initially equals the stack top, so search for that
+    // value.
     const stackTop = this.#vm.emscripten_stack_get_current();
     this.#dataEnd = stackTop - BUILT_IN_STACK_BYTES;
     const words = new Uint32Array(this.#vm.memory.buffer, 0, this.#dataEnd / 4);
@@ -130,7 +131,7 @@ export class LuaVm {
     this.#memory.writeUInt32LE(Number(isReadonly), table + READONLY_OFFSET);
   }
 
-  /** Frees nothing, and may stop anywhere: restore an image before the next evaluation. */
+  /** Runs Lua code. It frees no memory and may be aborted midway, so call `restore` before the next evaluation. */
   evaluate(code: string, args: readonly Buffer[], keyCount: number, host: Host): (Buffer | bigint)[] {
     this.#host = host;
     this.#isResp3 = false;

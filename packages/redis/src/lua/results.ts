@@ -1,4 +1,4 @@
-/** Converts what a script returned or raised, as the prelude lists it, to a reply. */
+/** Converts a script's result or error from the flat list that `prelude.ts` produces to a reply. */
 import { parseDouble } from '../protocol/doubles.ts';
 import { DoubleReply, MapReply, type Reply, ReplyError, Resp3Reply, SetReply, Status } from '../protocol/reply.ts';
 

@@ -12,7 +12,7 @@ const BASE_TICKS = 5;
  */
 const TICKS_MAX = 7;
 const COMMANDS_PER_TICK = 200;
-/** A script between these command counts is a bulk write. Beyond them it is probably an endless loop. */
+/** A script whose command count is in this range may run for up to `STALL_TICKS_MAX`. More suggests an endless loop. */
 const BULK_COMMANDS_MIN = 500;
 const BULK_COMMANDS_MAX = 50_000;
 const DEFAULT_TICK_MS = 50;

@@ -5,13 +5,14 @@ import type { ChangeObserver, SessionChange } from '@holdfast/protocol';
 import { readView } from '../execution/requests.ts';
 
 const CHECK_INTERVAL_MS = 250;
-/** The replica counts as current for this long after a successful check began. That outlasts an election. */
+/** The replica counts as up to date for this long after a successful linearizable read began. That outlasts an election. */
 export const changeLagMs = new Threshold('redis.changeLagMs', 2_750, [400, 1_500]);
 
 /**
- * Any key may have changed without a report. `bulk`: a restore or a mass expiry. `missed`: the replica has installed a
- * snapshot, has restarted, or is behind. In that last case, the gap is reported again at every check interval.
- * `start`: a proxy has begun to follow more keys, whose earlier changes it does not know.
+ * The reason why any key may have changed without a report.
+ * - `bulk`: a restore or a mass expiry.
+ * - `missed`: the replica has installed a snapshot, has restarted, or is behind (repeated while it stays behind).
+ * - `start`: a proxy has begun to follow more keys, whose earlier changes it does not know.
  */
 export type Gap = 'bulk' | 'missed' | 'start';
 
@@ -26,13 +27,16 @@ export interface ChangeListener {
 /** The changes of keys: from the local replica, or in a proxy from the nodes. */
 export interface ChangeSource extends Pick<ChangeFeed, 'revision' | 'isBehind' | 'subscribe' | 'unsubscribe'> {
   /**
-   * Present in a proxy, which sees changes only with the token of a caller. Resolves once the changes of the keys that this
-   * caller may read are reported.
+   * Starts reporting changes to the keys that this caller may read, and resolves once that is in effect. Only a proxy
+   * needs it, because it polls for changes with its callers' tokens.
    */
   follow?(requester: Requester): Promise<void>;
 }
 
-/** A listener gets each change, or a gap, within `changeLagMs` of its commit. Without listeners, the feed does nothing. */
+/**
+ * Within `changeLagMs` of a commit, listeners get the change or an `onGap` call. Without listeners, the feed does
+ * nothing.
+ */
 export class ChangeFeed {
   /** The latest revision that this node has applied. */
   revision = 0;
@@ -41,7 +45,7 @@ export class ChangeFeed {
   readonly #requests: RequestService;
   readonly #requester: Requester;
   readonly #listeners = new Set<ChangeListener>();
-  /** The observed state, which is replaced when the member restarts within the process. */
+  /** The replica state being observed. It is replaced when the replica restarts within the process. */
   #observed: RequestService['state'] | undefined;
   /** The state for which a check is in progress. */
   #checking: RequestService['state'] | undefined;
@@ -113,7 +117,7 @@ export class ChangeFeed {
       const { nowMs } = await readView(this.#requester, (view) => ({ nowMs: view.nowMs }), { commands: 0 });
       if (needsExpiries && (await this.#removeExpired(state, nowMs)) === false) this.#report('bulk');
     } catch {
-      // The deadline timer reports a gap, unless a later check succeeds.
+      // Ignore the failure: unless a later check succeeds, `#deadline` tells the listeners that changes were missed.
       return;
     } finally {
       if (this.#checking === state) this.#checking = undefined;

@@ -13,7 +13,10 @@ const OVERHEAD_BYTES = 64;
 export interface Publication {
   readonly channel: Buffer;
   readonly message: Uint8Array;
-  /** The publisher's database, or null if unknown. Channels span databases, except for scoped subscribers. */
+  /**
+   * The publisher's database, or null if unknown. Subscribers with a scoped token get only their own database's
+   * messages.
+   */
   readonly database: number | null;
   readonly isSharded: boolean;
 }

@@ -69,7 +69,7 @@ export class MessageBacklog {
     return publication;
   }
 
-  /** Call when a node has failed, perhaps before forwarding its messages. */
+  /** Records that messages may be missing, because a node failed, perhaps before forwarding them. */
   noteGap(): void {
     this.#completeSinceMs = this.#clock.monotonicMs();
     for (const reader of this.readers) reader.onGap();

@@ -1,13 +1,16 @@
 import type { MessageId } from '@holdfast/protocol';
 
 const PUBLISHERS_MAX = 4_096;
-/** A reserved publisher name. In a proxy's offsets, its number is how many ms the proxy has been subscribed. */
+/** A reserved publisher name, under which a proxy sends its subscription's age in ms instead of a message number. */
 export const SUBSCRIBED_MS = '';
 
 /** The last message number of each publisher. The least recently active publishers are evicted. */
 export class Offsets {
   readonly #entries = new Map<string, { number: number; readonly generation: number }>();
-  /** Counts new publishers. An entry moves to the Map's end only once per generation, because moving is slow. */
+  /**
+   * Incremented for each new publisher. An entry's LRU position is updated only once per generation, because that is
+   * slow.
+   */
   #generation = 0;
 
   constructor(ids: readonly MessageId[] = []) {

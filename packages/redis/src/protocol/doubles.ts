@@ -27,7 +27,7 @@ function parse(text: string, checksRange: boolean): number | undefined {
     if (whole === undefined) return undefined;
     digits = whole + fraction;
     const power = Number(exponent) - 4 * fraction.length;
-    // The power alone can be out of range although the product is not.
+    // Multiply in two halves, because `2 ** power` can overflow or underflow although the result does not.
     const half = Math.trunc(power / 2);
     value = sign * (Number(`0x${digits}`) * 2 ** half * 2 ** (power - half) || 0);
   }

@@ -36,7 +36,7 @@ export function encodeBulk(data: Uint8Array, skippedBytes: number): EncodedBulk 
   const from = usedBytes;
   const valueAt = from + headBytes;
   usedBytes = valueAt + valueBytes + 2;
-  // The header overwrites the skipped bytes, which is cheaper than creating a subarray.
+  // Copy all of `data`, and overwrite the skipped bytes with the RESP header. That is cheaper than creating a subarray.
   chunk.set(data, valueAt - skippedBytes);
   chunk[from] = 0x24;
   setText(chunk, from + 1, digits);

@@ -20,20 +20,23 @@ import { replyBytes } from './reply-size.ts';
 export type ProtocolVersion = 2 | 3;
 
 const START_BYTES = 65_536;
-/** `take` returns a larger buffer itself instead of a copy. */
+/** If the buffer has grown beyond this size, `take` gives it away instead of copying and reusing it. */
 const KEPT_BYTES_MAX = 1_048_576;
-/** A shorter range is copied: while it waits in a socket, it would hold its whole chunk. */
+/**
+ * Fewer bytes of GET replies are copied out of their shared chunk, or a slow socket would keep the whole chunk in
+ * memory.
+ */
 const SHARED_BYTES_MIN = BULK_CHUNK_BYTES / 8;
 /** Fits the longest header: a type byte, twenty digits and CRLF. */
 const HEAD_BYTES_MAX = 32;
-/** The most framing per string that `replyBytes` does not count. */
+/** An upper bound for the RESP framing bytes per string that `replyBytes` does not count. */
 const ITEM_FRAMING_BYTES = 12;
 
 /** Encodes replies consecutively into one buffer, which all connections share. */
 export class ReplyWriter {
   #buffer = Buffer.allocUnsafe(START_BYTES);
   #length = 0;
-  /** The last replies, if they are adjacent in a chunk. They are not in the buffer yet. */
+  /** The chunk whose bytes `#from` to `#to` hold the latest `EncodedBulk` replies, not yet copied into `#buffer`. */
   #chunk: Buffer | undefined;
   #from = 0;
   #to = 0;

@@ -25,7 +25,7 @@ export function checkedUnits(encoded: Uint8Array, requester: Requester): Unit[] 
   const units = decodeUnits(encoded, requester, (name, args) => {
     const command = executableOf(name);
     sizeBytes += checkedBytesOf(command, args);
-    // An argument that recurs is sent only once, so a short request could cause any amount of work.
+    // Limit the decoded size: a repeated argument is sent only once, so a short request could expand to any size.
     if (sizeBytes > 2 * REQUEST_BYTES_MAX) throw invalid(`the arguments exceed ${2 * REQUEST_BYTES_MAX} bytes`, HINT);
     return command;
   });

@@ -16,7 +16,10 @@ import type { Publication } from '../messages/channels.ts';
 import { checkDatabase } from './checked-units.ts';
 import { MessageStream, noPage } from './message-stream.ts';
 
-/** While a peer is unresponsive, the others get this long to forward messages. Commands behind a PUBLISH wait too. */
+/**
+ * If a peer is unresponsive, a proxy's first PUBLISH here waits only this long for its earlier messages from other
+ * nodes. The wait is short, because it delays the commands behind the PUBLISH too.
+ */
 const FLUSH_MS = 300;
 const PUBLISHER_LENGTH = 16;
 const [publishVerb, shardVerb] = [Buffer.from('publish'), Buffer.from('spublish')];
@@ -67,7 +70,8 @@ export class MessageService {
     if (first < 1 || !Number.isSafeInteger(first + messages.length))
       throw invalid(`${first} is not a valid message number`, 'number the messages from 1');
     const publications = messages.map((message) => checked(requester, message));
-    // Subscribers see this name, so it is hashed: otherwise they could publish under it and use up its numbers.
+    // Subscribers see the publisher's name, so hash it. Otherwise they could publish under it, making its messages look
+    // like duplicates.
     const publisher = createHash('sha256')
       .update(given)
       .digest()

@@ -16,7 +16,7 @@ import { Offsets, SUBSCRIBED_MS } from '../messages/offsets.ts';
 import { CHANNEL_BYTES_MAX } from '../protocol/limits.ts';
 import type { Push } from '../protocol/reply.ts';
 
-/** Beyond this, the oldest messages are dropped. A Redis subscriber that is so far behind loses its connection. */
+/** Beyond this many queued bytes, the oldest messages are dropped. A direct subscriber is disconnected at the same limit. */
 const WAITING_BYTES_MAX = 32 * 1_048_576;
 const SUBSCRIPTION_BYTES_MAX = 64 * 1_048_576;
 /** A page ends after this many bytes. */
@@ -26,7 +26,7 @@ const OVERHEAD_BYTES = 512;
 const OFFSET_BYTES = 128;
 /** Limits pattern matching during a backlog replay, which blocks the node. */
 const REPLAY_STEPS_MAX = 2 * STEPS_MAX;
-/** A proxy has no more connections than this. */
+/** Caps the subscriber count that a proxy reports, at a proxy's connection limit. */
 const COUNT_MAX = 10_000;
 
 export const noPage: StreamPage = { number: null, hasGap: false, offsets: [], messages: [], incomplete: 0 };
@@ -63,7 +63,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
   #first = 0;
   #pages = 0;
   #offsets: Offsets;
-  /** The offsets that have advanced since the proxy last had all messages. */
+  /** The publishers' latest message numbers, to report to the proxy once it has read all waiting messages. */
   #unreported = new Offsets();
   #hasGap = false;
   /** The ID of the message being delivered. */
@@ -160,7 +160,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
     this.#wake?.();
   }
 
-  /** Replaces the waiting messages with those that follow the position. This node may be ahead of it, or behind. */
+  /** Refills the queue from the backlog, starting after the proxy's last messages. This node may not have those yet. */
   #resume({ offsets, ageMs }: StreamPosition): void {
     const backlog = this.#backlog;
     for (const message of this.#take(this.#waitingBytes)) if (message.id === undefined) this.#add(message);
@@ -170,8 +170,8 @@ export class MessageStream implements BufferHolder, BacklogReader {
     const own = new Channels();
     for (const subscriber of this.#subscribers.values())
       own[subscriber.kind].add(subscriber, subscriber.name.toString('latin1'));
-    // The offsets lack publishers that the proxy's earlier nodes never saw, so older messages are skipped by time. The
-    // proxy measured its subscription's age after this stream opened, so a delayed request cannot skip too many.
+    // The proxy has no offset for a publisher that its earlier nodes never saw, so also skip messages older than its
+    // subscription. Counting its age back from `#openedAtMs` errs early, so a delayed request skips no wanted message.
     const subscribedAtMs = this.#openedAtMs - (this.#offsets.of(SUBSCRIBED_MS) || Number.POSITIVE_INFINITY);
     for (const { publication, atMs } of backlog) {
       this.onMessage(publication);
@@ -182,7 +182,10 @@ export class MessageStream implements BufferHolder, BacklogReader {
     for (const id of backlog.offsets.ids) this.#advance(id, 0);
   }
 
-  /** Returns false for a message already seen. @param count the messages delivered; a larger advance is a gap */
+  /**
+   * Advances a publisher's offset, and sets `#hasGap` if it jumps by more than `count`. False for a message already
+   * seen.
+   */
   #advance(id: MessageId, count: number): boolean {
     const last = this.#offsets.of(id.publisher);
     if (!this.#offsets.advance(id)) return false;

@@ -49,7 +49,7 @@ import { checkDatabase, checkedUnits } from './checked-units.ts';
 import { MessageService } from './message-service.ts';
 import { WriteScheduler } from './write-scheduler.ts';
 
-/** The commands of `redis-call`. They use nothing of a connection but its port, its requester and its version. */
+/** The commands allowed in `redis-call`. They get a partial session, with only `port`, `requester` and `version`. */
 const callable: ReadonlySet<string> = new Set(['info', 'pubsub', 'script']);
 const noOutput = new Uint8Array(0);
 const notUpgraded: Failure = {
@@ -153,7 +153,10 @@ export class ProxyService implements ProxyHandler {
     }
   }
 
-  /** Turns EVALSHA into EVAL. The text of a script never leaves the cluster, because a Redis client cannot read it either. */
+  /**
+   * Turns EVALSHA into EVAL on the node. A proxy may not fetch script texts, because a Redis client cannot read them
+   * either.
+   */
   async #withScripts(units: readonly Unit[]): Promise<Unit[]> {
     const bound: Unit[] = [];
     for (const unit of units) {
@@ -169,7 +172,7 @@ export class ProxyService implements ProxyHandler {
     return new Call(requester, executableOf(args[0] as Buffer), args, keys, database);
   }
 
-  /** Makes one attempt, because the proxy retries, and would rather do so on another node. */
+  /** A linearizable local read, without retries: the proxy retries, preferably on another node. */
   #view<T extends object>(
     principal: Principal,
     timeoutMs: number,
@@ -217,7 +220,8 @@ export class ProxyService implements ProxyHandler {
     const now = await this.#view(principal, timeoutMs, 0, ({ revision, nowMs }) => ({ revision, nowMs }));
     if (from === null) return { next: { revision: now.revision + 1, order: 0 }, isCurrent: true, changes: [] };
     const isSwept = !removesExpired || (await state.removeExpired(now.nowMs));
-    // The filter of a watch cannot select the binary keys of a scope too, so the node filters the events itself.
+    // Watch all keys and filter below: a watch takes one ID prefix, but a scope's text and binary keys have different
+    // prefixes.
     const reader = { ...localPrincipal(principal.address), role: 'read' } as const;
     const watch = { type: 'watch', from, filter: { touches: true }, waitMs } as const;
     const { events, next } = await responseTo<Answers['watch']>((target) =>
@@ -235,7 +239,7 @@ export class ProxyService implements ProxyHandler {
     if (command === undefined) reportUnsupported(requester, args[0], 0);
     if (command?.kind !== 'connection' || !callable.has(command.name))
       throw invalid('this command cannot be called', `send one of ${[...callable].join(', ')}`);
-    // The proxy may have sent its writes to another node, and the key counts must include them.
+    // Catch up before INFO, so that its key counts include writes that the proxy sent to another node.
     if (command.name === 'info') await this.#view(requester.principal, timeoutMs, 0, () => ({}));
     const version = query.version === 3 ? 3 : 2;
     const session = { port: this.#port, requester, version } as ClientSession;
@@ -257,7 +261,7 @@ export class ProxyService implements ProxyHandler {
 function executing(principal: Principal, units: readonly Unit[]): ProxiedCommand {
   const input = encodeInput(principal, units);
   const first = units[0]?.calls[0]?.command;
-  // As on a node's own connections, blocking pops are not queued by execution time.
+  // Blocking pops get no `runKind`, so that they never queue as slow writes, just as on the node's own connections.
   const isPop = units[0]?.calls[0]?.blocking !== undefined && units[0]?.watched === undefined;
   const [script, resultBytes] = [scriptOf(units, namesScript), units[0]?.resultBytes];
   const runKind = first === undefined || isPop ? undefined : { name: first.name, script, resultBytes };
@@ -274,7 +278,10 @@ function beginFlush(requester: Requester, database: number | null): ProxiedComma
   return flushCommand(requester, database ?? 'all');
 }
 
-/** A proxy makes the same checks first, so it meets these refusals only if its release differs from that of the node. */
+/**
+ * Converts a Redis error to a `RequestError`. A proxy makes the same checks first, so only one of another release gets
+ * here.
+ */
 function throwAsFailure(error: unknown): never {
   if (!(error instanceof ReplyError)) throw error;
   const problem = error.message.replace(/^[A-Z]+ /, '');

@@ -1,13 +1,13 @@
 /**
- * Puts the slow and the large writes of a proxy into the node's `SlowRuns`, where they take turns with those
- * of other proxies and of the node's own Redis connections.
+ * Puts a proxy's slow and large writes into the node's fair queue (`SlowRuns`), which they share with other proxies and
+ * the node's own Redis connections.
  *
- * A proxy's write cannot wait there for as long as it takes: it would time out with an unknown outcome, and the proxy can
- * number only a window of writes beyond it. So the node hands it back as not executed. Proxies of all releases send such a
- * write again, and it then returns to its position in the queue.
+ * A proxy's write cannot queue indefinitely: it would time out with an unknown outcome, and the proxy can send only
+ * `limits.clientWindow` later writes meanwhile. So the node hands it back, which means refusing it as not executed.
+ * Proxies of all releases resend it, and it regains its queue position.
  *
- * Native writes that rewrite large sessions take the same turns. Their clients report a refusal, so these wait for as long
- * as their timeout allows.
+ * Native writes that rewrite large sessions queue too. Their clients would report a refusal instead of resending, so
+ * they wait for as long as their timeout allows.
  */
 import { Threshold, type Timer } from '@holdfast/base';
 import type { ProxiedWrite, RequestService } from '@holdfast/frontend';
@@ -21,7 +21,7 @@ import type { RunHistory } from '../execution/unit.ts';
 const holdMs = new Threshold('redis.proxyHoldMs', 250, [1, 10]);
 /** Resending a large write is expensive, so it queues for another `holdMs` per this many bytes. */
 const HOLD_BYTES = 16_384;
-/** A native write starts only with this much time left, or half its timeout. */
+/** A queued native write is refused when only this much of its timeout is left, or half of it if that is less. */
 const NATIVE_MARGIN_MS = 1_000;
 const HISTORIES_MAX = 64;
 
@@ -39,11 +39,14 @@ interface Held {
 export class WriteScheduler {
   readonly #requests: Pick<RequestService, 'clock'>;
   readonly #slowRuns: SlowRuns;
-  /** A node cannot tell a proxy's clients apart, so run times are recorded per script or command instead. */
+  /** A node cannot tell a proxy's clients apart, so execution times are recorded per script or command instead. */
   readonly #histories = new BoundedCache<string, RunHistory>(HISTORIES_MAX, () => 1);
   /** Oldest first. */
   readonly #held = new Map<ProxiedWrite, Held>();
-  /** A write comes back under a new request ID, so it is recognized by its script or command, or by its size. */
+  /**
+   * The queue positions of refused writes. A resent write has a new request ID, so it is matched by script, command or
+   * size.
+   */
   readonly #handedBack: (Pick<LeaderRun, 'position'> & { readonly key: string | number })[] = [];
 
   constructor(requests: Pick<RequestService, 'clock'>, slowRuns: SlowRuns) {
@@ -62,11 +65,11 @@ export class WriteScheduler {
 
   #addRun(write: ProxiedWrite, name: string, script: string | undefined): void {
     const runs = this.#slowRuns;
-    // New scripts share a history, for the sake of clients that generate a script for each call.
+    // Unmeasured scripts share one time estimate, because some clients generate a new script for each call.
     const key = script === undefined ? name : runs.hasMeasured(script) ? script : 'eval';
     const history = this.#histories.get(key) ?? { lastRunMs: undefined };
     const record = (response: Partial<EffectsResult> = {}): void => {
-      // A run that was refused or timed out has no measurement, and must not count as fast.
+      // A write that was refused or timed out has no execution time, and must not be recorded as fast.
       if (!response.output) return;
       runs.record(history, script, tookMsOf(response.output));
       if (history.lastRunMs !== undefined) this.#histories.set(key, history);
@@ -93,7 +96,7 @@ export class WriteScheduler {
     this.#slowRuns.add(run);
   }
 
-  /** Restores a resent write's queue position, and starts the timer that hands the write back. */
+  /** Restores a resent write's queue position, and starts the timer that refuses the write if it queues too long. */
   #hold(write: ProxiedWrite, key: string | number, item: LeaderRun): void {
     const at = this.#handedBack.findIndex((earlier) => earlier.key === key);
     if (at >= 0) item.position = this.#handedBack.splice(at, 1)[0]?.position;

@@ -1,4 +1,4 @@
-/** Unauthenticated clients may choose names, and each name is one more event for every subscriber. */
+/** Limits the master names kept: unauthenticated clients can add them, and each event is published once per name. */
 const NAMES_MAX = 32;
 
 /** Whether events and INFO can carry the name: they separate their fields with spaces, commas and `=`. */

@@ -26,7 +26,7 @@ export interface SentinelBackend {
   readonly topology: () => Topology;
   /** The master's name in listings. Default: `mymaster`. */
   readonly listedName?: string | undefined;
-  /** The names that the nodes share. */
+  /** The master names that clients have used, shared among the nodes. */
   readonly names?: MasterNames;
 }
 
@@ -83,7 +83,7 @@ export class SentinelPort {
     return Object.assign(new SentinelPort(createServer(), backend), { address });
   }
 
-  /** Announces a successor first. The node must already be out of service. */
+  /** Tells clients the new master, then closes. This node must already be out of service, so that it is not chosen. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.refresh();
@@ -93,7 +93,10 @@ export class SentinelPort {
     clearTimeout(timer);
   }
 
-  /** Announces topology changes. Every reply calls it, so the loss of any reported master is announced. */
+  /**
+   * Announces topology changes. Replies read the topology through it, so any master that they name is announced when
+   * lost.
+   */
   refresh(): Topology {
     const { master, sentinels } = this.#backend.topology();
     const before = this.#reported.master;
@@ -105,7 +108,7 @@ export class SentinelPort {
     return this.#reported;
   }
 
-  /** Some clients switch only on an event, and a killed node sends none: its peers do. */
+  /** Publishes failover events, without which some clients never switch. A killed master cannot, so every node does. */
   #announce(master: string | undefined, lostMasters: readonly string[], newSentinels: readonly string[]): void {
     for (const connection of this.#connections) {
       if (master === undefined) connection.end();

@@ -21,7 +21,7 @@ export interface Topology {
 
 /** The topology as reported to one client. */
 export interface SentinelView extends Topology {
-  /** Queries accept any name; listings use this one. */
+  /** The master name in SENTINEL MASTERS, ROLE and INFO. Commands that take a name accept any. */
   readonly listedName: string;
   /** The master, or else the last one, which listings show as down. */
   readonly lastMaster: string;

@@ -42,7 +42,7 @@ export interface TrackedClient extends Subscriber {
   readonly isEnding: boolean;
   /** Set while CLIENT TRACKING is on. */
   tracker: ClientTracker | undefined;
-  /** Like `push`, but it overtakes the replies that are missing, and is sent while the connection is ending too. */
+  /** Like `push`, but the message overtakes replies that are not ready, and is sent even while the connection is closing. */
   pushAhead(message: Push, sizeBytes: number): void;
   wake(): void;
   close(): void;
@@ -51,7 +51,7 @@ export interface TrackedClient extends Subscriber {
 export interface TrackerPorts {
   readonly clock: Clock;
   readonly table: TrackingTable<ClientTracker>;
-  /** Whether a change after this revision has been reported already, or might not be reported in time. */
+  /** Whether a key read at this revision must be invalidated at once: it may have changed since, or the change feed lags. */
   readonly isStale: (id: string, revision: number) => boolean;
 }
 
@@ -69,7 +69,7 @@ export class ClientTracker {
   readonly #pending = new Invalidations();
   #wasClientCommand = false;
   #openWrites = 0;
-  /** The revisions of the latest own writes. A proxy sees a change after its reply, perhaps several writes later. */
+  /** The revisions of this connection's latest writes, for NOLOOP. A proxy may see a change several replies later. */
   readonly #ownRevisions = new Set<number>();
   #hold: Timer | undefined;
   #isDue = false;
@@ -133,7 +133,8 @@ export class ClientTracker {
     for (const id of ids) {
       if (this.isLost || isStale(id, revision)) this.invalidate(id, {});
       else if (this.options.mode === 'bcast') continue;
-      // V8 hashes such a long ID by its length alone, which would make the table slow.
+      // Invalidate a very long ID instead of tracking it: V8 hashes it by its length alone, which would make the table
+      // slow.
       else if (id.length > HASHED_LENGTH_MAX) this.invalidate(id, {});
       else table.add(id, this);
     }
@@ -172,7 +173,7 @@ export class ClientTracker {
       return;
     }
     this.#endHold();
-    // The client may cache what it wrote, so those keys stay tracked.
+    // NOLOOP drops the invalidations of the client's own writes. It may cache what it wrote, so track those keys again.
     if (this.options.isNoLoop)
       for (const { id, revision } of this.#pending.takeCausedBy(this.#ownRevisions))
         this.onReadReplied({ ids: [id], revision });

@@ -8,7 +8,7 @@ const SLOTS = 65_536;
  */
 export class RecentRevisions {
   readonly #revisions = new Float64Array(SLOTS);
-  /** Changes up to this revision are not known by key. */
+  /** Any key may have changed up to this revision, because those changes were not recorded. */
   unknownUntil: number;
 
   constructor(unknownUntil: number) {

@@ -4,13 +4,13 @@ import type { Outcome, Unit } from '../execution/unit.ts';
 import { ReplyError } from '../protocol/reply.ts';
 import type { ClientTracker } from './client-tracker.ts';
 
-/** Follows one unit of a tracking connection from the pipeline to the socket. */
+/** Reports one command's or transaction's reads and writes to its `ClientTracker` once the reply is sent. */
 export class TrackedUnit {
   readonly tracking: Unit['tracking'];
   outcome: Outcome | undefined;
   readonly #session: ClientSession;
   readonly #tracksReads: boolean;
-  /** Set if the unit may write. */
+  /** The connection's tracker, if the commands may write. */
   readonly #writer: ClientTracker | undefined;
 
   /** @param hasClientCommand the transaction may turn on tracking or caching, which takes effect after its reads */

@@ -31,7 +31,7 @@ export class TrackingTable<Reader> implements Cache {
     return [...this.#readers.keys()];
   }
 
-  /** 0: only the size is limited. */
+  /** The limit on tracked keys. With 0, only the table's memory is limited. */
   get keysMax(): number {
     return this.#keysMax ?? trackedKeys.value;
   }
@@ -76,7 +76,7 @@ export class TrackingTable<Reader> implements Cache {
   removeReader(reader: Reader): void {
     const ids = this.#ids.get(reader);
     this.#ids.delete(reader);
-    // Deleting the keys of a full table one by one would block the node.
+    // If this reader owns every entry, clear the table: deleting the keys one by one would block the node.
     if (ids?.size === this.items) {
       this.#readers.clear();
       this.items = 0;

@@ -12,7 +12,7 @@ import { TrackingTable } from './tracking-table.ts';
 const MEBIBYTE = 1_048_576;
 /** The invalidations (keys times readers) per event loop turn. The rest wait, so that the node does not stall. */
 const entryInvalidations = new Threshold('redis.entryInvalidations', 20_000, [1, 3]);
-/** A backlog that lasts longer counts as missed changes. */
+/** If invalidations stay queued for longer, clients that may have cached keys are disconnected. */
 const BACKLOG_MS_MAX = 2_000;
 
 export class Tracking implements ChangeListener {
@@ -25,8 +25,8 @@ export class Tracking implements ChangeListener {
   readonly #report: Logger;
   readonly #tableBytes: number;
   /**
-   * Each step invalidates one key, and yields its reader count. Keys are named because some clients ignore a null
-   * message.
+   * Queued invalidations. Each iterator step invalidates one key, and yields its reader count. Keys are invalidated one
+   * by one, because some clients ignore the null message that means "all keys".
    */
   #backlog: Iterator<number>[] = [];
   /** Set only while some connection has tracking on. */

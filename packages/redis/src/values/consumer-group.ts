@@ -10,7 +10,7 @@ export class ConsumerGroup {
   readonly consumers: Section<'consumer'>;
   readonly pending: Section<'pending'>;
   row: StreamRow<'group'>;
-  /** Saves a lookup for each further entry of the same consumer. */
+  /** Caches the consumer that `#disown` last looked up, because consecutive entries often have the same owner. */
   #lastOwner: Consumer | undefined;
 
   constructor(stream: Stream, row: StreamRow<'group'>) {
@@ -30,7 +30,7 @@ export class ConsumerGroup {
     this.stream.put(this.row);
   }
 
-  /** Moves past the next entries of the stream. */
+  /** Advances the group's last delivered ID and read counter past these newly delivered entries. */
   advance(entries: readonly StreamRow<'entry'>[]): void {
     if (entries.length === 0) return;
     const history = new StreamHistory(this.stream);
@@ -51,7 +51,7 @@ export class ConsumerGroup {
     return read === null ? null : entriesAdded - read;
   }
 
-  /** Records an attempt to read or claim, and creates a new consumer. @param isActive whether it received entries */
+  /** Updates a consumer's last-seen time, creating the consumer if needed. @param isActive whether it received entries */
   touchConsumer(name: Buffer, nowMs: number, isActive = false): Consumer {
     const before = this.consumers.get(name);
     const number = before?.number ?? this.stream.takeNumber();
@@ -110,7 +110,7 @@ export class ConsumerGroup {
   }
 }
 
-/** Derives a stream's history from its counters. Like Redis, it does not use the ranks of entries. */
+/** Derives read counts and lag from a stream's counters alone, as Redis does, without counting entries by position. */
 export class StreamHistory {
   readonly head: StreamRow<'head'>;
   readonly length: number;

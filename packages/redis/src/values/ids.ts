@@ -69,8 +69,8 @@ export function prefixesOf(database: number, start: Buffer): readonly string[] {
 const ESCAPED_PROTO = '__proto__\ufffd\u{10e000}';
 
 /**
- * Names of fields are stored as text too.
- * @param isStored finds a field that native clients or earlier releases stored under its plain name instead
+ * Converts a hash field to the text under which it is stored, escaping binary names as for keys.
+ * @param isStored tests for a field that native clients or earlier releases stored without escaping
  */
 export function fieldNameOf(field: Buffer, isStored?: (name: string) => boolean): string {
   const name = nameOf(field);

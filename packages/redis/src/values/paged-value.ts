@@ -4,7 +4,7 @@ import { TOO_LONG } from '../execution/problems.ts';
 
 /** The longest value with its MessagePack header. */
 const PART_BYTES_MAX = limits.valueBytesMax + 5;
-/** Redis keeps the insertion order only up to a few hundred members. */
+/** Larger hashes and sets are not returned in insertion order, which Redis too keeps only up to a few hundred members. */
 const ORDERED_MEMBERS_MAX = 1_024;
 
 /** A collection that is stored as a tree, with the changes to log for it. */

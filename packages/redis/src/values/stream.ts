@@ -45,7 +45,7 @@ interface Selection {
   readonly isReverse?: boolean;
 }
 
-/** The rows of one type and owner, sorted by their ID or name. */
+/** The stream rows of one type, such as one group's pending entries, sorted by ID or name. */
 export class Section<T extends StreamRowType> {
   readonly #key: StreamKey;
   readonly #work: Work;
@@ -190,7 +190,7 @@ export class Stream {
   }
 }
 
-/** Asserts a row that other rows imply. Only a stream loaded or restored from forged rows lacks it. @throws {Abort} */
+/** Asserts that a row exists, where other rows refer to it. Only a stream loaded from invalid data fails. @throws {Abort} */
 export function required<Row>(row: Row | undefined): Row {
   if (row === undefined) throw malformedStream();
   return row;

@@ -83,7 +83,7 @@ function decodeHash(data: Uint8Array): Hash {
 }
 
 function decodeSet(data: Uint8Array): Members {
-  // The decoder of native values would reinterpret some characters.
+  // Read the members as raw bytes if possible, because `decodeStored` would reinterpret some characters.
   const texts = textsIn(data);
   if (texts !== undefined) return texts;
   const items = decodeStored(data);

@@ -11,7 +11,7 @@ import { membersReply, storeSortedSet } from './scores.ts';
 import { workOf } from './work-limit.ts';
 
 type RangeKind = 'BYRANK' | 'BYSCORE' | 'BYLEX';
-/** Bounds are parsed before the key is read, because their errors take precedence over WRONGTYPE. */
+/** A parsed range bound, which gives its rank in a set. Parsing comes first, because its errors precede WRONGTYPE. */
 type Bound = (set: SortedSetValue) => number;
 
 interface RangeOptions {

@@ -39,7 +39,7 @@ export class WorkLimit {
     this.#requestStall = requestStall;
   }
 
-  /** Starts counting for a command. Only the elapsed time carries over, and small commands add none. */
+  /** Resets the counters for a new command. The elapsed time carries over; commands under `STEPS_PER_CHECK` add none. */
   enter(call: Call): this {
     if (call === this.#call) return this;
     this.#call = call;
@@ -88,7 +88,7 @@ export class WorkLimit {
     const gapMs = nowMs - (this.#lastMs ?? nowMs);
     this.#lastMs = nowMs;
     this.#elapsedMs += gapMs;
-    // One pause of the process must not fail a short command.
+    // The longest interval between checks does not count, so that one process pause cannot fail a short command.
     this.#longestGapMs = Math.max(this.#longestGapMs, gapMs);
     const workedMs = this.#elapsedMs - this.#longestGapMs;
     if (workedMs < this.#tickMs) return;

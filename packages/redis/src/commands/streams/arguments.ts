@@ -73,7 +73,7 @@ export function idOrExtreme(text: string, sequence = 0n): StreamId {
   return text === '-' ? 0n : text === '+' ? STREAM_ID_MAX : requireId(text, sequence);
 }
 
-/** The first or last ID of an interval. A leading `(` excludes the given one. */
+/** Parses a range bound into an inclusive ID. A leading `(` makes the argument exclusive. */
 export function boundAt(call: Call, at: number, side: 'start' | 'end'): StreamId {
   const text = idText(call, at);
   const sequence = side === 'start' ? 0n : SEQUENCE_MAX;

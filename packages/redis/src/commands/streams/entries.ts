@@ -18,7 +18,7 @@ import {
   wallTimeMs,
 } from './arguments.ts';
 
-/** `~` trims in batches, so that most additions remove nothing. A batch of large entries is shorter. */
+/** Approximate trimming (`~`) removes whole batches of this many entries or bytes, so that most XADDs remove nothing. */
 export const trimBatch = { entries: 100, bytes: 65_536 };
 const DEFAULT_TRIM_LIMIT = 10_000;
 

@@ -72,7 +72,7 @@ function fullGroup(group: ConsumerGroup, history: StreamHistory, count: number):
   });
 }
 
-/** The length of each list of entries. Undefined without FULL. */
+/** The COUNT of XINFO STREAM FULL, which limits each list of entries in the reply. Undefined without FULL. */
 function fullCountOf(call: Call): number | undefined {
   const { length } = call.args;
   if (length === 3) return undefined;
