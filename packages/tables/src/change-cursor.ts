@@ -36,7 +36,7 @@ class ChangeCursor implements Cursor {
   }
 }
 
-/** Like `sortedChunks`, with pauses. */
+/** Collects the cursors of `sortedChunks`, and lets other work run between chunks. */
 export async function changeCursors(...parameters: Parameters<typeof sortedChunks>): Promise<Cursor[]> {
   const [, , pacer] = parameters;
   const cursors: Cursor[] = [];

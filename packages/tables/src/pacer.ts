@@ -1,9 +1,9 @@
 /** The fixed cost of handling a record, expressed in bytes copied. */
 const RECORD_COST_BYTES = 384;
-/** While `rest` throttles a job, its slices shrink to this share, because requests wait for a whole slice. */
+/** While a job is throttled, its slices shrink to this share of their size, because a slice blocks all requests. */
 const RESTING_SHARE = 1 / 8;
 
-/** Delays a background job between two slices. Undefined lets it continue in the next turn. */
+/** Throttles a background job: returns a delay to await after a slice of work, or undefined for no delay. */
 export type Rest = (sliceBytes: number) => Promise<void> | undefined;
 
 /** Divides a long job into slices by the work done, so that short jobs never yield. */
@@ -13,7 +13,7 @@ export class Pacer {
   readonly #sliceBytes: number;
   #spentBytes = 0;
 
-  /** @param sliceBytes 1 MiB takes a few milliseconds */
+  /** @param sliceBytes the work between two pauses. The default takes a few milliseconds. */
   constructor(yieldTurn: () => Promise<void>, sliceBytes = 1_048_576) {
     this.#sliceBytes = sliceBytes;
     this.#yieldTurn = yieldTurn;

@@ -13,7 +13,7 @@ export interface TableFormat extends RowFormat {
   readonly discardsExpired?: boolean;
 }
 
-/** A changed entry hides the stored row with the same key. An unchanged entry is a copy of that row. */
+/** The parts of a table. An entry in `changes` overrides the stored row with the same key, or is a cached copy of it. */
 export interface TableParts {
   readonly format: TableFormat;
   readonly changes: Changes;

@@ -51,11 +51,14 @@ export class TableView {
   readonly #table: TableParts;
   readonly #unfrozen: Set<TableView> | undefined;
   #frozen: Frozen | undefined;
-  /** The hashes of frozen changes, collected by the first lookup in their list. */
+  /** The key hashes of each list in `#frozen.changes`, computed by the first lookup in that list. */
   readonly #hashes = new Map<Uint32Array, Uint32Array>();
   #isClosed = false;
 
-  /** @param unfrozen the views that the table freezes before it changes. Without it, only stored rows are visible. */
+  /**
+   * @param unfrozen the table's set of views to freeze before its next change, which this view joins. Without it, the
+   *   view shows only stored rows.
+   */
   constructor(table: TableParts, unfrozen?: Set<TableView>) {
     this.#table = table;
     this.#unfrozen = unfrozen;
@@ -144,7 +147,7 @@ export class TableView {
         yield results;
         results = [];
         if (mustPause) await pacer.pause();
-        // A closed view's blocks may be deleted, which must not be mistaken for damage.
+        // Stop here: a closed view's blocks may be deleted, and reading them would be reported as disk damage.
         if (this.#isClosed) throw new Error('the view was released during a scan');
       }
     }
@@ -195,8 +198,8 @@ export class TableView {
   }
 
   /**
-   * Whether the entry is a deletion whose stored row, if any, the index identifies. That row's location is then added to
-   * `deleted`, so that a scan neither sorts the entry nor reads the row.
+   * Returns true if the entry is a deletion marker and the hash index alone tells which stored row, if any, it deletes.
+   * That row's location is added to `deleted`, so that a scan neither sorts the entry nor reads the row.
    */
   #resolveDeletion(address: Address, deleted: Set<number>): boolean {
     const { changes, stored, format } = this.#table;

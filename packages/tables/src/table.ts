@@ -101,14 +101,14 @@ export class Table implements TableParts {
     return address;
   }
 
-  /** Speeds up the next lookups of these hashes. @param areCold most of them have no entry */
+  /** Speeds up the next lookups of these hashes. @param areCold most of their keys are not cached */
   prefetch(hashes: readonly number[], areCold = false): void {
     if (hashes.length < PREFETCHED_MIN) return;
     if (this.entries.currentBytes > 0) this.entries.prefetch(scratchCopyOf(hashes));
     if (areCold) this.stored.prefetch(scratchCopyOf(hashes));
   }
 
-  /** Allocates an entry for `insert`. Views are frozen first, because they see every entry that is older than they are. */
+  /** Allocates an entry for `insert`. Open views are frozen first, or they would see the new entry. */
   make(hash: number, key: Uint8Array, keyBytes: number, valueBytes: number, keyFrom = 0): Address {
     this.freezeViews();
     return this.entries.make(hash, key, keyBytes, valueBytes, keyFrom);
@@ -159,7 +159,7 @@ export class Table implements TableParts {
     return address;
   }
 
-  /** Shares the runs but not the entries, so that the memory of a replaced table is freed at once. */
+  /** A copy that shares the stored runs but has no cache, so that holding it does not keep a replaced table in memory. */
   withoutEntries(): StoredTable {
     const { format, stored, overflow, compactors } = this;
     return { format, stored, overflow, compactors, changes: new Changes(0, format.partitions) };
@@ -170,12 +170,12 @@ export class Table implements TableParts {
     return new TableView(this, this.#unfrozen);
   }
 
-  /** Must precede every change to the contents. */
+  /** Makes the open views capture the current contents. Call it before every change. */
   freezeViews(): void {
     if (this.#unfrozen.size > 0) for (const view of this.#unfrozen) view.freeze();
   }
 
-  /** The marks for the entry that replaces `old`. They say which rows the runs will hold when that entry is written. */
+  /** The flags for the entry that replaces `old`. They tell its checkpoint which rows are already stored for the key. */
   #marksAfter(old: Address): number {
     const { entries } = this;
     if (this.changes.isFresh(old)) return entries.marksOf(old) & STORAGE_MARKS;

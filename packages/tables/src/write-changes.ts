@@ -25,7 +25,7 @@ export async function writeChanges(table: TableParts, frozen: ChangesView, pacer
       const { address } = row;
       const isDeleted = entries.hasMark(address, marks.deleted);
       const overflowBytes = isDeleted ? 0 : overflowBytesOf(format, row);
-      // An expired row may have been discarded after the entry was marked.
+      // If the table discards expired rows, `marks.stored` does not prove that the row still exists.
       stored.removeKey(row, entries.hasMark(address, marks.stored) && format.discardsExpired !== true, pacer);
       if (!entries.hasMark(address, marks.sameOverflow)) {
         overflow.removeKey(row, entries.hasMark(address, marks.storedOverflow), pacer);

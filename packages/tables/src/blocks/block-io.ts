@@ -6,9 +6,9 @@ import { blockKey } from './keys.ts';
 
 /** Local tuning: nodes may differ, and stored blocks stay readable when it changes. */
 export interface BlockOptions {
-  /** The unit of reading. A larger record gets a block of its own. */
+  /** The target size of a block, which is always read whole. A larger row gets a block of its own. */
   readonly blockBytes: number;
-  /** The unit of deletion. */
+  /** The target size of a segment, whose blocks are deleted together. */
   readonly segmentBytes: number;
   /** The size of an engine write, and the work between two yields. */
   readonly batchBytes: number;
@@ -22,11 +22,11 @@ const defaultOptions: BlockOptions = {
   batchBytes: 1_048_576,
   mergeWidth: 16,
 };
-/** Enough for the blocks between an expiry scan and the commands that delete what it found. */
+/** Large enough that the blocks read by an expiry scan are still cached when their sessions are deleted. */
 const CACHED_BLOCKS_MAX = 1_024;
 /** The fixed cost of an engine operation, which limits the number of deletions in a batch. */
 const OPERATION_BYTES = 256;
-/** The sender waits for a batch of this size, whose write would otherwise take up the sender's next rest. */
+/** `send` awaits the write of a batch this large. Otherwise the write would use up the caller's next throttling pause. */
 const LARGE_BATCH_BYTES = 3 * 1_048_576;
 
 export interface Block {
@@ -70,7 +70,7 @@ export class BlockIo {
 
   /** @throws {StorageError} `ENGINE_DAMAGED` if the block is missing or fails the engine's check */
   read(number: number): Block {
-    // Another machine may have cleared the engine and reused the number.
+    // After `close`, another state machine may have cleared the engine and reused this block number.
     if (this.#isClosed) throw closed();
     const unwritten = this.#filling.blocks.get(number) ?? this.#sent.blocks.get(number);
     const value = unwritten?.slice() ?? this.engine.get(blockKey(number));

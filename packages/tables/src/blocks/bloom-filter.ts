@@ -1,6 +1,6 @@
 import { finish } from '../murmur3.ts';
 
-/** Gives 0.5% false positives. Three probes are too few for that size, but suit a filter that was halved twice (15%). */
+/** Gives 0.5% false positives. More probes would lower that, but three are best once the filter is halved twice (15%). */
 const BITS_PER_KEY = 16;
 const PROBES = 3;
 

@@ -83,7 +83,7 @@ export class Directory {
     return this.#bytes.subarray(this.#fenceAt(block), this.#fenceAt(block + 1));
   }
 
-  /** Compares the first key of a block with `key`. Undefined if the fence is too short to decide. */
+  /** Compares a block's first key with `key`. Undefined if its stored prefix (the fence) is too short to decide. */
   compareFence(block: number, key: Uint8Array): number | undefined {
     const from = this.#fenceAt(block);
     const order = compareRanges(
@@ -97,7 +97,7 @@ export class Directory {
     return order === 0 && key.length >= FENCE_BYTES_MAX ? undefined : order;
   }
 
-  /** The first ordinal at or after `from` that may have this label, or `rows` if there is none. */
+  /** The first row number at or after `from` whose row may have this label (a user or tag), or `rows` if none. */
   nextWith(labelHash: number, from: number): number {
     const label = labelHash >>> ORDINAL_BITS;
     const postingAt = (i: number) => this.#view.getUint32(this.#postingsAt + i * entryBytes.posting);

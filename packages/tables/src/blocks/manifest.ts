@@ -129,7 +129,7 @@ export class Manifest {
     for (let ordinal = 0; ordinal < directory.rows; ordinal += 1) {
       if (bitmap === undefined || isSet(bitmap, ordinal)) set.activate(segment, ordinal, 0);
     }
-    // Rows never become live again, so the count identifies the version of the bitmap.
+    // A segment's live rows only decrease, so an outdated bitmap has a different count than the root.
     if (segment.liveRows !== liveRows) {
       throw engine.reportDamage(`the bitmap of segment ${segment.firstBlock} is missing or outdated`);
     }

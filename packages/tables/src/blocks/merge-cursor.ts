@@ -5,7 +5,7 @@ interface Source {
   row: Row;
 }
 
-/** Merges sorted cursors. A row in a slab is newer than a row in a block with the same key, and hides it. */
+/** Merges sorted cursors. If a row in memory and a stored row have the same key, only the one in memory is returned. */
 export class MergeCursor implements Cursor {
   /** A binary min-heap. */
   readonly #heap: Source[] = [];

@@ -46,7 +46,7 @@ export class RunSet {
   retainedBytesMax = 0;
   readonly #retained = new Map<number, Block>();
   #retainedBytes = 0;
-  /** By slot. Slot 0 is unused, so that no location is 0. */
+  /** Indexed by `Segment.slot`. Slot 0 is unused, so that location 0 can mean "no row". */
   readonly #segments: (Segment | undefined)[] = [undefined];
   readonly #freeSlots: number[] = [];
   readonly #index = new AddressTable((location) => this.#endsSearch(location));
@@ -89,7 +89,7 @@ export class RunSet {
     this.retainedBytesMax = 0;
   }
 
-  /** See `Entries.prefetch`. */
+  /** Loads the index slots of these hashes into the CPU cache. */
   prefetch(hashes: Uint32Array): void {
     this.#index.prefetch(hashes);
   }

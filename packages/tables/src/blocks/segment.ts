@@ -90,7 +90,7 @@ export class Segment {
     return { segment: this, live: this.live };
   }
 
-  /** See `ExpiryBounds.scan`. */
+  /** Yields the ordinals of the live rows that have expired. See `ExpiryBounds.scan`. */
   due(nowMs: () => number): Generator<number> {
     const { directory } = this;
     return this.bounds.scan(nowMs, (ordinal) =>

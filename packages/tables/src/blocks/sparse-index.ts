@@ -28,7 +28,7 @@ export class SparseIndex {
   /** Checksums for each block: the hash of its first key, and that hash mixed with the sizes of its rows. */
   readonly #firstHashes: Uint32Array;
   readonly #layoutHashes: Int32Array;
-  /** The fence of every `#stride`th block. */
+  /** The fence (a prefix of the first key) of every `#stride`th block. */
   #fences: string[] = [];
   #stride = 1;
   #fenceBytes: number;
@@ -74,7 +74,7 @@ export class SparseIndex {
     this.#fenceBytes = this.#measureFences();
   }
 
-  /** Whether the segment's first key sorts after this one. At most one call reads a block. */
+  /** Whether the segment's first key sorts after `sortKey`. If the first key must be read from disk, it is cached. */
   beginsAfter(sortKey: string): boolean {
     const fence = this.#fences[0] as string;
     if (!isTooShort(fence, sortKey)) return fence > sortKey;
@@ -98,14 +98,14 @@ export class SparseIndex {
       if (end > bytes.length) break;
       layoutHash = mix(at === 0 ? hashIdAt(view, keyAt, valueAt) | 0 : layoutHash, end - at);
       at = end;
-      // The keys of a block mostly begin alike, so their ends tell them apart sooner.
+      // The keys of a block tend to share a prefix, so compare the last byte first.
       if (key.length > 0 && bytes[valueAt - 1] !== key[key.length - 1]) continue;
       if (compareRanges(bytes, keyAt, valueAt, key, 0, key.length) !== 0 || !isSet(segment.live, ordinal)) continue;
       const location = segment.locationOf(ordinal);
       found = Object.assign(new Row(), { bytes, view, keyAt, valueAt, end, hash, location });
     }
     if (at === bytes.length && layoutHash === this.#layoutHashes[block]) return found;
-    // The block has values of another size, or is damaged. The directory tells which.
+    // The block has values of an unusual size, or is damaged. Search again with the directory, which detects damage.
     return findInRuns([[{ segment, live: segment.live }]], 0, hash, key);
   }
 
@@ -131,7 +131,7 @@ export class SparseIndex {
   }
 }
 
-/** Whether a fence may have been cut before the byte that orders it and the key. */
+/** Whether `fence`, a key that may be truncated, is too short to be compared with `sortKey`. */
 function isTooShort(fence: string, sortKey: string): boolean {
   return fence.length === FENCE_BYTES_MAX && sortKey.startsWith(fence);
 }

@@ -11,7 +11,7 @@ import { SparseIndex, sortKeyOf } from './sparse-index.ts';
 /** The memory budget of all indexes. It grows in proportion if the session cache exceeds `BASE_CACHE_BYTES`. */
 const indexBytesMax = new Threshold('sessions.sparseIndexBytes', 8 * 1_048_576, [0, 16]);
 const BASE_CACHE_BYTES = 64 * 1_048_576;
-/** Removing expired rows reads the directory, so it waits until this share of a segment has expired, or for this long. */
+/** Removing expired rows costs a disk read, so it waits until this share of a segment has expired, or for `sweepDelayMs`. */
 const SWEPT_SHARE = 1 / 8;
 const sweepDelayMs = new Threshold('sessions.segmentSweepDelayMs', 3_600_000, [0, 500]);
 /** A lookup searches every run, so runs are merged sooner than those with a hash index. */
@@ -61,7 +61,7 @@ export class SparseRunSet extends RunSet {
     if (this.runs.length === 0) return undefined;
     const key = bytes.subarray(from, to);
     const sortKey = sortKeyOf(key);
-    // Newest first, because the filters of older runs still have the dead rows of a key that is written often.
+    // Search the newest run first: a rewritten key still matches the Bloom filters of older runs, which wastes reads.
     for (let run = this.runs.length - 1; run >= 0; run -= 1) {
       const { segments } = this.runs[run] as Run;
       const next = firstWhere(1, segments.length, (i) => this.#indexOf(segments[i] as Segment).beginsAfter(sortKey));
@@ -125,14 +125,17 @@ export class SparseRunSet extends RunSet {
     return empty;
   }
 
-  /** Shrinks the run with the largest indexes. A lookup visits each run once, so memory saves the fewest reads there. */
+  /**
+   * Shrinks the indexes of the run where they are largest. A lookup visits each run once, whatever its size, so this
+   * adds the fewest reads per byte freed.
+   */
   #shrinkIndexes(): void {
     const runs = this.runs.map(({ segments }) => {
       const indexes = segments.map((segment) => this.#indexOf(segment));
       return { indexes, sizeBytes: indexes.reduce((sum, index) => sum + index.sizeBytes, 0) };
     });
     const { indexes, sizeBytes } = runs.reduce((largest, run) => (run.sizeBytes > largest.sizeBytes ? run : largest));
-    // An eighth at a time keeps the pause short and the budget in use.
+    // Free only an eighth, so that the call is short and memory use stays close to the budget.
     const targetBytes = this.#indexBytes - sizeBytes / 8;
     for (const index of indexes.sort((left, right) => right.sizeBytes - left.sizeBytes)) {
       this.#indexBytes -= index.sizeBytes;

@@ -137,7 +137,7 @@ export class AddressTable {
   }
 }
 
-/** The hash is mixed again: keys often arrive by shard, and the hashes of a shard share their low bits. */
+/** The first slot to probe. The hash is mixed again, because keys often arrive by shard and then share their low bits. */
 function homeOf(hash: number): number {
   return (Math.imul(hash, 0x9e3779b1) >>> 12) << 1;
 }

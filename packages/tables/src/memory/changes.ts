@@ -7,7 +7,7 @@ import type { Address } from './heap.ts';
 
 /** The changed entries at one point in time. */
 export interface ChangesView {
-  /** The entries' addresses, by partition. Address 0 is a gap. */
+  /** The entries' addresses, by partition. An address of 0 marks a removed element. */
   readonly lists: readonly (readonly Uint32Array[] | undefined)[];
   readonly view: View;
 }
@@ -31,9 +31,9 @@ export class Changes {
   #writing: ChangeLists | undefined;
   #freshBytes = 0;
   #writingBytes = 0;
-  /** The whole generation that is being written, including versions that were replaced since. */
+  /** The size of all entries that the running checkpoint writes, including those replaced since it began. */
   #frozenBytes = 0;
-  /** The generation mark of fresh entries. */
+  /** The value of the `marks.generation` bit in `#fresh` entries. It flips at each checkpoint. */
   #isOdd = false;
 
   /** @param memoryBytes above this, unchanged entries are evicted */
@@ -54,7 +54,7 @@ export class Changes {
     return this.#writing !== undefined;
   }
 
-  /** The lists of both generations. They keep changing. */
+  /** The lists of the running checkpoint's changes and of newer changes. They are not copies. */
   get lists(): readonly ChangeList[] {
     return [...(this.#writing ?? []), ...this.#fresh].filter((list) => list !== undefined);
   }
@@ -85,12 +85,12 @@ export class Changes {
     this.add(by);
   }
 
-  /** The entry must be fresh (see `isFresh`). */
+  /** Records an expiry time for expiry scans. The entry must have changed since the last checkpoint began. */
   noteExpiry(address: Address, expiresAt: number): void {
     this.#listOf(address).bounds.note(this.entries.positionOf(address), expiresAt);
   }
 
-  /** Freezes both generations until the view is closed. */
+  /** Returns a point-in-time view of all changed entries, which stay readable until it is closed. */
   open(): ChangesView {
     const lists: Uint32Array[][] = [];
     for (const generation of [this.#writing ?? [], this.#fresh]) {

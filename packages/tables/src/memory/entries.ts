@@ -22,7 +22,7 @@ const CACHE_LINE_BYTES = 64;
 export const marks = {
   /** The entry is dirty: no checkpoint has written it. */
   changed: 1,
-  /** Which of the two generations of changes a dirty entry belongs to. */
+  /** Alternates between checkpoints, to tell the dirty entries that are being written from newer ones. */
   generation: 2,
   /** The entry was looked up since the CLOCK hand last passed it. */
   used: 4,
@@ -49,9 +49,12 @@ export interface View {
 const FREED_PER_TURN = 2_048;
 const CLOCK_STEPS_PER_TURN = 256;
 const STEPS_PER_ENTRY = 8;
-/** A large entry may have to displace many small ones. */
+/** A new entry adds one eviction step per this many bytes, because a large entry must displace many small ones. */
 const BYTES_PER_STEP = 64;
-/** Beyond this excess and a 64th of the budget, even recently used entries are evicted: peak memory is never returned. */
+/**
+ * If the cache exceeds its budget by this much and by a 64th, even recently used entries are evicted, because peak
+ * memory is never returned to the system.
+ */
 const EXCESS_BYTES_MIN = 1_048_576;
 const MOVES_PER_TURN = 64;
 /** Defragmentation starts when the slabs' free space exceeds both this size and a quarter of their total. */

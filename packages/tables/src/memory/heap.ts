@@ -84,7 +84,7 @@ export class Heap {
     return this.#heldBytes;
   }
 
-  /** The size of the slots in use in retired slabs. */
+  /** The bytes still allocated in slabs that existed when `retire` was called. */
   get retiredBytes(): number {
     return this.#retiredBytes;
   }
@@ -131,7 +131,7 @@ export class Heap {
     if (slab.isRetired) this.#retiredBytes -= slotBytes;
     slab.used -= 1;
     const { open } = slab;
-    // An empty slab is kept if its size class is short of open slabs, because it may be needed again soon.
+    // Release an empty slab, unless its size class has too few other slabs with free slots and may need it again soon.
     if (slab.used === 0 && (slots === 1 || slab.isClosing || open.length > 1)) {
       this.#dropSlab(number, slab, open);
       return;

@@ -1,6 +1,6 @@
 import type { Entries } from './entries.ts';
 
-/** Sorting this many entries takes a few milliseconds. */
+/** The most entries to sort at once, which takes a few milliseconds. */
 export const SORT_LENGTH_MAX = 8_192;
 /** Keys with a longer common prefix are compared directly. */
 const DEPTH_MAX = 128;
