@@ -7,15 +7,15 @@ import { setText, textAt } from '@holdfast/protocol';
 export const SHORT_TEXT_MAX = 512;
 
 /**
- * The ID of a hidden record is this byte followed by ASCII. It never occurs in UTF-8, so no client can name such a record.
- * In strings it is a lone surrogate, which IDs of sessions cannot contain either.
+ * The ID of a hidden record (a collection's page or cleanup job) is this byte followed by ASCII. The byte never occurs
+ * in UTF-8, so no client can name such a record. In strings it is a lone surrogate, which session IDs cannot contain.
  */
 export const HIDDEN_ID_BYTE = 0xff;
 const HIDDEN_ID_CODE = 0xd800;
 export const HIDDEN_ID_PREFIX = String.fromCharCode(HIDDEN_ID_CODE);
 
 export function isHiddenId(id: string): boolean {
-  // Characters from U+10000 to U+103FF begin with the same surrogate.
+  // Check the second code unit too, because the characters U+10000 to U+103FF begin with the same surrogate.
   return id.charCodeAt(0) === HIDDEN_ID_CODE && id.charCodeAt(1) < 0x80;
 }
 
@@ -73,7 +73,7 @@ export function utf8Copy(text: string): Uint8Array {
   return bytes.slice(0, length);
 }
 
-/** Text of UTF-8 bytes, or the ID of a hidden record. @throws {TypeError} when they are not UTF-8 */
+/** Decodes UTF-8, and maps a leading `HIDDEN_ID_BYTE` to `HIDDEN_ID_PREFIX`. @throws {TypeError} for invalid UTF-8 */
 export function textOf(bytes: Uint8Array, from = 0, to = bytes.length): string {
   const isHidden = to - from > 1 && bytes[from] === HIDDEN_ID_BYTE;
   const text = textAt(bytes, isHidden ? from + 1 : from, to);

@@ -24,7 +24,7 @@ import { refuseAbove } from './versions.ts';
 /** After this much work, memory is freed before the next command. It changes no result. */
 const freeAfterBytes = new Threshold('sessions.tidyAfterBytes', 4 * 1_048_576, [1, 8_192]);
 
-/** Lets a salvage skip or replace a logged command. @param workBytes the entry's work so far */
+/** Lets the recovery of damaged data skip or replace a logged command. @param workBytes the entry's work so far */
 export type CommandFilter = (
   logged: BatchCommand,
   decoded: Command,
@@ -57,7 +57,7 @@ export class EntryApplier {
     return this.#isApplying;
   }
 
-  /** @throws {RequestError} before anything is applied, and the node must stop */
+  /** @throws {RequestError} if the entry is damaged or needs a newer release. The node must then stop. */
   apply(entry: LogEntry, revisionMax: number, filter?: CommandFilter): Applied {
     return withKindsOf(this.#parts.context.state.version, () => this.#apply(entry, revisionMax, filter));
   }
@@ -118,7 +118,8 @@ export class EntryApplier {
     let run = (): Reply => runner.run(command, index);
     if ('type' in command && budget.defers(command, identity)) {
       if (command.type !== 'effects' || command.revision === null) return refused(deferral);
-      // Deferred effects are stale. The request is executed again under a new identity, so this reply must be cached.
+      // Effects would be stale if proposed again, so reply `retry`. The request is then executed under a new ID, so
+      // this reply must be cached to keep a duplicate of the old ID from being applied.
       run = retryExecution;
     }
     return identity === undefined ? run() : clients.once(identity, context.times.timeMs, run);

@@ -24,7 +24,7 @@ export interface Loaded {
 }
 
 export interface LoaderOptions extends SessionMachineOptions {
-  /** Exposes the loaded tables to a salvage, which reads the per-user indexes. */
+  /** Gives `LossyReplay` access to the loaded tables, for their per-user indexes. */
   readonly onLoaded?: (store: TableStore) => void;
 }
 
@@ -37,7 +37,7 @@ export async function loadMachine(engine: Engine, options: LoaderOptions): Promi
   if (root === undefined) {
     const { shards = DEFAULT_SHARDS, bootstrap = defaultBootstrap } = options;
     if (!Number.isInteger(shards) || shards < 1 || shards > limits.shardsMax) throw new Error(`${shards} shards`);
-    // Blocks without a root are left by an interrupted install or first checkpoint.
+    // An interrupted snapshot install or first checkpoint may have left uncommitted blocks.
     await engine.clear();
     return loadSystem(bootstrapState(shards, bootstrap), new TableStore(engine, shards, options));
   }

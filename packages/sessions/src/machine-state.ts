@@ -40,9 +40,9 @@ export interface MachineState extends WallOffset {
   counters: ShardCounters;
   /** The current or last restore. Null if there was none, or if it was dropped. */
   restore: RestoreState | null;
-  /** The bookkeeping for deletions of missing sessions. Unused, and not encoded, before version 6. */
+  /** Tracks deletions of absent sessions, which a restore must not undo. Unused, and not encoded, before version 6. */
   misses: MissState;
-  /** The backups for which the log is retained. Some holds may have expired. */
+  /** Backups' requests to retain the log. Some may have expired. */
   holds: readonly BackupHold[];
   /** Empty, and not encoded, before version 3. */
   tokens: TokenTable;
@@ -50,13 +50,17 @@ export interface MachineState extends WallOffset {
   collections: CollectionCounters;
   /** Not encoded while it is empty, as it is before version 4. */
   quotas: QuotaTable;
-  /** The last pipelined execution round with applied effects, and their number. Null, and not encoded, before the first. */
+  /**
+   * The leader's last pipelined batch of Redis executions, and how many of its `effects` commands were applied. Null,
+   * and not encoded, before the first.
+   */
   lastRound: { readonly round: number; readonly applied: number } | null;
 }
 
 /**
- * All initial members must compute the same state. Release 0.2.0 computes it at the first version, and so does a node
- * that bootstraps alone, whose initial state is not stored. Such a cluster raises its version in its first entries.
+ * The state machine version of a new cluster, on which all initial members must agree. It is `FIRST_VERSION` if a
+ * member runs release 0.2.0, which always starts there, or if a node bootstraps alone and so stores no initial state.
+ * The first log entries then raise it.
  */
 function bootstrapVersion(members: NonNullable<Bootstrap['members']>): number {
   const common = Math.min(...members.map(({ machineVersion }) => machineVersion));
@@ -185,7 +189,7 @@ const memberPart = parts.members<MemberRecord>({
   nonce: parts.text,
   name: parts.text,
   address: parts.text,
-  // States written before versions were registered end here.
+  // States from older releases lack this field.
   machineVersion: { ...parts.integer, read: (from, name) => (from.left === 0 ? FIRST_VERSION : from.integer(name)) },
 });
 

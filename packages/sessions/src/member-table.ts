@@ -80,7 +80,7 @@ export class MemberTable {
     return versions.length === 0 ? FIRST_VERSION : Math.min(...versions);
   }
 
-  /** The members of the configuration that have not registered `version`. */
+  /** The members of the configuration that have not reported support for this state machine version. */
   below(version: number): MemberRecord[] {
     const ids = idsOf(this.#conf);
     return this.all().filter(({ nodeId, machineVersion }) => machineVersion < version && ids.includes(nodeId));

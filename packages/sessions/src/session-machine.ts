@@ -216,7 +216,7 @@ export class SessionMachine {
     return this.#state.version;
   }
 
-  /** The newest version that every member of the configuration can run, as they registered. */
+  /** The newest state machine version that every member of the configuration has reported it can run. */
   get commonVersion(): number {
     return this.#state.members.commonVersion;
   }
@@ -266,13 +266,13 @@ export class SessionMachine {
     return isHiddenId(id) ? undefined : this.#records.evictAndGet(id, hashId(id));
   }
 
-  /** The size of a session's data, which it does not load. Like `get`, it invalidates the records returned before. */
+  /** Returns the size of a session's data without loading the data. Like `get`, it invalidates earlier records. */
   storedBytes(id: string): number {
     if (this.#records.table.entries.hasNew) this.#records.freeMemory();
     return this.#lazyRecords.get(id, hashId(id))?.sizeBytes ?? 0;
   }
 
-  /** Like `get`, it invalidates the records returned before. */
+  /** Reads a page of a collection. Like `get`, it invalidates the records returned before. */
   readonly readPage: ReadPage = (id) => this.#records.evictAndGet(id, hashId(id))?.data;
 
   /** Pages of collections are waiting for a `reclaim` command. */

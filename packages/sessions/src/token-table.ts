@@ -1,4 +1,4 @@
-/** The tokens of the cluster, oldest first. Expired ones stay listed until their name or their row is needed. */
+/** The tokens of the cluster, oldest first. An expired token stays until its name is reused or the table is full. */
 import {
   type CreateTokenCommand,
   type Fields,

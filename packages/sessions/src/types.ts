@@ -12,14 +12,14 @@ export interface SessionRecord {
   readonly data: Uint8Array;
   /** The length of `data`. */
   readonly sizeBytes: number;
-  /** If `data` is the head of a collection, the size of that collection. Otherwise 0. */
+  /** If `data` is the root record of a Redis collection, the size of the whole collection. Otherwise 0. */
   readonly collectionBytes: number;
   readonly createdAt: number;
   readonly lastAccessedAt: number;
   /** The log time at which the session expires, or null for never. Its record stays readable until a sweep removes it. */
   readonly expiresAt: number | null;
   readonly ttlMs: number | null;
-  /** The absolute limit, counted from `createdAt`. */
+  /** The maximum lifetime, counted from `createdAt`. */
   readonly lifetimeMs: number | null;
   readonly accessCount: number;
   /** Revision of the command that created it: tells this session from a later one of the same id. */
@@ -38,8 +38,8 @@ export interface SessionRecord {
   readonly labelsHash: number;
   readonly fieldsHash: number;
   /**
-   * The stored `accessCount` and `lastAccessedAt`, if those above include later reads. The state hashes cover only
-   * these.
+   * `accessCount` and `lastAccessedAt` as stored in the session's row, which is all that the state hashes cover. Set
+   * only if the session has been read since.
    */
   readonly storedReads?: SessionReads | undefined;
 }

@@ -11,11 +11,11 @@ import {
   withLegacyText,
 } from '@holdfast/protocol';
 
-/** The version of an empty log. A new cluster leaves it before it serves. */
+/** The state machine version of an empty log. A new cluster upgrades from it before serving requests. */
 export const FIRST_VERSION = 1;
 /** The lowest version at which a cluster of this release or the previous one can be kept running. */
 export const OLDEST_PEER_VERSION = 3;
-/** The newest version of the previous release. */
+/** The newest state machine version that the previous release supports. */
 export const PREVIOUS_VERSION = 6;
 
 export interface MachineVersions {
@@ -24,7 +24,7 @@ export interface MachineVersions {
   readonly max: number;
   /** The first version that can run a command. */
   readonly ofCommand: (operationCode: number, body: Uint8Array) => number;
-  /** Decodes strings exactly at every version, to replay the log of an earlier release that ran with msgpackr's addon. */
+  /** Disables `withLegacyText`, to replay the log of a release that decoded strings exactly with msgpackr's addon. */
   readonly hasExactText?: boolean;
 }
 

@@ -1,11 +1,11 @@
 /**
- * What the state knows about the members' wall clocks. A step back is remembered for a day, because an operator may
- * correct the clocks while all nodes are stopped, and that correction looks like downtime.
+ * The offset of the members' wall clocks from log time. A backward clock step is remembered for a day: an operator may
+ * correct it while all nodes are stopped, and that forward jump would otherwise be mistaken for downtime.
  */
 import { Threshold } from '@holdfast/base';
 import { sinceVersion } from '@holdfast/protocol';
 
-/** A step back is recent for this much log time. */
+/** A backward clock step is remembered for this much log time. */
 const recentStepMs = new Threshold('sessions.recentStepMs', 86_400_000, [2_000, 60_000]);
 
 export interface StepBack {
@@ -18,7 +18,7 @@ export interface StepBack {
 export interface WallOffset {
   /** The members' wall clock time minus log time. 0, and not encoded, before version 5. */
   wallOffsetMs: number;
-  /** The last step back. Null, and not encoded, before version 6. */
+  /** The last backward clock step. Null, and not encoded, before version 6. */
   stepBack: StepBack | null;
 }
 
@@ -36,8 +36,8 @@ export function uncorrectedMs({ wallOffsetMs, stepBack }: WallOffset, timeMs: nu
 }
 
 /**
- * The last step back of a state of this version. Version 5 stores only the sum of all steps. If that sum is negative, it
- * counts as one step that was recorded just now.
+ * The last backward clock step. State machine version 5 stores only the sum of all steps, so there a negative sum
+ * counts as one step at `timeMs`.
  */
 export function stepBackOf(state: WallOffset & { readonly version: number }, timeMs: number): StepBack | null {
   if (state.version !== sinceVersion.wallOffset) return state.stepBack;

@@ -9,7 +9,7 @@ const SPARE_BYTES_MAX = 1_024;
 /** Between flushes more unused space is allowed, so that a busy client does not allocate for each burst. */
 const SPARE_BYTES_BETWEEN_FLUSHES = 262_144;
 
-/** Larger replies are dropped first. */
+/** When memory is short, replies above this size lose their bodies first. */
 export const largeReplyBytes = new Threshold('sessions.largeReplyBytes', 1_024, [32, 256]);
 /** Shorter bodies are never dropped, since that saves little. They include the `retry` result of an `effects` command. */
 const DROPPED_BODY_BYTES_MIN = 16;
@@ -114,8 +114,8 @@ export class CachedReplies {
   }
 
   /**
-   * Replaces bodies by markers until the replies fit into `sizeBytesMax`: first large ones, then any, oldest first.
-   * Failures stay, because a marker says that the write was applied.
+   * Replaces replies by `droppedReply` until all fit into `sizeBytesMax`: first large ones, then any, oldest first.
+   * Failures are kept, because `droppedReply` tells a retry that the write was applied.
    */
   dropBodies(sizeBytesMax: number): void {
     this.#dropLargerThan(largeReplyBytes.value, sizeBytesMax);

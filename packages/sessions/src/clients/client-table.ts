@@ -51,9 +51,9 @@ const FORGOTTEN_AFTER_MS = limits.clientIdleMs + CREATED_AHEAD_MS;
 /** The memory overhead of a client, excluding its replies. */
 const CLIENT_OVERHEAD_BYTES = 512;
 const memoryBytes = new Threshold('sessions.clientTableBytes', 32 * 1_048_576, [512, 8_192]);
-/** A client must fit into one item of a snapshot. */
+/** The limit on one client's cached replies, which must fit into one item of a snapshot. */
 const clientBytes = new Threshold('sessions.clientReplyBytes', 16 * 1_048_576, [64, 2_048]);
-/** Enough for a whole window of ordinary replies. */
+/** The limit on the replies of a client that is moved to disk. It fits `limits.clientWindow` ordinary replies. */
 const spilledBytes = new Threshold('sessions.spilledClientReplyBytes', 65_536, [16, 512]);
 const entryBytes = new Threshold('sessions.clientReplyBytesPerEntry', 1_048_576, [64, 1_024]);
 
@@ -88,7 +88,7 @@ export class ClientTable {
     this.#spilled = new SpilledClients(spilled);
   }
 
-  /** Forgets idle clients, and returns to the memory limit. Called once per entry, before its commands. */
+  /** Forgets idle clients, and enforces the memory limit. Called once per entry, before its commands. */
   forgetIdle(timeMs: number): void {
     if (this.#entryBytes.size > 0) this.#entryBytes.clear();
     this.#longOutputs.expire(timeMs);
@@ -163,7 +163,7 @@ export class ClientTable {
     client.replies.forgetBelow(lowestUnanswered);
     this.#longOutputs.acknowledge(name, lowestUnanswered);
     this.#count(client, 1);
-    // In version 3, even a refused write acknowledges replies.
+    // Version 3 refuses only at this point, so even a refused write frees the replies that it acknowledges.
     if (isVersion3) problem ??= refuseReply(client, sequence, this.#totals);
     if (problem !== undefined) return overloaded(problem);
 
@@ -189,7 +189,7 @@ export class ClientTable {
     return isTemporaryRefusal(reply) && this.#state.version >= sinceVersion.spilledClients ? undefined : reply;
   }
 
-  /** Why a request that has no reply must not run, if so. */
+  /** Checks a request that has no cached reply. Returns a failure if it must not run. */
   #check(identity: RequestIdentity, known: Client | undefined, timeMs: number): Failure | undefined {
     if (known === undefined) {
       if (identity.createdMs < timeMs - limits.clientIdleMs) return { code: 'CLIENT_EXPIRED' };

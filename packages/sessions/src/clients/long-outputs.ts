@@ -3,13 +3,13 @@ import { CACHED_OUTPUT_BYTES_MAX, type EffectsResult, limits } from '@holdfast/p
 import type { Reply } from '../types.ts';
 
 const bytesMax = new Threshold('sessions.longOutputBytes', 16 * 1_048_576, [512, 16_384]);
-/** The longest value, with room for the other replies of its request. */
+/** Longer outputs are not cached. This fits the largest value plus the other replies of its request. */
 const OUTPUT_BYTES_MAX = limits.valueBytesMax + 1_048_576;
-/** Outputs above this share of the cache displace each other first, so that two of them do not displace all others. */
+/** An output above this share of the cache first evicts other large outputs, so that the small ones survive. */
 const LARGE_SHARE = 1 / 4;
 /** The memory overhead of each cached output. */
 const OVERHEAD_BYTES = 256;
-/** Longer than any listener or proxy retries a request. */
+/** How long an output is cached: longer than any listener or proxy retries a request. */
 const KEPT_MS = 30_000;
 
 interface LongOutput {
@@ -60,7 +60,7 @@ export class LongOutputs {
 
   acknowledge(client: string, lowestUnanswered: number): void {
     if (this.#sizeBytes === 0) return;
-    // Outputs are in log order. If a retry has put one out of sequence, it is removed once the earlier ones are.
+    // Retries can put outputs out of sequence order. If the loop then stops too early, a later call removes the rest.
     for (const cached of this.#byClient.get(client)?.values() ?? []) {
       if (cached.sequence >= lowestUnanswered) break;
       this.#remove(cached);

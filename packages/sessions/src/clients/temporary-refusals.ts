@@ -2,8 +2,8 @@ import type { FailureCode } from '@holdfast/protocol';
 import type { Reply } from '../types.ts';
 
 /**
- * From version 4, the client table does not keep these refusals. That makes the list part of the replicated state machine:
- * a change needs a new version, whatever becomes of the clients' retry rules.
+ * From state machine version 4, these failures are not cached for retries. Replicas must agree on the list, so it is
+ * separate from the clients' retry rules, and changing it needs a new version.
  */
 const temporaryCodes: readonly FailureCode[] = [
   'UNREACHABLE',

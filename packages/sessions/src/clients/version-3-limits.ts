@@ -13,7 +13,7 @@ export function refuseNewClient(clients: number): string | undefined {
   return `the cluster has reached its limit of ${limits.clientsMax} clients with recent writes`;
 }
 
-/** Why the reply to one more write cannot be kept, if so. */
+/** Returns the reason to refuse a write if there is no space to cache its reply. */
 export function refuseReply(client: Client, sequence: number, totals: ReplyTotals): string | undefined {
   const { clientKeptBytesMax } = limits;
   const { largeBytes } = client.replies;

@@ -15,7 +15,7 @@ const float = new DataView(new ArrayBuffer(8));
  * hashes over the references with one over the pages, so it takes records in any order and needs no memory.
  */
 export class CollectionAudit {
-  /** Why a record could not be read. The records may be unverified bytes. */
+  /** The first decoding error, if any. Errors are expected, because records may come from an unverified backup. */
   malformed: string | undefined;
   /** The number of references minus the number of pages. */
   #balance = 0;
@@ -65,7 +65,7 @@ export class CollectionAudit {
 
   #addEntries(id: number, page: Page): void {
     for (const child of page.references()) this.#count(id, child, 1);
-    // Branches of the garbage stack have no order.
+    // Check the order of leaves only: a branch may be a stack of discarded subtrees, which is unsorted.
     if (page.isBranch) return;
     for (let at = FIRST_ENTRY, last = Number.NEGATIVE_INFINITY; at < page.end; at = page.next(at)) {
       if (page.keyAt(at) < last) this.#problem = `a page of collection ${id} is out of order`;

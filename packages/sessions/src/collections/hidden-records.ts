@@ -8,7 +8,7 @@ import type { ReadPage, WritePage } from './pager.ts';
 
 type Counters = Pick<MachineState, 'counters' | 'collections'>;
 
-/** Where commands keep pages: in the state, or in the leader's overlay. */
+/** Stores the B+tree pages of collections: in the applied state, or in the leader's `Overlay` of uncommitted effects. */
 export interface PageStore {
   readonly read: ReadPage;
   readonly write: WritePage;

@@ -17,7 +17,7 @@ type Stored = Pick<SessionRecord, 'data' | 'collectionBytes'>;
 /** Up to this length, a loop copies faster than a native call. Such short content is never in an overflow page. */
 const SHORT_BYTES_MAX = 32;
 const RADIX = 1_024;
-/** Encoding an entry of a stream counts as this many members, because its ID must be formatted. */
+/** The work budget charges a stream entry as this many collection members, because its ID must be formatted. */
 const STREAM_ROW_WEIGHT = 8;
 
 /** The data of any session. Null for a collection that exceeds the limits of one value. */
@@ -121,7 +121,7 @@ function reordered(data: Uint8Array, starts: Uint32Array, order: Uint32Array): U
   return result;
 }
 
-/** A radix sort of integers below `bound`. Deleting a set waits for it, and a comparison sort is much slower. */
+/** Radix-sorts integers below `bound`. A comparison sort would slow the deletion of a set, whose event lists its members. */
 function sortedIndices(numbers: Float64Array, bound: number): Uint32Array {
   let order: Uint32Array = new Uint32Array(numbers.length).map((_, index) => index);
   for (let unit = 1; unit < bound; unit *= RADIX) order = sortedByDigit(numbers, order, unit);

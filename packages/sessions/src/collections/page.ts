@@ -171,7 +171,7 @@ export class Page {
     return overflowChild(this.#view.getFloat64(this.startOf(at, part)), this.lengthOf(at, part));
   }
 
-  /** The pages that some entries refer to. */
+  /** The child or overflow pages that the entries between these offsets refer to. */
   references(from = FIRST_ENTRY, to = this.end): Child[] {
     const children: Child[] = [];
     for (let at = from; at < to; at = this.next(at)) {

@@ -3,9 +3,9 @@ import type { Head } from './head.ts';
 import { CHILD_BYTES, type Child, overflowChild, Page, type Part, pageTypes } from './page.ts';
 import { pageId } from './record-ids.ts';
 
-/** The data of a hidden record. It need only be valid until the next call. */
+/** Reads a page by its record ID. The result need only be valid until the next call. */
 export type ReadPage = (id: string) => Uint8Array | undefined;
-/** Undefined removes the record. */
+/** Writes a page, or removes it if `data` is undefined. */
 export type WritePage = (id: string, data: Uint8Array | undefined) => void;
 
 /** Overflow pages of more than this many times the page size are freed in the background. */
@@ -84,7 +84,7 @@ export class Pager {
     head.garbage.insertChild(head.garbage.end, child);
   }
 
-  /** Frees the top page of the garbage, and discards the pages below it. Returns it, or the size of an overflow page. */
+  /** Frees the top page of the garbage stack, and pushes its children. Returns the page, or an overflow page's size. */
   freeDiscarded(): Page | number {
     const { garbage } = this.head;
     const number = garbage.pageAt(garbage.end - CHILD_BYTES);

@@ -19,7 +19,7 @@ export function namesLiveCollection(job: Uint8Array): boolean {
 
 export class Reclaimer {
   readonly #records: HiddenRecords;
-  /** By collection ID: the number of heads that the current command added minus those it removed, and the latest head. */
+  /** By collection ID: how many keys gained it minus how many lost it in this command, and its latest root record. */
   readonly #moves = new Map<number, { readonly balance: number; readonly head: Uint8Array }>();
 
   constructor(records: HiddenRecords) {
@@ -50,7 +50,7 @@ export class Reclaimer {
     this.#moves.clear();
   }
 
-  /** Stores a hidden record from a backup. */
+  /** Stores a collection page or queues a cleanup job from a backup. */
   adopt({ id, data }: SessionRecord): void {
     if (isPageId(id)) this.#records.write(id, data);
     else this.#enqueue(data);
@@ -82,7 +82,7 @@ export class Reclaimer {
 
   #reclaimLive(job: Uint8Array, budget: number): number {
     const record = this.#records.get(textOf(job, headAt.kind + 1));
-    // A collection that was deleted or renamed has a newer job.
+    // If the collection was deleted or renamed since, that queued a newer job, so this one is obsolete.
     if (!record?.collectionBytes || collectionIdOf(record) !== viewOf(job).getFloat64(0)) return 0;
     const collection = openCollection(record.data, this.#records.read);
     const { pager } = collection;

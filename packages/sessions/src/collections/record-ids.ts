@@ -1,4 +1,4 @@
-/** The hidden records of collections: pages, and the jobs that free them. */
+/** The IDs of the internal records of collections: B+tree pages, and the cleanup jobs that free them. */
 
 import { copyOf, viewOf } from '@holdfast/base';
 import { HIDDEN_ID_PREFIX } from '../bytes.ts';
@@ -37,12 +37,12 @@ export function pageNumberOf(id: string): number {
   return Number.parseInt(id.slice(id.indexOf('.') + 1), RADIX);
 }
 
-/** The collection to which a head, page or job belongs. The data of heads and jobs begins with this ID. */
+/** The collection ID of a root record, page or cleanup job. A page has it in its ID, the others in their data. */
 export function collectionIdOf({ id, data }: Pick<SessionRecord, 'id' | 'data'>): number {
   return isPageId(id) ? Number.parseInt(id.slice(PAGE_PREFIX.length), RADIX) : viewOf(data).getFloat64(0);
 }
 
-/** A head or hidden record with `offset` added to its collection ID. */
+/** Copies a collection's root record, page or cleanup job, and adds `offset` to its collection ID. */
 export function renumbered(record: SessionRecord, offset: number, shards: number, hashBytes: HashBytes): SessionRecord {
   const collectionId = collectionIdOf(record) + offset;
   if (isPageId(record.id)) {

@@ -66,7 +66,10 @@ export class TreeCheck {
   }
 }
 
-/** Versions 1 to 3 garble the field revisions of a session that is touched after an overflow of a name's length. */
+/**
+ * Detects garbled field revisions. State machine versions 1 to 3 produce them when they touch a session that has
+ * recorded a field name of 64 KiB or more.
+ */
 function fieldsProblemOf(row: Row): string | undefined {
   const { fields, fieldsHash } = recordOf(row, '');
   if (hashFields(fields) === fieldsHash) return undefined;

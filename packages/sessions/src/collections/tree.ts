@@ -27,7 +27,7 @@ type Visit = (leaf: Page, at: number) => void;
 interface Insertion {
   readonly entry: Entry<Uint8Array | Child>;
   readonly bytes: number;
-  /** The share of a full page that stays in its left half. */
+  /** If a page splits, the share of its bytes that stays in the left page. */
   readonly leftShare: number;
 }
 
@@ -48,7 +48,7 @@ export class Tree {
     this.bytes = bytes;
   }
 
-  /** Counts the entries that sort before a key and a name. A part that is undefined equals any other. */
+  /** Counts the entries that sort before (`key`, `name`). An undefined `key` or `name` is ignored in comparisons. */
   bound(key: number | undefined, name: Uint8Array | undefined, orEqual: boolean): Bound {
     const limit = orEqual ? 1 : 0;
     let page = this.#pager.head[this.#root];
@@ -78,7 +78,7 @@ export class Tree {
     return { leaf: page, at: low === 0 ? 0 : (candidates[low - 1] as number), count: count + low, isEqual };
   }
 
-  /** Both bounds are clamped. */
+  /** Yields the entries with ranks from `from` up to but excluding `to`, clamped to the tree's size. */
   *range(from: number, to: number, isReverse = false): Generator<Position> {
     let [low, high] = [Math.max(0, from), Math.min(to, this.count)];
     while (low < high) {
@@ -144,7 +144,7 @@ export class Tree {
     this.bytes = 0;
   }
 
-  /** Branches hold no names, which may be megabytes long. On a tie, the first leaf below the entry decides. */
+  /** Compares by key, then by name. Branches omit names, which may be huge, so a tie descends to the first leaf entry. */
   #compare(page: Page, at: number, key: number | undefined, name: Uint8Array | undefined): number {
     const own = page.keyAt(at);
     if (key !== undefined && own !== key) return own < key ? -1 : 1;
@@ -246,7 +246,7 @@ export class Tree {
   }
 }
 
-/** Splits at the entry boundary nearest to the share. No entry fills a page, so each half gets at least one. */
+/** Splits at the entry boundary nearest to `leftShare`, and returns the right page. Each page gets at least one entry. */
 function split(page: Page, leftShare: number): Page {
   let at = page.next(FIRST_ENTRY);
   while (page.next(at) < page.end && at + page.next(at) < 2 * leftShare * page.end) at = page.next(at);

@@ -10,7 +10,7 @@ import { LOOKUP_BYTES } from './work-meter.ts';
 
 export function runAccess(context: Context, { accesses }: AccessCommand): Reply {
   const { state, records } = context;
-  // A non-blocking merge restore copies each change to its staged generation, which has no access table.
+  // During a merge restore, count reads in the sessions themselves, because its commit discards the access table.
   const isMerging = state.restore?.mode === 'merge' && state.restore.generation !== null;
   const table = state.version >= sinceVersion.accessTable && !isMerging ? records.accesses : undefined;
   const counted = table === undefined ? countInSessions(context, accesses) : countInTable(context, table, accesses);
@@ -18,14 +18,14 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
   return done('access', { counted });
 }
 
-/** Whether a session still exists may be unknown, so neither the result nor the charged work depends on it. */
+/** Counts reads without loading their sessions. Whether a session exists may be unknown, so all rows count as applied. */
 function countInTable({ state, records, work }: Context, table: AccessTable, accesses: AccessRows): number {
   work.charge(LOOKUP_BYTES * accesses.length);
   for (let row = 0; row < accesses.end; ) {
     const idHashes = hashesOfGroup(accesses, row);
     table.table.prefetch(idHashes);
     for (const idHash of idHashes) {
-      // A row with a later revision would count for a session that is created later.
+      // Ignore a `createdRevision` in the future, or a session created later could inherit these counts.
       if (accesses.createdRevision(row) <= state.revision) table.add(records.table, accesses, row, idHash);
       row = accesses.after(row);
     }
@@ -41,7 +41,7 @@ function countInSessions(context: Context, accesses: AccessRows): number {
     const idHashes = hashesOfGroup(accesses, row);
     context.records.prefetch(idHashes);
     for (const idHash of idHashes) {
-      // Proposers stay far below the budget. It drops reads only if their sessions have grown since.
+      // Counts beyond the work limit are dropped. That happens only if sessions grew after the batch was proposed.
       const isSpent = work.isEnforced && work.bytes - from > limits.commandWorkBytesMax;
       if (!isSpent && count(context, accesses, row, idHash)) counted += 1;
       row = accesses.after(row);
@@ -58,7 +58,7 @@ function hashesOfGroup(accesses: AccessRows, first: AccessRow): number[] {
   return hashes;
 }
 
-/** Adds one row's reads to its session. Returns false if that session no longer exists. */
+/** Adds one row's read count and access time to its session. Returns false if that session no longer exists. */
 function count(
   { state, records, times, work }: Context,
   accesses: AccessRows,

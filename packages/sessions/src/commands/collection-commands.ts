@@ -25,7 +25,7 @@ export function draftCollections(context: Context, operations: readonly Effect[]
   return context.work.bounded(() => draftAll(context, operations));
 }
 
-/** A new expiry rewrites its whole session. Other effects bring their data along, so the entry's size bounds them. */
+/** Limits the work of TTL changes, which rewrite whole sessions. Other effects are bounded by the log entry's size. */
 function checkRewrites({ changes }: Context, operations: readonly Effect[]): void {
   let sizeBytes = 0;
   for (const effect of operations) {

@@ -85,7 +85,7 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'redis-flush': retryExecution,
   'redis-begin-flush': retryExecution,
   expire: runExpire,
-  // Deletes nothing. It is logged only so that `recordMisses` sees the flush.
+  // Deletes nothing. It is logged so that `recordMisses` can keep a restore from bringing flushed keys back.
   flush: () => done('flush', {}),
   reclaim: runReclaim,
   access: runAccess,
@@ -100,7 +100,7 @@ function runCommand(context: Context, command: Exclude<Command, RequestOf<'mark'
   return (runs[command.type] as Run<CommandType>)(context, command);
 }
 
-/** Under a quota, a write runs on a draft: it may remove sessions before it is known whether its result fits. */
+/** Runs a write under a quota on a `Draft`, so that any sessions it removes are kept if the quota then refuses it. */
 function withinQuotas<C extends { readonly id: string; readonly newId?: string }>(
   run: (context: Context, command: C) => Reply,
 ): (context: Context, command: C) => Reply {
@@ -121,14 +121,13 @@ function withinQuotas<C extends { readonly id: string; readonly newId?: string }
 }
 
 function runScoped(context: Context, scope: ScopedCommand): Reply {
-  // Only the request service proposes these, around a client's command.
+  // The cast is safe: only the request service creates scoped commands, and it wraps only client commands.
   return runCommand(
     { ...context, scope },
     decodeLoggedCommand(context, scope.operationCode, scope.body) as ClientCommand,
   );
 }
 
-/** Runs decoded commands, one after the other. */
 export class CommandRunner {
   readonly #context: Context;
   readonly #changes: AppliedChanges;

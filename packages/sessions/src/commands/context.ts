@@ -25,13 +25,13 @@ export interface Context {
   /** Direct access to the stored records, for counting reads. Other writes go through `changes`. */
   readonly records: RecordStore;
   readonly changes: SessionChanges;
-  /** Bypasses any draft. Used only by eviction and by atomic writes, which charge their work before they commit. */
+  /** Changes the real state, even if `changes` is a `Draft`. Used only by eviction and atomic writes. */
   readonly applied: Pick<AppliedChanges, 'applyStep' | 'chargeMove' | 'evict'>;
   readonly work: WorkMeter;
   readonly pages: PageStore;
   readonly reclaimer: Reclaimer;
   readonly recent: RecentChanges;
-  /** This field and the next four serve restores and salvages. */
+  /** This field and the next four are used to restore backups and to recover damaged data. */
   readonly staging: RestoreStaging;
   readonly tombstones: Tombstones;
   readonly misses: MissedDeletions;
@@ -41,13 +41,13 @@ export interface Context {
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;
   /** Set when the leader executes ahead of the log: the quota usage of earlier effects that are not applied yet. */
   readonly pendingCharge?: QuotaCharge;
-  /** Set for a command that must not stop at `limits.endedBytesPerCommandMax`. */
+  /** Set for a command that must remove all its sessions, even beyond `limits.endedBytesPerCommandMax`. */
   readonly isAtomic?: boolean;
   /** Set while a scoped token's command runs: only sessions in the scope count as those of a user. */
   readonly scope?: ScopedCommand;
 }
 
-/** The session unless it has expired. The command is charged for its data. */
+/** Returns the session unless it has expired. Its data counts against the command's work budget. */
 export function getLive({ changes, times }: Context, id: string): SessionRecord | undefined {
   const record = changes.get(id, hashId(id));
   return record !== undefined && isLive(record, times.timeMs) ? record : undefined;

@@ -83,7 +83,7 @@ export class Draft implements SessionChanges {
     if (last?.after === undefined) return;
     const { after: replaced } = last;
     last.isReplaced = true;
-    // The data of a collection is its head, which the reclaimer reads.
+    // Drop the data of a large replaced version to save memory. A collection's data stays, for freeing its pages.
     if (!hasOverflowRow(replaced) || replaced.collectionBytes > 0) return;
     const isEnded = step.after === undefined || !isLive(replaced, this.#context.times.timeMs);
     if (isEnded && !eventDataBytes.isExceededBy(this.#endedBytes + replaced.sizeBytes)) {

@@ -19,9 +19,9 @@ import { runPersist } from './persist-command.ts';
 import { runDelete, runStore, runTouch } from './session-commands.ts';
 
 /**
- * The leader computes effects on top of earlier ones that are not applied yet. The index shows that no other entry came
- * between them. If one of them is skipped or refused, the revision or the round's count stays behind, and all that follow
- * are refused.
+ * Applies the writes that the leader computed for Redis commands, or replies `retry` if they are stale. They may build
+ * on earlier, unapplied effects, so `index` checks that no other entry came between. If earlier effects were skipped or
+ * refused, `revision` or `dependencies.position` no longer matches, so all later ones are refused too.
  */
 export function runEffects(context: Context, command: RequestOf<'effects'>): Reply {
   const { index, revision, dependencies, operations, causes, output } = command;
@@ -43,7 +43,7 @@ export function runEffects(context: Context, command: RequestOf<'effects'>): Rep
   return done('effects', { outcome: 'applied', output });
 }
 
-/** Whether the effects' reads are still current. If the leader missed a pending write, the request is executed again. */
+/** Whether the earlier effects of this execution round were applied, and the keys that the leader read are unchanged. */
 function holds({ state, changes, times, recent }: Context, { round, position, reads }: EffectsDependencies): boolean {
   if (position > 0 && (state.lastRound?.round !== round || state.lastRound.applied !== position)) return false;
   const isCurrent = reads.every(({ id, revision, expiresAt }) => {
@@ -56,8 +56,8 @@ function holds({ state, changes, times, recent }: Context, { round, position, re
 }
 
 /**
- * Charges the records that many effects replace, and the lists of their users, before anything changes. The leader's
- * overlay has no such lists, so only the log decides this.
+ * For a large batch of effects, charges the replaced records and their per-user indexes to the work budget before
+ * anything changes. The leader executes without those indexes, so this is checked only when the entry is applied.
  * @throws {RequestError} TOO_LARGE
  */
 function checkReplaced({ applied, changes, work }: Context, operations: readonly Effect[]): void {
@@ -110,6 +110,6 @@ export function applyEffects(context: Context, operations: readonly Effect[]): v
       if (reply?.ok !== true) throw new Error('the head of a collection was not stored');
     }
   }
-  // Pages come last, because the event for the old key of a renamed collection reads them.
+  // Write pages last: the delete event for a renamed collection's old key must read the unchanged pages.
   for (const { pager } of drafts) pager.commit(context.pages.write);
 }

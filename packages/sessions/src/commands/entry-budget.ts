@@ -11,8 +11,8 @@ export const deferral: Failure = {
 };
 
 /**
- * Deletions have a budget of their own, so that no other write can keep out a logout. Administration does constant work, and a
- * node has only a few of its own commands in flight, so these are never deferred.
+ * The work budget that each command uses. Deletions have their own, so that other writes cannot starve a logout.
+ * `exempt` commands are never deferred: administration does constant work, and nodes send few internal commands.
  */
 const accounts: { readonly [T in CommandType]: 'writes' | 'deletions' | 'exempt' } = {
   store: 'writes',

@@ -39,8 +39,8 @@ export function withChanged(
 }
 
 /**
- * No command can name a longer field. A `last-write` save can remove it, but then only a `store` brings it back, which
- * resets all revisions. So its revision is never needed, and a record's head stays below 140 KB.
+ * Whether a field's name is short enough to appear in a command. A longer field needs no revision: a `last-write` save
+ * can remove it, but only `store` brings it back, which resets all revisions. Omitting it keeps metadata below 140 KB.
  */
 function isNameable({ field }: FieldRevision): boolean {
   return field.length * 3 <= limits.fieldBytesMax || utf8Bytes(field) <= limits.fieldBytesMax;

@@ -17,7 +17,7 @@ import type { SessionMachine } from '../session-machine.ts';
 
 type Machine = Pick<SessionMachine, 'version' | 'get' | 'readPage'>;
 
-/** Why the active version must not be given this command; undefined if it may. */
+/** Returns a failure if the active state machine version would apply this command wrongly. */
 export function legacyRefusal(machine: Machine, operationCode: number, body: Uint8Array): Failure | undefined {
   const refusal = refuseAmbiguousText(machine.version, operationCode, body);
   if (refusal !== undefined || machine.version >= sinceVersion.streams) return refusal;

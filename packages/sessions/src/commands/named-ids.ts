@@ -1,4 +1,4 @@
-/** Finds the session IDs in a logged command, for the record of missed deletions and for a salvage. */
+/** Finds the session IDs in a logged command, so that a restore or a damage recovery knows which sessions it affects. */
 import {
   type ClientCommand,
   type Command,
@@ -11,12 +11,12 @@ import {
 /** Maintenance commands, which the cluster repeats by itself or can do without. */
 const routineTypes: readonly string[] = ['access', 'expire', 'reclaim', 'mark', 'quota-baseline', 'evict'];
 
-/** Effects without operations only carry a reply. */
+/** Whether the command is maintenance, or a Redis command that wrote nothing and only logs its reply. */
 export function isRoutine(command: Command): boolean {
   return command.type === 'effects' ? command.operations.length === 0 : routineTypes.includes(command.type);
 }
 
-/** A scoped token's write is returned without its scope. Undefined for a command that every node refuses. */
+/** Decodes a command, and strips any wrapper that holds a token's scope. Undefined if it cannot be decoded. */
 export function unwrapped(operationCode: number, body: Uint8Array): Command | undefined {
   try {
     const command = decodeCommandBody(operationCode, body);

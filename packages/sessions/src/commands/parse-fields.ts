@@ -4,7 +4,7 @@ import type { SessionRecord } from '../types.ts';
 import type { Context } from './context.ts';
 import { PARSE_BYTES } from './work-meter.ts';
 
-/** The charge for decoding a field's name and indexing it. */
+/** The cost, in bytes of the work budget, of decoding and indexing a field's name. */
 const FIELD_BYTES = 4 * PARSE_BYTES;
 
 export interface Fields {
@@ -13,8 +13,8 @@ export interface Fields {
 }
 
 /**
- * Charges what it parses, even if the data turns out to have no fields.
- * @throws {RequestError} VALIDATION for such data; TOO_LARGE
+ * Locates the top-level fields of a session's data. The work is charged even if parsing fails.
+ * @throws {RequestError} VALIDATION if the data is not a map of fields; TOO_LARGE
  */
 export function parseFields({ pages, work }: Context, record: SessionRecord): Fields {
   const data = requireNativeData(record, pages.read);

@@ -117,7 +117,7 @@ export class AppliedChanges implements SessionChanges {
     return this.#put(before, after, isTouch, false);
   }
 
-  /** Applies a step of a transaction's draft, which has already charged its work. */
+  /** Applies one buffered change of a transaction. `Draft` has already charged it to the work budget. */
   applyStep({ before, after, isTouch, isReplaced }: Step): void {
     if (after !== undefined) this.#put(before, after, isTouch, isReplaced);
     else if (before !== undefined) this.remove(before);
@@ -161,7 +161,7 @@ export class AppliedChanges implements SessionChanges {
     this.evict(before);
   }
 
-  /** Removes a session without a tombstone. That is no logout, and the tombstones of a flood would grow without limit. */
+  /** Removes a session without a tombstone: eviction is not a logout, and mass eviction would pile up tombstones. */
   evict(before: SessionRecord): void {
     const { state, times } = this.#ports;
     this.#hasChanged = true;
@@ -177,7 +177,7 @@ export class AppliedChanges implements SessionChanges {
     this.#ended(isDeleted ? 'delete' : 'expire', before, state.revision + 1);
   }
 
-  /** Charges the move of a session between users. Null means no user, or that the session does not exist. */
+  /** Charges the work budget for updating both users' session indexes. Null means no user, or no session. */
   chargeMove(from: string | null, to: string | null): void {
     if (from === to) return;
     const { userIndexes, work } = this.#ports;
@@ -196,15 +196,15 @@ export class AppliedChanges implements SessionChanges {
   }
 
   /**
-   * The data for a delete or expire event, or null over the command's limit. Collections are costlier, so theirs is
-   * lower.
+   * The data for a delete or expire event, or null once the command's events exceed their size limit. Collections have
+   * a lower limit, because they must be assembled from pages.
    */
   #lastData(record: SessionRecord): Uint8Array | null {
     const { collectionBytes } = record;
     const sizeBytes = logicalBytes(record);
     if (eventDataBytes.isExceededBy(this.#eventBytes + sizeBytes)) return null;
     if (this.#assembledBytes + collectionBytes > limits.valueBytesMax) return null;
-    // A stream is no session, and its entries are slow to assemble.
+    // Events omit the data of streams, which hold no session data and are slow to assemble.
     if (isStream(record)) return null;
     const data = nativeData(record, this.#ports.pages.read);
     // A transaction's draft may have dropped the data.

@@ -11,7 +11,7 @@ import { removeByIds, removeWithinBudget } from './remove-within-budget.ts';
 import { revise } from './session-changes.ts';
 import { enforceUserLimit } from './user-commands.ts';
 
-/** @param collectionBytes if the data is the head of a collection, its size */
+/** @param collectionBytes the collection's total size, if the data is the root record of a Redis collection */
 export function runStore(context: Context, command: RequestOf<'store'>, collectionBytes = 0): Reply {
   const { state, changes } = context;
   const { timeMs } = context.times;

@@ -1,4 +1,4 @@
-/** Commands and limits about all sessions of a user, and deletions by a list. */
+/** Per-user session limits, deletions by user, and `delete-unchanged`. */
 
 import { isInScope, type RequestOf, sinceVersion, type UserLimit } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
@@ -9,7 +9,7 @@ import { type Context, done, peekLive, refused } from './context.ts';
 import { removeByIds, removeWithinBudget } from './remove-within-budget.ts';
 import { LOOKUP_BYTES } from './work-meter.ts';
 
-/** An extra charge that limits a transaction to about 30,000 lookups, like a log entry. All may go to disk. */
+/** Added to the work of each lookup in a transaction. Lookups may read the disk, and this allows only about 30,000. */
 const ATOMIC_LOOKUP_SURCHARGE_BYTES = 3 * LOOKUP_BYTES;
 
 type Age = Pick<SessionRecord, 'id' | 'createdRevision'>;
@@ -54,7 +54,7 @@ export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by
   return done('delete-by-user', { deleted, left: untracked + left });
 }
 
-/** Never stops early: a session that is left for a second command can be regenerated or copied in between. */
+/** Deletes a user's sessions in one command. Between two commands, a session could escape by moving or being copied. */
 export function runRevokeSessions(context: Context, { user, prefix }: RequestOf<'revoke-sessions'>): Reply {
   const { ids, untracked } = sessionsOf(context, user);
   const matching = ids.filter((id) => id.startsWith(prefix));
@@ -80,8 +80,8 @@ export function runDeleteUnchanged(context: Context, { sessions }: RequestOf<'de
 }
 
 /**
- * The user's sessions that the command may see. Sessions outside the token's scope can fill the user index and leave
- * those inside untracked. The IDs listed in the command are then used as well.
+ * The user's sessions within the token's scope. The per-user index is bounded, and may be full of sessions from other
+ * scopes. If it is incomplete, the IDs in `scope.users` are added.
  */
 function sessionsOf({ changes, scope }: Context, user: string): UserIndex {
   const userIndex = changes.userIndexOf(user);

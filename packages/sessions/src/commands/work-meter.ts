@@ -45,7 +45,7 @@ export class WorkMeter {
     if (this.#chargedUsers.size > 0) this.#chargedUsers.clear();
   }
 
-  /** A user's list of sessions is loaded once and then changed in place, so an entry pays in full only once. */
+  /** Charges an update of a user's session index: in full for the first in a log entry, and less once it is loaded. */
   chargeUserIndex(user: string | null, { table }: UserIndexes): void {
     if (user === null) return;
     const sizeBytes = table.get(utf8(user))?.length ?? 0;
@@ -63,7 +63,7 @@ export class WorkMeter {
   }
 
   /**
-   * Runs the part of a command that changes nothing yet, and aborts it at the budget of one command.
+   * Runs `action`, which must not change the state, and aborts it if its work exceeds `commandWorkBytes`.
    * @throws {RequestError} TOO_LARGE
    */
   bounded<T>(action: () => T): T {

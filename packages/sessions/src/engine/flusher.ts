@@ -107,7 +107,7 @@ export class Flusher {
     const progress = progressOf(state);
     if (appliedIndex === this.#flushedIndex && progress === this.#flushedProgress && !store.hasChanges) return;
     if (!this.hasSpace(0)) throw noSpace();
-    // All parts are frozen in this turn, so they belong to one applied index.
+    // All parts are captured synchronously, so they belong to one applied index.
     await this.#orFail(store.checkpoint(state, [events.beginWrite(), staging.beginWrite(), clients.beginWrite()]));
     staging.endWrite();
     clients.endWrite();
@@ -132,7 +132,7 @@ export class Flusher {
   }
 }
 
-/** A fingerprint of the state that changes without log entries: a restore's progress and a salvage's findings. */
+/** A fingerprint of the fields that restores and damage recovery change without a log entry. A change needs a checkpoint. */
 function progressOf({ restore, misses }: MachineState): string {
   return [restore?.phase, restore?.moved, misses.salvageRevision, misses.doubtedRevision, misses.doubtedIndex].join();
 }

@@ -41,7 +41,7 @@ export function eventKey(kind: number, revision: number, order: number): Uint8Ar
   return key;
 }
 
-/** The positions from which the stored events are complete. */
+/** The key that stores the oldest positions from which the event log has no gaps. */
 export function eventHeadsKey(): Uint8Array {
   return newKey(kinds.eventHeads);
 }

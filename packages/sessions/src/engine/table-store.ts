@@ -27,7 +27,7 @@ import { TIMED_TOMBSTONE_BYTES, tombstoneFormat } from '../restore/tombstones.ts
 const DEFAULT_MEMORY_BYTES = 256 * 1_048_576;
 /** Bytes that compaction may move for each byte that a checkpoint wrote. */
 const COMPACTION_FACTOR = 2;
-/** Tombstones are merged more often, and every run that waits for its merge slows their lookups. */
+/** Multiplies the compaction budget of tombstones: their runs are merged more often, and unmerged runs slow lookups. */
 const TOMBSTONE_WEIGHT = 3;
 
 /** In the order of the root record. `system` holds clients, events and the chunks of a restore. */
@@ -43,7 +43,7 @@ const tableNames = [
   'misses',
 ] as const;
 type TableName = (typeof tableNames)[number];
-/** The state machine version from which the root has a table. */
+/** The state machine version that added each table to checkpoints. Unlisted tables exist in all versions. */
 const tableSince: Partial<Record<TableName, number>> = {
   spilledClients: sinceVersion.spilledClients,
   accesses: sinceVersion.accessTable,
@@ -100,13 +100,13 @@ export class TableStore {
       sessions: [sessions, 1],
       userIndexes: [plain, 1 / 16],
       stagedSessions: [sessions, 0],
-      // A restore visits users in random order, so each miss reads a block.
+      // This cache is large, because a restore visits users in random order and each miss reads a block.
       stagedUserIndexes: [plain, 1 / 3],
       tombstones: [tombstoneFormat, 0],
       system: [plain, 0],
       spilledClients: [spilledClientFormat, 0],
-      // Part of the sessions' share. A cache miss here makes every node read a block, but a miss on a session only one
-      // node.
+      // Read counts may take half of the session cache: a miss here costs a disk read on every node, but a miss when
+      // reading a session only on one.
       accesses: [{ partitions: shards }, 1 / 2],
       misses: [plain, 0],
     };
@@ -236,7 +236,7 @@ export class TableStore {
 
   #compactions(isIdle: boolean) {
     return tableNames.flatMap((name) => {
-      // No request scans staged sessions before the commit, and a dropped restore would waste the work.
+      // Do not compact a restore's uncommitted sessions: no request scans them, and the restore may be abandoned.
       if (name === 'stagedSessions') return [];
       const writtenBytes = this.#writtenBytes[name] * (name === 'tombstones' ? TOMBSTONE_WEIGHT : 1);
       const budgetBytes = COMPACTION_FACTOR * Math.max(writtenBytes, this.io.options.segmentBytes);

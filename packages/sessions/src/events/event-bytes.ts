@@ -89,7 +89,7 @@ export function sizeOf({ id, data, metadata }: SessionEvent): number {
   return sizeBytes;
 }
 
-/** An event's charge against the event log's byte limit: its data, plus any ID bytes beyond the legacy limit. */
+/** The bytes that count against the event log's size limit: the data, plus ID bytes beyond `legacyLimits.idBytesMax`. */
 export function dataBytesOf({ id, data }: SessionEvent): number {
   return (data?.length ?? 0) + (id.length * 3 > legacyLimits.idBytesMax ? excessOf(utf8Bytes(id)) : 0);
 }

@@ -12,9 +12,8 @@ import {
 import type { Pacer, TableView } from '@holdfast/tables';
 import { eventHeadsKey, eventKinds, rangeOf } from '../engine/keys.ts';
 
-/** The stored event log. */
 export interface LoadedEvents {
-  /** The positions from which changes and touches, respectively, are complete. */
+  /** The oldest positions from which no event is missing: first for `changes`, then for `touches`. */
   readonly keptFrom: readonly [EventCursor, EventCursor];
   readonly changes: readonly StoredPage[];
   readonly touches: readonly StoredPage[];

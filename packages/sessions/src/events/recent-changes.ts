@@ -3,7 +3,7 @@ import type { ChangeCause, Effects, SessionChange } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import type { SessionRecord } from '../types.ts';
 
-/** Each map below has a current and a previous generation of up to this size, twice the length of the event log. */
+/** Each map of `RecentChanges` is rotated at this size, twice the event log's length. One previous map is kept. */
 const GENERATION_SIZE = 65_536;
 const removalsMax = new Threshold('sessions.recentRemovals', GENERATION_SIZE, [1, 16]);
 

@@ -34,7 +34,7 @@ export function rowSnapshot(
 ): AsyncIterable<Uint8Array> {
   const state = decodeState(engine.get(stateKey) ?? new Uint8Array(0));
   const { restore } = state;
-  // A replacing restore was deleting the old sessions. Leaving out the rest completes that phase.
+  // A restore was interrupted while it deleted the old sessions. Omitting them here completes the deletion.
   const isClearing = restore?.phase === 'clearing';
   if (isClearing) {
     restore.phase = 'moving';

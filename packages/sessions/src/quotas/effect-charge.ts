@@ -6,8 +6,8 @@ import { isLive } from '../records/session-record.ts';
 import { type Charged, QuotaCharge } from './quota-charge.ts';
 
 /**
- * What effects would do to the quotas. Unlike other writes they cannot run on a draft, since they also write pages.
- * @param drafts the results of the collection effects, in order
+ * Computes how effects would change quota usage. They cannot be tried on a `Draft`, which has no collection pages.
+ * @param drafts the collections as the effects would leave them, in order
  */
 export function chargeOfEffects(
   { state: { quotas }, changes, times }: Context,

@@ -13,8 +13,8 @@ import type { SessionRecord } from '../types.ts';
 import { Quota, quotaBytesOf } from './quota.ts';
 
 /**
- * The quotas of the cluster, oldest first. A key counts towards every quota whose scope contains it. The table does not
- * refer to tokens: backups omit those, and must replay the log with the same refusals.
+ * The quotas of the cluster, oldest first. A key counts towards every quota whose scope contains it. Quotas must not
+ * depend on tokens, because a backup omits tokens, yet replaying its log must refuse the same writes.
  */
 export class QuotaTable {
   #quotas: readonly Quota[] = [];

@@ -15,7 +15,7 @@ import type { SessionHead } from '../records/record-codec.ts';
 export interface UsageChange {
   sessions: number;
   sizeBytes: number;
-  /** The part of `sessions` that has no user. */
+  /** The change in the number of sessions that have no user. */
   anonymous: number;
 }
 
@@ -84,7 +84,7 @@ export class Quota implements QuotaUsage {
     return isNear(this.sessions, sessionsMax) || isNear(this.sizeBytes, sizeBytesMax);
   }
 
-  /** The grace period starts again with every write. */
+  /** Whether the session is unread, has an expiry but no user, and was last written at least `evictAfterMs` ago. */
   mayEvict(session: Evictable, timeMs: number): boolean {
     const { evictAfterMs } = this.limits;
     return evictAfterMs !== null && isUnclaimed(session) && timeMs - session.lastAccessedAt >= evictAfterMs;

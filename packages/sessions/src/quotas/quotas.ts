@@ -25,7 +25,7 @@ export class Quotas {
     return this.#table.all.map(({ info }) => info);
   }
 
-  /** Whether the session can be evicted unless a read of it is replicated. */
+  /** Whether a quota may evict the session as never read. If so, a read must be replicated to protect it. */
   awaitsFirstRead(record: SessionRecord): boolean {
     const { all } = this.#table;
     if (all.length === 0 || !isUnclaimed(record)) return false;
@@ -33,8 +33,8 @@ export class Quotas {
   }
 
   /**
-   * Scans a scope for what its quota has not counted. The scan and the usage are of the same moment, so their difference
-   * is the same whenever and wherever it is taken.
+   * Computes the usage that predates a quota: the scanned total minus the changes counted so far. Both are taken at one
+   * instant, so the result is the same on any node at any time.
    * @param index the quota's `countingSince`
    */
   async findBaseline(quota: Readonly<Quota>, index: number): Promise<RequestOf<'quota-baseline'>> {
@@ -42,7 +42,7 @@ export class Quotas {
     const { prefix, db } = quota.limits;
     let sessions = 0 - quota.sessions;
     let sizeBytes = 0 - quota.sizeBytes;
-    // All scans open their views in this turn. Expired sessions count until they are swept.
+    // All scans start synchronously, so they see the same state. Expired sessions count until they are swept.
     const scans = filtersOfScope(quota.limits).map((filter) =>
       this.#lister.count(filter, Number.NEGATIVE_INFINITY, (id, head) => {
         sessions += 1;

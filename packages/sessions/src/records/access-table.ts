@@ -1,10 +1,10 @@
 /**
- * The reads of each session since its last write, so that counting them loads no session. A row has the session's ID as
- * its key, and the value f64 `createdRevision`, f64 count, f64 time of the last read. Records add it to their own
- * values, and the next write of the session stores the sum and deletes the row.
+ * How often and when each session was read since its last write. A separate table lets reads be counted without loading
+ * sessions. The key is the session ID, and the value is f64 `createdRevision`, f64 count, f64 time of the last read.
+ * `StoredRecord` adds the row to its own statistics. The session's next write stores the sum and deletes the row.
  *
- * A row whose session is gone, or was created again, has no effect. Nodes may differ in which of these they have, so
- * snapshots omit them, and the state's hashes cover reads only once they are in a record.
+ * A row whose session was deleted or recreated is ignored. Nodes may differ in these stale rows, so snapshots omit
+ * them, and the state hashes do not cover this table.
  */
 import type { AccessRow, AccessRows } from '@holdfast/protocol';
 import { type Address, marks, type Row, type Table } from '@holdfast/tables';
@@ -25,13 +25,13 @@ export function readsIn(view: DataView, valueAt: number, createdRevision: number
   };
 }
 
-/** Whether a row of this table belongs to that row of the session table. Their keys are equal. */
+/** Given an access row and a session row with the same ID, whether both have the same `createdRevision`. */
 export function isAccessOf(access: Row, { view, valueAt }: Row): boolean {
   return access.view.getFloat64(access.valueAt + at.createdRevision) === createdRevisionAt(view, valueAt);
 }
 
 export class AccessTable {
-  /** Replaced by a restore. */
+  /** A restore swaps in a new table. */
   table: Table;
 
   constructor(table: Table) {
@@ -46,7 +46,7 @@ export class AccessTable {
     return readsIn(entries.slabOf(address).view, entries.valueAt(address), record.createdRevision);
   };
 
-  /** Adds the reads of one row of an `access` command. */
+  /** Adds the read count and access time from one row of an `access` command. */
   add(sessions: Table, accesses: AccessRows, row: AccessRow, idHash: number): void {
     const { table } = this;
     const { entries } = table;

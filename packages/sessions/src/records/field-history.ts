@@ -10,7 +10,7 @@ import { textAt } from '@holdfast/protocol';
 import type { FieldRevision } from '../types.ts';
 import { headAt, headFlags, labelsEnd, type ViewedBytes } from './record-codec.ts';
 
-/** The longest name whose length fits. */
+/** The longest field name whose length fits into 16 bits. */
 export const FIELD_NAME_BYTES_MAX = 0xffff;
 
 const LENGTH_BYTES = 2;
@@ -31,7 +31,7 @@ export function fieldRangeIn(source: ViewedBytes, start: number, headBytes: numb
   return { from: labelsEnd(source, start), to, count: view.getUint16(start + headAt.fields) };
 }
 
-/** Whether the stored lengths fail to add up. */
+/** Whether the stored name lengths do not add up to the range's size, as when a length overflowed 16 bits. */
 export function hasOverflowed(view: DataView, { from, to, count }: FieldRange): boolean {
   let at = from;
   for (let left = count; left > 0; left -= 1) {
@@ -52,8 +52,8 @@ export function readFieldRevisions(source: ViewedBytes, range: FieldRange): Fiel
 }
 
 /**
- * Decodes as versions 1 to 3 do: after an overflow, parts of the name are misread as further fields, and enter the
- * digest. Undefined where earlier releases stopped, or read beyond the record.
+ * Reproduces a bug of state machine versions 1 to 3, on which the state hashes depend: if a name's length overflowed,
+ * the rest of the name is misread as further fields. Undefined where those releases failed or read beyond the record.
  * @param bytes the record from its first field revision to the end of its data
  */
 export function readLegacyFieldRevisions(bytes: Uint8Array, count: number): FieldRevision[] | undefined {
@@ -74,7 +74,10 @@ function storedLengths(view: DataView, { from, to, count }: FieldRange): number[
   return lengths;
 }
 
-/** Adds 65,536 to each length until a revision follows the name. Text only resembles one if it contains NUL bytes. */
+/**
+ * Recovers lengths that were truncated to 16 bits, by adding 65,536 until a plausible revision follows the name. Text
+ * resembles a revision only if it contains NUL bytes.
+ */
 function overflowedLengths(view: DataView, range: FieldRange): number[] | undefined {
   const lengths: number[] = [];
   let at = range.from;

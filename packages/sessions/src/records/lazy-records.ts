@@ -10,7 +10,7 @@ import { hasOverflowRow } from './record-codec.ts';
 import type { RecordStore } from './record-store.ts';
 import { StoredRecord } from './stored-record.ts';
 
-/** A row up to this size is cached, unless its data is stored apart. Only the names of changed fields make it larger. */
+/** Larger rows, and rows whose data is stored separately, bypass the cache. Only field revisions make a row this large. */
 const CACHED_ROW_BYTES_MAX = 4_096;
 
 /** A large session that is only in the engine. Data that is stored apart is read on demand. */
@@ -46,7 +46,7 @@ export class LazyRecords {
     this.#work = work;
   }
 
-  /** Charges the lookup and the record's head, but not its data. */
+  /** Charges the work budget for the lookup and the session's metadata, but not for its data. */
   get(id: string, idHash: number): SessionRecord | undefined {
     const record = this.#find(id, idHash)?.including(this.#records.accesses?.readsOf);
     // Load the read counts now: replacing the record deletes them, and the command may use it afterwards.
@@ -96,7 +96,7 @@ export class LazyRecords {
     this.#lastRead = undefined;
   }
 
-  /** The runs do not change while an entry is applied, so this works even after the session was replaced or removed. */
+  /** Reads a session's data from disk. Stored rows do not change during a log entry, so this works even after a write. */
   readonly #read = (record: ColdRecord): Uint8Array => {
     if (this.#lastRead?.record === record) return this.#lastRead.data;
     const { table } = this.#records;

@@ -100,7 +100,7 @@ export function writeHead(record: SessionHead, { bytes, view }: ViewedBytes, sta
   for (const { field, revision } of fields) {
     const lengthAt = at;
     at = setText(bytes, at + 2, field);
-    // Only names recorded before version 4 can overflow: see `field-history.ts`.
+    // Before state machine version 4, a name's length could overflow these 16 bits: see `field-history.ts`.
     view.setUint16(lengthAt, at - lengthAt - 2);
     view.setFloat64(at, revision);
     at += 8;
@@ -110,7 +110,7 @@ export function writeHead(record: SessionHead, { bytes, view }: ViewedBytes, sta
   return at + 4;
 }
 
-/** Decodes the tags of a head, without validating it. */
+/** Decodes the tags of the encoded session at `start`, without validation. */
 export function tagsIn({ bytes, view }: ViewedBytes, start: number): readonly string[] {
   const count = view.getUint8(start + headAt.tags);
   if (count === 0) return noTags;

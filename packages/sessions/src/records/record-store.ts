@@ -20,9 +20,9 @@ interface CacheUse {
 
 /** Reads and writes the rows of a session table as records. */
 export class RecordStore {
-  /** Replaced by a restore. */
+  /** A restore swaps in a new table. */
   table: Table;
-  /** The table of read counts. Sessions that a restore is staging have none. */
+  /** The table of read counts. Undefined in the store for a restore's uncommitted sessions. */
   readonly accesses: AccessTable | undefined;
   readonly #state: Pick<MachineState, 'version'>;
 

@@ -1,4 +1,3 @@
-/** Pure functions on session records. */
 import type { SessionMetadata } from '@holdfast/protocol';
 import type { SessionRecord } from '../types.ts';
 import type { SessionHead } from './record-codec.ts';

@@ -18,7 +18,7 @@ export class ShardCounters {
   readonly #lane2: Uint32Array;
   /** Called for every record that is added (1) or removed (-1). */
   onChange: ((record: SessionHead, sign: 1 | -1) => void) | undefined;
-  /** While set, collects the IDs of changed records, including hidden ones. */
+  /** While set, collects the IDs of changed records, including internal ones such as collection pages. */
   changedIds: Set<string> | undefined;
 
   constructor(shards: number) {
@@ -53,7 +53,7 @@ export class ShardCounters {
       this.bytes[shard] = (this.bytes[shard] ?? 0) + sign * (collectionBytes || sizeBytes);
     }
 
-    // Every logical field takes part, in one of two chains; each lane of the sum then depends on both.
+    // The fields are split between two running hashes, and both feed each 32-bit half of the shard's hash.
     let even = mix(0x9e3779b9, record.idHash);
     let odd = mix(0x3c6ef372, record.dataHash);
     even = mix(even, sizeBytes);

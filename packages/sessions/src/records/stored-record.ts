@@ -6,11 +6,11 @@ import { fieldRangeIn, hasOverflowed, readFieldRevisions, readLegacyFieldRevisio
 import { headAt, headFlags, LABELS_AT, tagsIn, type ViewedBytes } from './record-codec.ts';
 
 const at = { labelsHash: 0, fieldsHash: 4, headBytes: 8 } as const;
-/** Where the head begins. */
+/** The offset of the head (the session's encoded metadata) in a row's value. */
 export const RECORD_HEAD_AT = 12;
 const noFields: readonly FieldRevision[] = [];
 
-/** Looks up the reads that a record's row does not have yet. */
+/** Looks up how often and when a session was read since its row was written. */
 export type ReadsOf = (record: StoredRecord) => SessionReads | undefined;
 
 /** Reads a session's fields in place. Valid until the next entry is applied, which may reuse its memory. */
@@ -51,13 +51,13 @@ export class StoredRecord implements SessionRecord {
     this.#head = start + RECORD_HEAD_AT;
   }
 
-  /** Includes later reads in `accessCount` and `lastAccessedAt`. They are looked up when first needed. */
+  /** Makes `accessCount` and `lastAccessedAt` include reads since the last write, which `readsOf` looks up on demand. */
   including(readsOf: ReadsOf | undefined): this {
     this.#readsOf = readsOf;
     return this;
   }
 
-  /** Looks up and caches the reads that the row lacks. Call it before the table behind `readsOf` changes. */
+  /** Loads and caches the access statistics since the last write. Call it before the access table changes. */
   laterReads(): SessionReads | undefined {
     if (this.#readsOf !== undefined) this.#laterReads = this.#readsOf(this);
     this.#readsOf = undefined;
@@ -156,7 +156,7 @@ export class StoredRecord implements SessionRecord {
       const legacy = readLegacyFieldRevisions(Buffer.concat(rest), range.count);
       if (legacy !== undefined) return legacy;
     }
-    // Malformed field revisions read as empty, and then differ from `fieldsHash` until the fields next change.
+    // Treat malformed field revisions as empty. They then fail to match `fieldsHash` until a field is next written.
     return readFieldRevisions(slab, range) ?? noFields;
   }
 
@@ -186,7 +186,7 @@ export class StoredRecord implements SessionRecord {
   }
 }
 
-/** Valid as long as the row's bytes are. Its `data` must not be used if the row has an overflow. */
+/** A record that reads the row in place. Do not use its `data` if that is stored in a separate overflow row. */
 export function recordOf({ bytes, view, hash, partition, address, valueAt }: Row, id: string): StoredRecord {
   return new StoredRecord(id, hash, partition, address, { bytes, view }, valueAt);
 }

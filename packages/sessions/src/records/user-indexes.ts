@@ -12,17 +12,14 @@ import { textOf, utf8, utf8OfId } from '../bytes.ts';
 export interface UserIndex {
   /** At most `limits.sessionsPerUserMax`. */
   readonly ids: readonly string[];
-  /** The number of further sessions. Limits and deletions by user cannot find them. */
+  /** The number of sessions that did not fit into `ids`. Per-user limits and deletions cannot find them. */
   readonly untracked: number;
 }
 
 export const userIndexAt = { untracked: 0, count: 4, ids: 6 } as const;
 export const ID_LENGTH_BYTES = 2;
 const RETAINED_BYTES_PER_REMOVAL = 1_024;
-/**
- * Caps retained blocks at this multiple of the table's cache: a quarter of the session cache. Only mass expiry reaches
- * it.
- */
+/** `expectRemovals` keeps blocks up to this multiple of the table's cache size, or a quarter of the session cache. */
 const RETAINED_FACTOR_MAX = 4;
 const empty: UserIndex = { ids: [], untracked: 0 };
 
@@ -39,19 +36,18 @@ function hasKeyAt(view: DataView, from: number, key: Key): boolean {
 }
 
 export class UserIndexes {
-  /** Replaced by a restore. */
+  /** A restore swaps in a new table. */
   table: Table;
 
   constructor(table: Table) {
     this.table = table;
   }
 
-  /** Frees and evicts entries. */
   freeMemory(): void {
     this.table.entries.freeMemory();
   }
 
-  /** An expiry visits users in random order. So that it reads each block once, blocks stay until the next checkpoint. */
+  /** Caches blocks until the next checkpoint. Expiry visits users in random order, and would otherwise reread them. */
   expectRemovals(sessions: number): void {
     const { stored, entries } = this.table;
     const wantedBytes = stored.retainedBytesMax + sessions * RETAINED_BYTES_PER_REMOVAL;

@@ -9,7 +9,6 @@ import type { LogIndex } from '@holdfast/raft';
 const holdMs = new Threshold('sessions.backupHoldMs', limits.backupHoldMs, [500, 5_000]);
 
 export interface BackupHold {
-  /** Names the backup. */
   readonly chainId: string;
   /** The index at which the backup's last part ends. The next part needs the entries after it. */
   readonly index: LogIndex;

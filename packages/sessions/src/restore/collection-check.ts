@@ -19,7 +19,7 @@ import {
   summarize,
 } from './page-summary.ts';
 
-/** A summary takes about 250 bytes. Above this number, some collections are left for another pass. */
+/** Bounds memory, at about 250 bytes per page. Above this many pages, some collections are postponed to another pass. */
 const pagesPerPass = new Threshold('sessions.checkedPagesPerPass', 200_000, [2, 16]);
 const DEPTH_MAX = 64;
 
@@ -29,7 +29,7 @@ export interface BrokenCollection {
   readonly sessionIds: readonly string[];
 }
 
-/** The collections whose ID has this remainder. */
+/** The collections that one pass checks: those with `id % modulus === remainder`. */
 interface Share {
   readonly modulus: number;
   readonly remainder: number;
@@ -42,12 +42,12 @@ interface Parts {
   problem?: string;
 }
 
-/** Takes all records in any order, once for each pass. */
+/** Call `add` for every record, in any order, then `endPass`. Repeat while that returns true. */
 export class CollectionCheck {
   /** By collection ID. Complete after the last pass. */
   readonly broken = new Map<number, BrokenCollection>();
   readonly #collections = new Map<number, Parts>();
-  /** A bit for each collection ID that has a head. Sound collections without pages need nothing else. */
+  /** A bitset of the collection IDs whose root record was seen. Valid collections without pages are tracked only here. */
   readonly #heads = new Map<number, number>();
   readonly #postponed: Share[] = [];
   #share: Share = { modulus: 1, remainder: 0 };
@@ -91,7 +91,7 @@ export class CollectionCheck {
     return isHiddenId(record.id) || record.collectionBytes > 0 ? this.broken.get(idOf(record))?.problem : undefined;
   }
 
-  /** @returns whether the head has pages */
+  /** Adds a collection's root record. @returns whether it refers to any pages */
   #addHead(id: number, head: HeadSummary): boolean {
     const [word, bit] = [Math.floor(id / 32), 1 << (id % 32)];
     const bits = this.#heads.get(word) ?? 0;
@@ -155,7 +155,7 @@ function problemIn({ head, pages }: Parts): string | undefined {
   }
 }
 
-/** Removes each page when it is reached, so a second reference finds it missing. */
+/** Checks one collection's trees. Visited pages are removed from the map, so a second reference to a page fails. */
 class Walk {
   readonly #head: HeadSummary;
   readonly #pages: Map<number, PageSummary>;

@@ -6,7 +6,7 @@ import { validHolds } from './backup-holds.ts';
 
 const holdsMax = new Threshold('sessions.backupHoldsMax', limits.backupHoldsMax, [1, 2]);
 
-/** Replaces the same backup's earlier hold. At the limit, the oldest hold is dropped. */
+/** Retains the log after `index` for a backup, replacing its earlier request. At the limit, the oldest is dropped. */
 export function runBackupHold({ state, times }: Context, { chainId, index }: BackupHoldCommand): Reply {
   const { timeMs } = times;
   const others = validHolds(state.holds, timeMs).filter((hold) => hold.chainId !== chainId);

@@ -20,7 +20,7 @@ export type RestorePorts = Pick<Context, 'state' | 'contents' | 'tombstones' | '
 export type Verdict = 'restored' | 'skipped' | 'deleted';
 type Deletion = Pick<Tombstone, 'revision' | 'deletedAt'>;
 
-/** Valid during one command. */
+/** Decides which sessions of a backup are restored. An instance is valid for one command. */
 export class MergeRule {
   readonly #ports: RestorePorts;
   readonly #restore: RestoreState;
@@ -41,16 +41,16 @@ export class MergeRule {
     const isTaken = existing !== undefined && isLive(existing, this.#timeMs);
     if (!isLive(session, this.#timeMs)) return 'skipped';
     if (this.hasTombstone(session, () => session.createdAt)) return 'deleted';
-    // The ID may have been used again after a missed deletion, which must outlast the new session.
+    // Check for a deletion even if a new session has reused the ID, so that a later restore cannot undo it.
     const mayBeMissed = !isTaken || existing.createdRevision > this.#ports.state.misses.sinceRevision;
     if (mayBeMissed && this.tombstoneIfMissed(session) && !isTaken) return 'deleted';
     if (existing === undefined) return 'restored';
     if (isTaken && this.#restore.mode === 'merge') return 'skipped';
     if (this.#hasEndedEarly(session, existing)) return 'deleted';
-    // A copy of a live session belongs to the live generation, which frees its pages.
+    // In a non-blocking restore, `existing` is a copy of a served session. Replacing it would free its pages twice.
     if (this.#restore.generation !== null) return 'skipped';
     const { state, tombstones } = this.#ports;
-    // The sweeper will not see the expired session, so an early end must be recorded here.
+    // The expired session is overwritten before it is swept, so write the tombstone that the sweep would have written.
     if (!isTaken && state.version >= sinceVersion.mergeRule)
       tombstones.removed(existing, this.#restore.revision, this.#timeMs, state.version);
     return 'restored';
@@ -62,8 +62,8 @@ export class MergeRule {
   }
 
   /**
-   * Whether the session was deleted while it was missing. If so, it gets an ordinary tombstone, which keeps it from a
-   * later restore after the record of missed deletions is discarded.
+   * Whether a client deleted the session while the cluster did not have it. If so, this writes a tombstone, which still
+   * protects against later restores once `MissedDeletions` is cleared.
    */
   tombstoneIfMissed(session: SessionRecord): boolean {
     const { state, misses, marks, tombstones } = this.#ports;
@@ -89,7 +89,7 @@ export class MergeRule {
     return deletion.index >= registeredIndex || (!includesDeleted && this.#followsBackup(deletion, () => createdAt));
   }
 
-  /** A session that was there at the time of a deletion by user, and still is, was not among those that it deleted. */
+  /** Whether a deletion of its user's sessions spared this session: it existed before, and still does. */
   #hasSurvived({ id, idHash, user }: SessionRecord, { revision }: Deletion): boolean {
     const current = new LazyRecords(this.#ports.contents.live.records).get(id, idHash);
     return current?.user === user && current.createdRevision < revision;
@@ -110,10 +110,7 @@ export class MergeRule {
     return !this.#isOfOtherCluster || tombstones.get(session, this.#timeMs) !== undefined;
   }
 
-  /**
-   * Another cluster's revisions are not comparable, so a deletion counts only if it is later than the session's
-   * creation.
-   */
+  /** Whether the backup is from another cluster. If so, its revisions are not comparable, and times are compared instead. */
   get #isOfOtherCluster(): boolean {
     return this.#ports.state.version >= sinceVersion.deletionTime && this.#restore.deletedAfter === 0;
   }

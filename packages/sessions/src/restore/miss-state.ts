@@ -1,29 +1,32 @@
-/**
- * The replicated bookkeeping of `MissedDeletions`, the record of deletions that found no session. Encoded from version
- * 6.
- */
+/** The replicated counters of `MissedDeletions`, which records deletions of absent sessions. Encoded from version 6. */
 import { parts } from '@holdfast/protocol';
 
 export interface MissState {
-  /** The size of the record's rows. */
+  /** The total size of the recorded deletions. */
   sizeBytes: number;
   /** The revision at which the recording began, or `salvageRevision` once a recovery has dropped all sessions. */
   sinceRevision: number;
-  /** The log time since which no restore has been open. Null until the next entry. */
+  /** The log time since which no restore has been open. Null until a log entry finds none open. */
   idleSinceMs: number | null;
-  /** Not 0 while a salvage awaits its merge: backups below this revision may hold dropped sessions. */
+  /**
+   * Nonzero from a salvage (a recovery that drops damaged sessions) until a backup is merged. Backups below this
+   * revision may hold the dropped sessions.
+   */
   salvageRevision: number;
   /** A backup whose revision or log index is below these is in doubt: restoring it could undo deletions. */
   doubtedRevision: number;
   doubtedIndex: number;
-  /** The recording for a salvage has ended, so backups below this revision are in doubt, except the one that was merged. */
+  /**
+   * Restoring a backup below this revision could undo deletions that are no longer recorded. The backup at
+   * `mergedRevision` is safe, because merging it turned them into tombstones.
+   */
   unrecordedRevision: number;
   mergedRevision: number | null;
-  /** The log index at which the open restore registered. */
+  /** The log index at which the current restore began. */
   registeredIndex: number;
-  /** The open restore ignores the deletions that precede its registration. */
+  /** Whether the current restore also brings back sessions that were deleted before it began. */
   includesDeleted: boolean;
-  /** The record has reached its bound, so the open restore cannot be committed. */
+  /** The recorded deletions exceeded their size limit and were discarded, so the current restore cannot commit. */
   hasOverflowed: boolean;
   /** Not null while the staged sessions after this key must be checked against new deletions. */
   recheckFrom: Uint8Array | null;

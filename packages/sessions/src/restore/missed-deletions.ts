@@ -1,8 +1,8 @@
 /**
- * The record of deletions that leave no tombstone, because their sessions are missing until a backup brings them back. It
- * is written while a restore is open and while a salvage awaits its merge. It is discarded when a restore completes, or
- * after a week without an open restore. At its bound it is discarded too: the open restore then fails, and earlier backups
- * are in doubt.
+ * Records deletions of sessions that the cluster lacks but a backup may hold, since those leave no tombstone. Recording
+ * runs during a restore, and after a salvage (a recovery that drops damaged sessions). The records are discarded when a
+ * restore completes, after a week without one, or at their size limit. In the last case the current restore fails, and
+ * earlier backups are marked as possibly holding deleted sessions.
  */
 import { Threshold } from '@holdfast/base';
 import {
@@ -23,12 +23,12 @@ import type { SessionRecord } from '../types.ts';
 import { isOpen } from './restore-state.ts';
 import { tombstoneRetention } from './tombstones.ts';
 
-/** About three million deletions of IDs of 40 bytes. */
+/** The limit on all recorded deletions: about three million IDs of 40 bytes. */
 const recordBytesMax = new Threshold('sessions.missedDeletionBytes', 256 * 1_048_576, [64, 4_096]);
 const ROW_OVERHEAD_BYTES = 24;
-/** A row is rewritten whole. This admits several hundred scopes and prefixes for one user, or for flushes. */
+/** Limits the row of one user, or of all flushes, because each change rewrites it. Several hundred deletions fit. */
 const ROW_BYTES_MAX = 16_384;
-/** No ID begins with these bytes, which do not occur in UTF-8. */
+/** 0xfe and 0xfd do not occur in UTF-8, so these keys cannot collide with session IDs. */
 const USER_KEY_BYTE = 0xfe;
 const flushKey = keyOf(Uint8Array.of(0xfd));
 
@@ -37,7 +37,7 @@ export interface Reach {
   /** Null for a caller without a scope. */
   readonly scope: Scope | null;
   readonly prefix: string;
-  /** A login with a limit of one session spares the session that its user already has. */
+  /** Whether a login with a limit of one session caused the deletion. The session that logged in is then spared. */
   readonly isLogin: boolean;
 }
 
@@ -75,7 +75,6 @@ export class MissedDeletions {
     return misses.salvageRevision > 0 || (isOpen(restore) && !misses.hasOverflowed);
   }
 
-  /** Frees and evicts entries. */
   freeMemory(): void {
     this.#store.tables.misses.entries.freeMemory();
   }
@@ -93,8 +92,8 @@ export class MissedDeletions {
   }
 
   /**
-   * Records the removal of a session written since recording began. Expiry may leave no tombstone, yet overrides the
-   * backup.
+   * Records the removal of a session written since recording began. An expiry may leave no tombstone, so the backup's
+   * older version would otherwise be restored.
    */
   noteEnded({ id, revision }: SessionRecord): void {
     if (this.isRecording && revision > this.#state.misses.sinceRevision) this.addId(id);
@@ -104,12 +103,12 @@ export class MissedDeletions {
     return this.#state.misses.sizeBytes === 0 ? [] : decodeRow(this.#row(keyOf(utf8Copy(id))));
   }
 
-  /** @param user null for the flushes */
+  /** The recorded deletions of a user's sessions or, if `user` is null, the recorded database flushes. */
   ofMany(user: string | null): readonly MissedDeletion[] {
     return this.#state.misses.sizeBytes === 0 ? [] : decodeRow(this.#row(user === null ? flushKey : userKey(user)));
   }
 
-  /** Call before the restore opens. What was recorded for a salvage or for an interrupted restore stays. */
+  /** Starts recording deletions, and keeps any already recorded. Call it before `state.restore` is set. */
   beginRestore(includesDeleted: boolean): void {
     const { misses, appliedIndex } = this.#state;
     this.#beginRecording();
@@ -119,13 +118,13 @@ export class MissedDeletions {
     misses.recheckFrom = null;
   }
 
-  /** Starts recording after a salvage has dropped sessions. Call it before the recovery raises the revision. */
+  /** Starts recording deletions after a recovery has dropped damaged sessions. Call it before the revision is raised. */
   beginSalvage(): void {
     this.#beginRecording();
     this.#state.misses.salvageRevision = this.#state.revision + RECOVERY_REVISION_GAP;
   }
 
-  /** Call before each log entry. */
+  /** Discards the recorded deletions after `tombstoneRetention` without a restore. Call it before each log entry. */
   discardIfIdle(): void {
     const { misses, restore, logTimeMs } = this.#state;
     if (isOpen(restore) || (misses.sizeBytes === 0 && misses.salvageRevision === 0)) return;
@@ -169,7 +168,7 @@ export class MissedDeletions {
   }
 
   #add(key: Key, { scope, prefix, isLogin }: Reach): boolean {
-    // An earlier deletion of the same command may have reached the bound.
+    // Recording may have stopped within this command, if an earlier deletion reached the size limit.
     if (!this.isRecording) return false;
     const { misses, revision, appliedIndex, logTimeMs } = this.#state;
     const before = this.#row(key);

@@ -28,12 +28,12 @@ function record(context: Context, command: Command, scope: Scope | null, reply: 
   const staged = StagedGeneration.of(context);
   const branch =
     reply.ok && command.type === 'txn' && ((reply.answer as TxnAnswer).succeeded ? command.thenDo : command.elseDo);
-  // A command may delete a missing session, and then create another with its ID.
+  // Record explicit deletions even if the ID exists now: the command may have deleted it and then created it.
   const steps = reply.ok && command.type === 'effects' ? command.operations : branch || [];
   const deleted = new Set(steps.flatMap((step) => (step.type === 'delete' ? step.ids : [])));
   for (const id of namedIds(command)) {
     if (peekLive(context, id) !== undefined && !deleted.has(id)) continue;
-    // The command has found this session, and has left a tombstone.
+    // Skip a session that this command really deleted, because it already has a tombstone.
     if (tombstones.get({ id, idHash: hashId(id) }, state.logTimeMs)?.revision === state.revision + 1) continue;
     misses.addId(id);
     staged?.recheck(id);
@@ -49,7 +49,7 @@ function record(context: Context, command: Command, scope: Scope | null, reply: 
 function recordAtVersion5(context: Context, command: Command, scope: Scope | null, reply: Reply): void {
   const { state, changes, marks, contents } = context;
   const revocations = (reply.ok ? revocationsBy(command) : []).flatMap((each) => narrowedAtVersion5(each, scope));
-  // Set while a restore is being staged, which may hold these sessions already.
+  // `changedIds` is set during a non-blocking restore, whose uploaded sessions must be revoked too.
   const { changedIds } = state.counters;
   const staged = (changedIds === undefined ? [] : revocations).flatMap(({ user, prefix }) =>
     contents.staged.userIndexes.get(user).ids.filter((id) => id.startsWith(prefix)),
@@ -59,7 +59,10 @@ function recordAtVersion5(context: Context, command: Command, scope: Scope | nul
   for (const id of ids) changedIds?.add(id);
 }
 
-/** A command's deletions by user. Limits above one session are ignored: what they drop depends on the missing sessions. */
+/**
+ * The users whose sessions a command deletes. A login counts only if its limit is one session: with a higher limit,
+ * which sessions it drops would depend on those that are missing.
+ */
 function revocationsBy(command: Command): (Revocation & { readonly isLogin?: true })[] {
   if (command.type === 'txn') return [...command.thenDo, ...command.elseDo].flatMap(revocationsBy);
   if (command.type === 'revoke-sessions') return [command];

@@ -11,7 +11,7 @@ import { namesLiveCollection } from '../collections/reclaimer.ts';
 import { isPageId } from '../collections/record-ids.ts';
 import type { SessionRecord } from '../types.ts';
 
-/** Counters from a backup must have room to grow. */
+/** The largest counter accepted from a backup, so that it can grow and remain a safe integer. */
 export const COUNTER_MAX = 2 ** 52;
 /** A split can leave a page slightly above its nominal size. */
 const PAGE_BYTES_MAX = 2 * collectionPageBytes.max;
@@ -44,7 +44,7 @@ export interface HeadSummary extends Pick<Head, 'kind' | 'nextPage'> {
   readonly index: PageSummary;
 }
 
-/** Undefined for a job that only names a live collection. */
+/** Validates a page or root record. Undefined for a cleanup job that holds only a live collection's key. */
 export function summarize(record: CollectionRecord): PageSummary | HeadSummary | undefined {
   const { id, data, collectionBytes } = record;
   if (isPageId(id)) {

@@ -31,7 +31,7 @@ export class ProposalCheck {
     this.#ports = ports;
   }
 
-  /** Refuses a begin or chunk that the state machine refuses only from version 4, and streams before version 7. */
+  /** Refuses invalid uploads, which state machine versions before 4 would accept, and Redis streams before version 7. */
   checkUpload(command: RestoreBeginCommand | RestoreChunkCommand): void {
     const { state, hashBytes } = this.#ports;
     if (command.type === 'restore-chunk') {

@@ -53,7 +53,7 @@ export function decodeRestoreChunk(chunk: Uint8Array, shards: number, hashBytes:
     try {
       records.push(decodeSessionAt({ bytes: chunk, view }, start, at, shards, hashBytes));
     } catch (error) {
-      // These are a client's bytes, so this node is not damaged.
+      // Report invalid input instead of CORRUPT: the bytes came from a client, not from this node's disk.
       throw error instanceof RequestError ? invalidChunk(error.message) : error;
     }
   }
@@ -83,7 +83,7 @@ export function checkRecords(records: readonly SessionRecord[], version: number,
   return audit.checksum;
 }
 
-/** Returns the kind, if the record is the head of a collection. @throws {RequestError} VALIDATION */
+/** Validates a record. Returns the collection's kind if it is a root record. @throws {RequestError} VALIDATION */
 export function checkStructure(record: SessionRecord): CollectionKind | undefined {
   checkCounters(record);
   if (!isHiddenId(record.id) && record.collectionBytes === 0) return undefined;
@@ -103,7 +103,7 @@ export function checkCounters({ id, createdAt, lastAccessedAt, accessCount }: Se
 
 export function checkSession(record: SessionRecord, version: number): void {
   const { id, ttlMs, lifetimeMs, user, tags } = record;
-  // The head of a collection is not a MessagePack value.
+  // Skip the data of a collection, which is a tree root and not MessagePack.
   const data = record.collectionBytes > 0 ? noData : record.data;
   const command = Object.assign(storeCommand(id, data, { tags }), { ttlMs, lifetimeMs, user });
   if (hasLegacyLimits(version)) checkLegacyLimits(command);

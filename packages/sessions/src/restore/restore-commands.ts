@@ -47,11 +47,11 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
   const givenAfter = isForeign ? 0 : command.deletedAfter;
   const isNonBlocking =
     version >= sinceVersion.stagedRestores && (mode === 'replace' || counters.totalSessions() === 0);
-  // Deletions during the restore always count.
+  // Cap `deletedAfter` at the current revision, so that sessions deleted during the restore always stay deleted.
   const deletedAfter =
     isNonBlocking || version >= sinceVersion.missedWrites ? Math.min(givenAfter ?? revision, revision) : givenAfter;
   if (version >= sinceVersion.mergeRule && open(state, id)?.chunks === 0 && restore?.mode === mode) {
-    // The client has replayed its backup, and now knows the exact restore point.
+    // A repeated `restore-begin` corrects `deletedAfter`, which the client knows only after replaying its backup.
     restore.deletedAfter = Math.min(restore.deletedAfter ?? revision, deletedAfter ?? revision);
     restore.timeMs = times.timeMs;
     return done('restore-begin', { nextChunk: 0 });
@@ -153,7 +153,10 @@ export function runRestoreDrop(context: Context, command: RestoreDropCommand): R
   return done('restore-drop', { dropped: isOpen });
 }
 
-/** Drops a restore that is abandoned, or whose reserved revision the entry could reach, as after a quorum recovery. */
+/**
+ * Drops a restore that is abandoned, or if this log entry could reach the revision reserved for the restored sessions.
+ * That can happen after a quorum recovery, which makes the revision jump.
+ */
 export function beforeEntry(context: Context, commandCount: number): void {
   const { restore, revision, counters, logTimeMs } = context.state;
   context.misses.discardIfIdle();
@@ -176,14 +179,14 @@ export function afterEntry(context: Context, events: EventLog, revisionMax: numb
   counters.changedIds = undefined;
   if (restore?.phase !== 'committed') return;
   if (state.misses.hasOverflowed || state.misses.recheckFrom !== null) {
-    // A deletion has followed the commit in its entry. The client finds the restore staging, and commits again.
+    // A later deletion in the same log entry invalidated the commit. The client must commit again.
     restore.phase = 'staging';
     return;
   }
   const revision = generation === undefined ? state.revision + 1 : restore.revision;
   if (revision <= state.revision) throw new Error('a restore must advance the revision');
   if (revision > revisionMax) {
-    // All revisions in the gap denote the state before the restore.
+    // The replay stops before the restore. No write has a revision in between, so this is the state at `revisionMax`.
     state.revision = Math.max(state.revision, revisionMax);
     return;
   }

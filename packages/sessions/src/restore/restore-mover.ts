@@ -8,7 +8,7 @@ import type { RestoreStaging } from './restore-staging.ts';
 import { isMoving, type RestoreState } from './restore-state.ts';
 import { RestoreTarget } from './restore-target.ts';
 
-/** A restore may be larger than memory. */
+/** A checkpoint is written after this many restored bytes, because a restore may be larger than memory. */
 const flushBytes = new Threshold('sessions.restoreFlushBytes', 64 * 1_048_576, [256, 8_192]);
 
 export interface RestoreMoverPorts extends RestorePorts {
@@ -33,7 +33,7 @@ export async function finishRestore(ports: RestoreMoverPorts, isStopped: () => b
     state.counters = new ShardCounters(state.counters.shards);
     restore.phase = 'moving';
   }
-  // Requests are waiting, so a small restore must not flush all earlier changes.
+  // Discount the changes that were already unflushed, so that a small restore does not block requests for a checkpoint.
   let earlierBytes = 1.25 * records.dirtyBytes;
   while (restore.phase === 'moving' && !isStopped()) {
     if (restore.moved === restore.chunks) {

@@ -125,7 +125,7 @@ function withSmallCollectionId(item: Uint8Array, ranges: Map<number, number>, ha
     ranges.set(from, to);
     return encodeItem(renumbered(record, (to - from) * RANGE_SIZE, 1, hashBytes));
   } catch {
-    // The check of its chunk reports a malformed record.
+    // Pass a malformed record through. Validating the chunk reports it later.
     return item;
   }
 }

@@ -42,9 +42,9 @@ export interface RestoreState {
     /** The sum of `CollectionAudit.checksum` over all chunks. */
     checksum: number;
   } | null;
-  /** Set while a non-blocking restore is staging. */
+  /** The counters of the second set of sessions that a non-blocking restore builds until its commit. Otherwise null. */
   generation: GenerationCounters | null;
-  /** Set once a merge copies the existing sessions into its generation: the ID of the last one so far. */
+  /** A merge's progress in copying the existing sessions to its `StagedGeneration`. `lastKey` is the last ID copied. */
   copy?: { readonly lastKey: Uint8Array; readonly isDone: boolean } | undefined;
   /** Not replicated or stored: this process has applied every chunk so far, and none had a collection. */
   hasNoCollections?: boolean;

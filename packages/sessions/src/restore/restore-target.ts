@@ -16,10 +16,10 @@ interface RestoreTargetPorts extends Pick<RestorePorts, 'hashBytes'> {
   readonly userIndexes: UserIndexes;
 }
 
-/** The live or staged generation that receives a backup's records. Changes cause no events or tombstones. */
+/** Writes a backup's records to the live sessions or to a `StagedGeneration`. The writes cause no events or tombstones. */
 export class RestoreTarget {
   readonly #ports: RestoreTargetPorts;
-  /** One chunk can name thousands of existing sessions, whose data must stay on disk. */
+  /** Loads data lazily, because one chunk can match thousands of existing sessions. */
   readonly records: LazyRecords;
   readonly reclaimer: Reclaimer;
   readonly rule: MergeRule;
@@ -35,7 +35,7 @@ export class RestoreTarget {
     this.reclaimer = new Reclaimer(new HiddenRecords(totals, records, hashBytes));
   }
 
-  /** Restores or skips a decoded record, and takes ownership of it. Pages may come before or after their head. */
+  /** Restores or skips a record, which it may modify. A collection's pages and root record may come in any order. */
   add(decoded: SessionRecord): void {
     const { restore, totals, hashBytes } = this.#ports;
     const isHidden = isHiddenId(decoded.id);
@@ -88,7 +88,7 @@ export class RestoreTarget {
     return this.rule.hasTombstone(session, () => this.records.get(session.id, session.idHash)?.createdAt ?? 0);
   }
 
-  /** Only queues a job. Jobs run after the restore, when all pages are present. */
+  /** Queues a job to free a collection's pages. It runs after the restore, when all pages are present. */
   #freePages(record: SessionRecord): void {
     this.reclaimer.replaced(record, undefined);
     this.reclaimer.settle();

@@ -67,7 +67,8 @@ export class Restores {
   }
 
   /**
-   * For a salvage, before its recovery: gives dropped sessions a tombstone that follows every backup.
+   * Gives tombstones to sessions lost to disk damage, so that no backup restores an outdated version. Call it before
+   * the recovery raises the revision.
    * @param doubtful the backups that may hold other outdated sessions: all, or those before a log index
    */
   withhold(ids: readonly string[], doubtful: 'all' | number): void {
@@ -78,12 +79,12 @@ export class Restores {
     this.#record.doubt(doubtful);
   }
 
-  /** For a salvage, before its recovery: starts the recording of writes that find no session. */
+  /** After damaged sessions were dropped, starts recording writes to absent sessions. Call it before the recovery. */
   noteDroppedSessions(): void {
     this.#record.beginSalvage();
   }
 
-  /** Whether a write that finds no session must reach the log all the same. */
+  /** Whether a write to an absent session must still be logged, so that a restore does not bring the session back. */
   get recordsMisses(): boolean {
     return this.#record.isRecording;
   }
@@ -93,21 +94,21 @@ export class Restores {
     return this.#ports.state.misses.recheckFrom !== null;
   }
 
-  /** Whether the cluster has lost the evidence of what was changed or deleted after a backup. */
+  /** Whether restoring this backup could undo changes or deletions of which the cluster has lost its records. */
   isInDoubt(backup: BackupPosition): boolean {
-    // Only lost deletions concern another cluster's backup. Sessions that a salvage has dropped do not.
+    // Another cluster's backup is unsafe only if records of deletions were lost, not if damaged sessions were dropped.
     if (backup.index === positionOfOtherCluster.index) return this.#ports.state.misses.doubtedRevision > 0;
     return this.#record.isInDoubt(backup);
   }
 
   /**
-   * Not 0 while a salvage awaits its merge: only backups below this revision hold the dropped sessions.
-   * Undefined if that is unknown: before version 6, a merge leaves no trace, and does not end the recording.
+   * Nonzero if a recovery dropped damaged sessions and no backup was merged since. Only backups below this revision
+   * hold those sessions. Undefined if unknown, because state machine versions before 6 do not record merges.
    */
   get salvageRevision(): number | undefined {
     const { version, misses } = this.#ports.state;
     if (version < sinceVersion.mergeRule) return this.#ports.marks.isSalvageRecent ? undefined : 0;
-    // A recovery that drops all sessions on purpose restarts the recording after the salvage.
+    // If a later recovery dropped all sessions on purpose, it raised `sinceRevision`, and no merge is expected.
     return misses.sinceRevision < misses.salvageRevision ? misses.salvageRevision : 0;
   }
 

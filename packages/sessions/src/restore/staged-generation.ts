@@ -15,7 +15,7 @@ import { RestoreTarget } from './restore-target.ts';
 type ScanPosition = NonNullable<RestoreState['copy']>;
 
 const noData = new Uint8Array(0);
-/** The work of one step of a scan, which takes about as long as a chunk. */
+/** Limits the scanning done by one command, so that it takes about as long as applying a restore chunk. */
 const copyStepBytes = new Threshold('sessions.restoreCopyBytes', 1_048_576, [1, 4_096]);
 
 /**
@@ -57,7 +57,7 @@ export class StagedGeneration {
     }
   }
 
-  /** Carries over the live changes that outlast the commit: all of them in a merge, and otherwise only deletions. */
+  /** Applies changes of the live sessions to the staged ones: all changes in a merge, and only deletions in a replace. */
   follow(changedIds: Iterable<string>): void {
     const { marks } = this.#ports;
     const { live } = this.#ports.contents;
@@ -74,12 +74,12 @@ export class StagedGeneration {
     }
   }
 
-  /** Copies the next live records. `follow` keeps them up to date, and adds new records that the scan has passed. */
+  /** Stages the next batch of live records after `lastKey`. `follow` handles any that are changed or created later. */
   copyAfter(lastKey: Uint8Array, work: WorkMeter): ScanPosition {
     return scanStep(this.#ports.contents.live.records, lastKey, work, (id) => this.follow([id]));
   }
 
-  /** Takes a session of the backup out again if it was deleted while it was missing. */
+  /** Removes an uploaded session if a client has deleted its ID, its user's sessions or its database in the meantime. */
   recheck(id: string): void {
     const staged = this.#target.records.get(id, hashId(id));
     if (staged?.revision !== this.#restore.revision || isHiddenId(id)) return;
@@ -128,7 +128,7 @@ export class StagedGeneration {
     this.#target.replace(staged, current && plain(current));
   }
 
-  /** Each generation numbers its own cleanup jobs, so `follow` cannot copy them. */
+  /** Queues the live page cleanup jobs in the staged state. `follow` cannot copy them, because job numbers would collide. */
   #adoptLiveJobs(): void {
     const { state, contents } = this.#ports;
     for (let number = state.collections.firstJob; number < state.collections.nextJob; number++) {
@@ -138,13 +138,16 @@ export class StagedGeneration {
     }
   }
 
-  /** Without a copy, the cluster was empty when the merge began, so older collections are garbage. */
+  /**
+   * Whether a live collection's page or cleanup job survives the merge. If `copy` is unset, the cluster had no sessions
+   * when the merge began, so older collections are garbage.
+   */
   #isKept(record: Pick<SessionRecord, 'id' | 'data'>): boolean {
     return this.#restore.copy !== undefined || collectionIdOf(record) >= (this.#restore.collections?.firstId ?? 0);
   }
 }
 
-/** Visits the IDs after `lastKey` until the work of one step is done. */
+/** Visits the IDs after `lastKey` until one command's work limit is reached. */
 function scanStep(
   records: RecordStore,
   lastKey: Uint8Array,

@@ -15,7 +15,7 @@ export interface Tombstone {
   readonly deletedAt: number;
 }
 
-/** How long the deletion of a session that never expires, or may not in some backup, is remembered. */
+/** How long a tombstone is kept if the deleted session had no expiry, or if a backup may hold it without one. */
 export const tombstoneRetention = new Threshold('sessions.tombstoneKeptMs', 7 * 86_400_000, [1_000, 8_000]);
 export const TOMBSTONE_KEPT_MS = tombstoneRetention.defaultValue;
 const SALVAGE_RETENTION_MS = 3_650 * 86_400_000;
@@ -24,7 +24,7 @@ const SALVAGE_RETENTION_MS = 3_650 * 86_400_000;
  * followed the creation of the session. Before version 4, this value has the effect of null.
  */
 export const REVISION_OF_OTHER_CLUSTER = Number.MAX_SAFE_INTEGER;
-/** From version 5, IDs with this prefix belong to `Version5Marks`, and their sessions leave no tombstones. */
+/** From version 5, `Version5Marks` stores metadata under this prefix, so sessions with it get no tombstones. */
 export const RESERVED_PREFIX = '\0holdfast:';
 /** Expiries are rounded up to this, so that the jitter of a recomputed TTL rarely counts as shortening. */
 const RESOLUTION_MS = 1_000;
@@ -54,7 +54,6 @@ export class Tombstones {
     this.#table = table;
   }
 
-  /** Frees and evicts entries. */
   freeMemory(): void {
     this.#table.entries.freeMemory();
   }
@@ -74,7 +73,7 @@ export class Tombstones {
     this.set(before, { revision: earlier?.revision ?? 0, untilMs, deletedAt: earlier?.deletedAt ?? 0 }, version);
   }
 
-  /** Records a deletion, or an expiry that came earlier than a backup may say. */
+  /** Writes a tombstone for a deleted session, or for an expired one that a backup may hold with a later expiry. */
   removed(record: SessionRecord, revision: number, timeMs: number, version: number): void {
     if (isReserved(record.id, version)) return;
     const isDeleted = isLive(record, timeMs);
@@ -85,17 +84,18 @@ export class Tombstones {
     }
     const earlier = this.get(record, timeMs);
     if (!isDeleted && earlier === undefined) return;
-    // A backup may hold a later expiry, or none. Locks and the like are too many to remember for that case.
+    // Keep the tombstone for at least `tombstoneRetention`, because a backup may hold a later expiry or none. Keys that
+    // have no user and were written once, such as locks, are exempt because there are too many.
     const isLikeLock = record.user === null && record.revision === record.createdRevision;
     const minimumMs =
       isDeleted && version >= sinceVersion.deletionTime && !isLikeLock ? timeMs + tombstoneRetention.value : 0;
     const untilMs = Math.max(earlier?.untilMs ?? 0, restorableUntil(record, timeMs), minimumMs);
-    // The clock of the cluster that created a restored session may have been ahead.
+    // Keep the deletion after the creation, even if the session was restored from a cluster whose clock was ahead.
     const deletedAt = record.createdAt > timeMs ? record.createdAt + 1 : timeMs;
     this.set(record, { revision, untilMs, deletedAt }, version);
   }
 
-  /** For a salvage. The expiry of a lost session is unknown, so this tombstone outlasts any backup. */
+  /** A tombstone for a session lost to disk damage. Its expiry is unknown, so the tombstone outlasts any backup. */
   longLived(revision: number, timeMs: number): Tombstone {
     return { revision, untilMs: timeMs + SALVAGE_RETENTION_MS, deletedAt: timeMs + 1 };
   }
@@ -122,9 +122,9 @@ function isReserved(id: string, version: number): boolean {
 }
 
 /**
- * Whether setting the first TTL now completes the creation of a key, as INCR and EXPIRE do. Remembering that would keep
- * every key of a rate limiter for days. From version 4 this does not hold for the session of a user, and from version 6
- * not for one that gets its user now.
+ * Whether a key that was just created gets its first TTL, as with INCR then EXPIRE. Treating that as a shortened expiry
+ * would keep a tombstone for every rate limiter key for days. False from state machine version 4 if the session had a
+ * user, and from version 6 if it gets one now.
  */
 function isPartOfCreation(before: SessionRecord, after: SessionRecord, timeMs: number, version: number): boolean {
   if (version >= sinceVersion.mergeRule && after.user !== null) return false;

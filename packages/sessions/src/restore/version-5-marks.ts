@@ -1,7 +1,8 @@
 /**
- * Before state machine version 6, missed deletions and the doubts of a salvage are tombstones under reserved IDs. Logs of
- * that time must replay unchanged, so this record has no bound, and it widens the scope of database 0 to all databases.
- * The switch to version 6 takes over its doubts, and the merge rule reads its deletions until they expire.
+ * The predecessor of `MissedDeletions`, before state machine version 6. It uses tombstones to record deletions of
+ * absent sessions, and which backups are unsafe to restore. Old logs must replay unchanged, so it has no size limit,
+ * and treats a scope of database 0 as all databases. After an upgrade, `MergeRule` still reads its deletions until they
+ * expire.
  */
 import {
   type BackupPosition,
@@ -22,22 +23,25 @@ export interface Revocation {
 }
 
 const markIds = {
-  /** A backup is in doubt if its revision or index is below the `revision` of these. */
+  /** A backup may hold deleted sessions if its revision or log index is below the `revision` of the respective tombstone. */
   doubtedRevision: `${RESERVED_PREFIX}doubt:revision`,
   doubtedIndex: `${RESERVED_PREFIX}doubt:index`,
-  /** Backups below its `revision` may hold dropped sessions. Its `deletedAt` is infinite until the first write. */
+  /**
+   * Written when a recovery drops damaged sessions, which backups below its `revision` may hold. Its `deletedAt` is
+   * infinite until the next write.
+   */
   salvage: `${RESERVED_PREFIX}salvage`,
-  /** Exists if any revocation of the user does. */
+  /** Exists if the user has any `ofRevocation` tombstone, so that one lookup can rule them all out. */
   ofUser: (user: string) => `${RESERVED_PREFIX}user:${user}`,
   ofRevocation: (user: string, prefix: string) => `${RESERVED_PREFIX}revoked:${user.length}:${user}${prefix}`,
 };
-/** A longer prefix of a revocation is cut, which revokes more. */
+/** A longer `Revocation.prefix` is truncated, and may then match more sessions. */
 const PREFIX_CHARACTERS_MAX = 256;
 
 export class Version5Marks {
   readonly #tombstones: Tombstones;
   readonly #state: MachineState;
-  /** Cached, because every command needs it. Null if there is no such mark. */
+  /** The `markIds.salvage` tombstone, or null if there is none. Cached, because every command needs it. */
   #cachedSalvage: Tombstone | null | undefined;
 
   constructor(tombstones: Tombstones, state: MachineState) {
@@ -98,7 +102,7 @@ export class Version5Marks {
     );
   }
 
-  /** Copies the marks into `state.misses` at the switch to version 6, so that recording continues and doubts remain. */
+  /** At the upgrade to state machine version 6, copies the state in the `markIds` tombstones to `state.misses`. */
   handOver(): void {
     const { misses, restore, appliedIndex } = this.#state;
     const { revision = 0, deletedAt = Number.POSITIVE_INFINITY } = this.#salvage ?? {};
@@ -107,7 +111,7 @@ export class Version5Marks {
     misses[this.isSalvageRecent ? 'salvageRevision' : 'unrecordedRevision'] = revision;
     misses.idleSinceMs = Number.isFinite(deletedAt) && !isOpen(restore) ? deletedAt : null;
     misses.registeredIndex = appliedIndex + 1;
-    // A revocation at version 5 leaves the staged sessions that their user's index does not list.
+    // Recheck all uploaded sessions, because version 5 revoked only those that fit into their user's index.
     if (restore?.generation && restore.chunks > 0) misses.recheckFrom = new Uint8Array(0);
   }
 
@@ -135,7 +139,7 @@ export class Version5Marks {
   }
 }
 
-/** The part of a revocation that version 5 takes to be within the scope. */
+/** Intersects a revocation's ID prefix with a token's scope, as state machine version 5 does. */
 export function narrowedAtVersion5({ user, prefix }: Revocation, scope: Scope | null): Revocation[] {
   return (scope === null ? [{ prefix: '' }] : filtersOfScope(scope)).flatMap(({ prefix: other = '' }) => {
     if (other.startsWith(prefix)) return { user, prefix: other };

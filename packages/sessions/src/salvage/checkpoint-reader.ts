@@ -59,7 +59,7 @@ export class Checkpoint {
     return this.#damages.get(this.#store.tables[table].stored) as SetDamage;
   }
 
-  /** The IDs of lost session records, as far as the stored keys tell. */
+  /** The IDs of lost sessions that can be recovered from keys that are still readable. */
   *lostIds(): Generator<string> {
     const { hashes, doubtfulIds } = this.damageOf('sessions');
     const { stored, overflow } = this.#store.tables.sessions;
@@ -70,7 +70,7 @@ export class Checkpoint {
     for (const id of doubtfulIds) if (isLost(hashId(id), utf8Copy(id))) yield id;
   }
 
-  /** The clients whose records are readable, by `nameOf`, without spilled ones. Undefined if no record can be lost. */
+  /** The `nameOf` of each client with a readable record in the system table. Undefined if no client table is damaged. */
   survivingClients(): Set<string> | undefined {
     if (!this.damageOf('system').isFound && !this.damageOf('spilledClients').isFound) return undefined;
     const names = new Set<string>();
@@ -78,7 +78,7 @@ export class Checkpoint {
     return names;
   }
 
-  /** The readable rows as snapshot items, without an unfinished restore. A session whose data is lost does not decode. */
+  /** The readable rows as snapshot items, except those of an unfinished restore. Sessions with lost data fail to decode. */
   *items(): Generator<ItemBytes> {
     const { tombstones, misses, spilledClients, userIndexes, sessions, accesses } = this.#store.tables;
     const buffer = new ByteBuffer();

@@ -12,7 +12,7 @@ import { hasOverflowRow, headAt, LABELS_AT, RECORD_FORMAT } from '../records/rec
 import { RECORD_HEAD_AT } from '../records/stored-record.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
-/** Damage to a directory often extends to the blocks just before it. */
+/** How many unreadable blocks before a lost directory are skipped, since damage often extends to them. */
 const LOST_BLOCKS_MAX = 2;
 
 interface RebuiltDirectory {
@@ -44,7 +44,7 @@ export function rebuildDirectory({ io, format }: RunSet, lastBlock: number): Reb
   return { directory: new Directory(builder.finish()), firstBlock: end - blocks.length, isTruncated: end < lastBlock };
 }
 
-/** Undefined unless the block consists of session records. A directory begins with two zero bytes. */
+/** Parses a block of session records. Undefined for anything else, such as a directory, which begins with two zero bytes. */
 function rowsIn(block: Block | undefined): Row[] | undefined {
   if (block === undefined || block.bytes.length === 0) return undefined;
   const { bytes, view } = block;
@@ -56,7 +56,7 @@ function rowsIn(block: Block | undefined): Row[] | undefined {
     const head = valueAt + RECORD_HEAD_AT;
     if (head + LABELS_AT > bytes.length || bytes[head] !== RECORD_FORMAT) return undefined;
     const sizeBytes = view.getUint32(head + headAt.sizeBytes);
-    // The length of the head directly precedes it.
+    // The four bytes before `head` hold the length of the session's metadata.
     at = head + view.getUint32(head - 4) + (hasOverflowRow({ sizeBytes }) ? 0 : sizeBytes);
     if (at > bytes.length) return undefined;
     rows.push(Object.assign(new Row(), { bytes, view, keyAt, valueAt, end: at, hash: hashIdAt(view, keyAt, valueAt) }));

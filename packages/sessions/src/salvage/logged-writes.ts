@@ -36,7 +36,7 @@ export function loggedWrite(index: number, command: Command): LoggedWrite {
   return write;
 }
 
-/** The users whose sessions a command deletes, or to whom it gives one. */
+/** The users whose sessions a command deletes, or to whom it assigns a session. */
 export function namedUsers(command: Command | Effect): string[] {
   if (command.type === 'txn') return [...command.thenDo, ...command.elseDo].flatMap(namedUsers);
   if (command.type === 'effects') return command.operations.flatMap(namedUsers);

@@ -1,6 +1,6 @@
 /**
- * Replays a log on a state that has lost records. A write is applied only if its outcome cannot depend on what is lost or
- * in doubt. Any other write is skipped, and puts every session that it may have changed in doubt. Those are dropped later.
+ * Replays a log on a state that has lost records. A write is skipped if its outcome could depend on a lost or doubtful
+ * session. Every session that a skipped write may have changed becomes doubtful, and is dropped after the replay.
  */
 import {
   affectedUsers,
@@ -31,15 +31,15 @@ import { hasLostSessions, mayBeLost, type Salvage } from './snapshot-salvage.ts'
 
 /** The reply to a skipped write. It is a temporary refusal, so the deduplication table does not cache it. */
 const skipped: Failure = { code: 'OVERLOADED', problem: 'a salvage has skipped this write' };
-/** A write reads, parses and rewrites its session. */
+/** The estimated work of a skipped write per byte of its session, which it would read, parse and rewrite. */
 const WORK_PER_BYTE = 8;
 
 export class LossyReplay {
   readonly machine: SessionMachine;
-  /** Whatever is stored under these IDs is outdated. */
+  /** The sessions that a skipped write may have changed, so that their stored versions cannot be trusted. */
   readonly doubtfulIds = new Set<string>();
   readonly skippedWrites: LoggedWrite[] = [];
-  /** Restores are never replayed. This is the mode of one that was committed; `replace` prevails. */
+  /** The mode of a committed restore, which the replay always skips. Of several, `replace` takes precedence. */
   lostRestore: 'merge' | 'replace' | undefined;
   /** The modes of the restores that have begun, by ID. */
   readonly openRestores = new Map<string, 'merge' | 'replace'>();
@@ -49,19 +49,19 @@ export class LossyReplay {
   readonly #clients: LostClients | undefined;
   /** Users whose session indexes may be wrong. */
   readonly #doubtfulUsers: Set<string>;
-  /** Users whose sessions are all in doubt, and too many for their index to list. */
+  /** Users whose sessions are all dropped, because a skipped write affected more of them than their index lists. */
   readonly #droppedUsers = new Set<string>();
-  /** Names whose token may be missing. A creation that was refused because the name was taken must not succeed now. */
+  /** Tokens that may be missing. A `create-token` for one is skipped, since it may have been refused as a duplicate. */
   readonly #doubtfulTokens = new Set<string>();
   /**
-   * IDs that a plain store wrote, and that a lost session may have had. Only their creation time and revision are
+   * IDs where an unconditional `store` may have overwritten a lost session. Only `createdAt` and `createdRevision` are
    * uncertain.
    */
   readonly #overwritten = new Set<string>();
-  /** The last execution round with skipped effects, and whether the last effects were applied. */
+  /** The leader's last batch of Redis executions with a skipped `effects` command, and whether the last one was applied. */
   #doubtfulRound: number | undefined;
   #areEffectsInStep = true;
-  /** Bounds on a session in doubt, and on what the skipped writes have added to a quota and to the current entry's work. */
+  /** Upper bounds on the size of a lost or outdated session, and on the quota usage and work of the skipped writes. */
   #sessionBytesMax: number;
   readonly #uncounted = { sessions: 0, sizeBytes: 0, workBytes: 0 };
 
@@ -135,7 +135,7 @@ export class LossyReplay {
     const users = affectedUsers(command as ClientCommand);
     const mayRepeat = isOfLostClient && this.#clients?.mayRepeat(logged.identity, machine.logTimeMs) === true;
     const overwritten = this.#overwrite(command);
-    // Other administrative commands are harmless if they run twice or early.
+    // Commands that are not checked are administrative, and harmless if they run twice or early.
     const isChecked = ids.length + users.length > 0 || command.type === 'effects' || command.type === 'create-token';
     const isUncertain = (): boolean => mayRepeat || this.#mayHitLimit(logged, ids, workBytes);
     if ((command.type === 'create-token' || command.type === 'revoke-token') && isUncertain())
@@ -153,7 +153,7 @@ export class LossyReplay {
     return reply;
   };
 
-  /** Whether to skip the command as part of a restore, or as maintenance that may take a revision but changes no session. */
+  /** Whether to skip the command: it belongs to a restore, or is maintenance that may raise the revision without a write. */
   #skipsMaintenance(command: Command): boolean {
     const countsInSessions = this.machine.version < sinceVersion.accessTable || this.openRestores.size > 0;
     if (command.type === 'reclaim' || (command.type === 'access' && countsInSessions)) this.#drift.widen();
@@ -171,7 +171,10 @@ export class LossyReplay {
     this.#drift.widen(Number.POSITIVE_INFINITY);
   }
 
-  /** If the hashes of lost sessions are lost too, any absent ID may be one of them. A plain store does not depend on that. */
+  /**
+   * Without `lostHashes`, any absent ID may be a lost session. An unconditional `store` can be replayed regardless, so
+   * this adds the absent IDs that it writes to `#overwritten`, and returns them.
+   */
   #overwrite(command: Command): string[] {
     if (this.#salvage.lostHashes !== undefined) return [];
     const ids = (command.type === 'effects' ? command.operations : [command])
@@ -201,7 +204,8 @@ export class LossyReplay {
     if (command.type === 'effects') {
       const { dependencies, revision, index } = command;
       if (dependencies !== undefined) return dependencies.round === this.#doubtfulRound;
-      // Effects that name their log index can be stale only if earlier effects have failed.
+      // The revision cannot be checked once it has drifted. Effects with a log `index` are still valid unless earlier
+      // ones failed.
       return this.#drift.max > 0 && revision !== null && (index === undefined || !this.#areEffectsInStep);
     }
     if (command.type === 'create-token') return this.#doubtfulTokens.has(command.name);
@@ -214,7 +218,7 @@ export class LossyReplay {
     );
   }
 
-  /** The entry's work budget may have deferred the write, or a quota may have refused it. */
+  /** Whether the write may originally have been deferred by the entry's work budget, or refused by a quota. */
   #mayHitLimit({ operationCode, body }: BatchCommand, ids: readonly string[], workBytes: number): boolean {
     const uncounted = this.#uncounted;
     if (entryWorkBytes.isReachedBy(2 * workBytes + uncounted.workBytes)) return true;
@@ -236,7 +240,7 @@ export class LossyReplay {
       if (userIndex.untracked > 0) this.#droppedUsers.add(user);
     }
     this.#doubt(logged, command, [...doubted]);
-    // A large reply defers the later writes of its client.
+    // A large reply would have deferred the client's next writes, so the rest of the entry is uncertain.
     if (cachedBytesMaxOf(command) === undefined) this.#uncounted.workBytes = Number.POSITIVE_INFINITY;
     if (command.type === 'effects') {
       this.#doubtfulRound = command.dependencies?.round;
@@ -245,7 +249,7 @@ export class LossyReplay {
     this.skippedWrites.push({ ...loggedWrite(this.machine.appliedIndex + 1, command), ids: [...doubted] });
   }
 
-  /** Drops the effects on doubtful keys. The rest stay valid, because the leader computed them from the undamaged state. */
+  /** Drops the effects on lost or outdated keys. The rest stay valid, because the leader computed them before the damage. */
   #withoutDoubts(logged: BatchCommand, command: EffectsCommand): EffectsCommand {
     const { machine } = this;
     const doubted = new Set(namedIds(command).filter((id) => this.#isDoubtful(id)));
@@ -259,7 +263,7 @@ export class LossyReplay {
       .map((effect) =>
         effect.type === 'delete' ? { ...effect, ids: effect.ids.filter((id) => !doubted.has(id)) } : effect,
       );
-    // The keys that the leader read can have expired since, but cannot have changed.
+    // Check only the dependencies that have expired: the keys that the leader read cannot have changed otherwise.
     const hasExpired = ({ expiresAt }: KeyRead) => expiresAt !== null && expiresAt <= machine.logTimeMs;
     const dependencies = command.dependencies && {
       ...command.dependencies,

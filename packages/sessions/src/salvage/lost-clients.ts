@@ -12,8 +12,8 @@ interface Seen {
 }
 
 /**
- * Tracks clients whose deduplication records may be lost. A replay would repeat their retries, or refuse them as
- * expired.
+ * Tracks clients whose deduplication records may be lost. Without it, a replay would apply their retries twice, or
+ * refuse their writes with CLIENT_EXPIRED.
  */
 export class LostClients {
   readonly #surviving: ReadonlySet<string>;
@@ -39,7 +39,10 @@ export class LostClients {
     return createdMs <= this.#createdMsMax && !this.#surviving.has(nameOf(clientId));
   }
 
-  /** A write is new if the log does not have it yet, and it was sent after the reply to a write that the log has. */
+  /**
+   * Whether a write may be a retry of one in the checkpoint. It is certainly new only if its sequence number is above
+   * all applied ones, and it acknowledges the client's first write in the readable log.
+   */
   mayRepeat(identity: RequestIdentity, timeMs: number): boolean {
     const { firstSequence, appliedSequence } = this.#see(identity, timeMs);
     return identity.sequence <= appliedSequence || identity.lowestUnanswered <= firstSequence;
@@ -48,7 +51,7 @@ export class LostClients {
   #see({ clientId, sequence }: RequestIdentity, timeMs: number): Seen {
     const name = nameOf(clientId);
     let seen = this.#seen.get(name);
-    // The cluster may have forgotten an idle client, and refused it.
+    // Start over after a long idle time, since the cluster may have forgotten the client and refused its writes.
     if (seen === undefined || timeMs - seen.timeMs > limits.clientIdleMs) {
       seen = { firstSequence: sequence, appliedSequence: 0, timeMs };
       this.#seen.set(name, seen);

@@ -22,10 +22,10 @@ export interface UnreadableRange {
   readonly before: RowPosition | null;
 }
 
-/** What one run set has lost. */
+/** The damage found in one table's stored rows. */
 export class SetDamage {
   rows = 0;
-  /** Whether the engine would refuse the set, even if no row is lost. */
+  /** Whether any damage was found. Even damage that loses no row would fail in normal operation. */
   isFound = false;
   /** The key hashes of the lost rows, where known. */
   readonly hashes = new Set<number>();
@@ -58,7 +58,7 @@ export function loadReadableSegment(source: SegmentSource, fields: Fields): void
   }
   const segment = set.addSegment(new Run(), rebuilt?.firstBlock ?? lastBlock - directory.blocks, directory);
   const live = liveBitmapOf(io.engine, segment, liveRows, rebuilt?.isTruncated === true);
-  // A rebuilt directory may lack the first blocks too.
+  // If no bitmap matches a rebuilt directory, it may lack the segment's first blocks, whose keys are then unknown.
   damage.hasUnknownHashes ||= rebuilt !== undefined && live === undefined;
   const scan = new SegmentScan(source, segment, live);
   for (let block = 0; block < directory.blocks; block += 1) scan.add(block);
@@ -84,7 +84,7 @@ function liveBitmapOf(
 ): Uint8Array | undefined {
   const { rows } = segment.directory;
   const bitmap = unlessDamaged(() => engine.get(bitmapKey(segment.firstBlock)));
-  // Rows never become live again, so the count identifies the version of the bitmap.
+  // A segment's live rows only decrease, so a bitmap with the expected count is current.
   if (bitmap !== undefined && bitCount(bitmap) === liveRows) return bitmap;
   const isAllLive = isTruncated ? bitmap === undefined && rows <= liveRows : rows === liveRows;
   return isAllLive ? new Uint8Array(Math.ceil(rows / 8)).fill(0xff) : undefined;

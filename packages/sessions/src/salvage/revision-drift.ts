@@ -2,15 +2,15 @@ import type { Command, TxnOperation } from '@holdfast/protocol';
 import type { SessionMachine } from '../session-machine.ts';
 
 /**
- * A skipped write may have taken a revision. From then on, a revision of the replay can be up to `max` below the one that
- * clients saw, so a condition on it may have another outcome.
+ * Tracks how far a replay's revisions may lag the original ones: by up to `max`, because each skipped write may have
+ * incremented the revision. A write that is conditional on a revision may then have a different outcome.
  */
 export class RevisionDrift {
   max = 0;
   readonly #machine: SessionMachine;
   /** Revisions up to this one are those that clients saw. */
   #lastExact = Number.POSITIVE_INFINITY;
-  /** By ID: the first inexact revision of the session. */
+  /** By session ID: the first revision above `#lastExact` at which it was written. */
   readonly #firstInexact = new Map<string, number>();
 
   constructor(machine: SessionMachine) {
@@ -50,7 +50,7 @@ export class RevisionDrift {
         );
       case 'save': {
         const { id, baseRevision, ownChanges, policy } = command;
-        // A base is a revision that the session had. It can precede the creation only if the ID was in use before.
+        // `baseRevision` can precede `createdRevision`, which voids the save, only if an earlier session had this ID.
         const isReused = (this.#machine.get(id)?.createdRevision ?? 0) > (this.#firstInexact.get(id) ?? Infinity);
         if (policy !== 'reject' && !isReused && written === undefined) return false;
         return check(id, baseRevision) || ownChanges.some(({ revision }) => check(id, revision));

@@ -47,11 +47,11 @@ export interface Salvage {
   readonly lostIdsByUser: ReadonlyMap<string, readonly string[]>;
   /** Whether `lostIdsByUser` has every lost session that had a user. */
   readonly areUsersKnown: boolean;
-  /** Lost records of deletions. */
+  /** The number of lost tombstones and other records of deletions. */
   readonly tombstones: number;
-  /** Lost records of clients, events, restores and read counts. */
+  /** The number of lost records of clients, events, restores and read counts. */
   readonly systemRecords: number;
-  /** See `Checkpoint.survivingClients`. */
+  /** The clients whose deduplication records are readable. See `Checkpoint.survivingClients`. */
   readonly survivingClients?: ReadonlySet<string> | undefined;
   /** An unfinished restore, which is dropped. */
   readonly restore: RestoreState | undefined;

@@ -41,7 +41,7 @@ export class Census {
     this.#refuseScans = refuseScans;
   }
 
-  /** Without a filter it reads nothing, and includes expired sessions that are not yet swept: sweep first. */
+  /** Counts sessions. Without a filter it uses the counters, which include expired sessions, so sweep those first. */
   async count(filter: ListFilter, nowMs: number, visit?: CountVisitor): Promise<number> {
     if (Object.values(filter).every((value) => value === undefined)) return this.#state.counters.totalSessions();
     this.#refuseScans();
@@ -54,7 +54,7 @@ export class Census {
    */
   async totals(groupOf: GroupOf): Promise<ReadonlyMap<number, GroupTotals>> {
     this.#refuseScans();
-    // A replacing restore starts with new counters.
+    // A restore can replace the `counters` object, which invalidates the totals.
     const { counters } = this.#state;
     if (this.#tally?.counters !== counters || this.#tally.groupOf !== groupOf) {
       this.#tally = { counters, groupOf, groups: this.#scan(counters, groupOf) };
@@ -88,7 +88,7 @@ export class Census {
       sums.high += sign * high;
       sums.low += sign * (expiresAt - high * HALF);
     };
-    // The scan freezes its view in this same turn, so every change is counted exactly once.
+    // The scan takes its view synchronously after this line, so every change is counted exactly once.
     counters.onChange = add;
     try {
       await this.#lister.count({}, Number.NEGATIVE_INFINITY, (_id, head) => {

@@ -28,8 +28,8 @@ export class DueFinder {
       const { table } = this.#records;
       let pass = this.#passes.get(table);
       if (pass === undefined) {
-        // A pass can miss a session that a checkpoint or compaction moves, so the expiry bounds decide whether any is
-        // left.
+        // A pass can miss a session that a checkpoint or compaction moves, so `earliestMs` decides whether to repeat
+        // it.
         const parts = [...table.changes.lists, ...table.stored.segments];
         if (ids.size > 0 || parts.every(({ bounds }) => bounds.earliestMs > nowMs)) break;
         pass = this.#pass(table);
@@ -64,7 +64,7 @@ export class DueFinder {
     }
   }
 
-  /** The ID of a stored row, unless a change hides the row. */
+  /** The ID of a stored row, or undefined if a newer change in memory overrides the row. */
   #unchangedId(table: Table, segment: Segment, ordinal: number): string | undefined {
     const { entries, changes } = table;
     let address = entryByHash(table, segment.directory.hashOf(ordinal));
@@ -74,7 +74,7 @@ export class DueFinder {
       address = entries.find(hash, view, valueAt - keyAt, keyAt);
       if (address === 0) return textOf(bytes, keyAt, valueAt);
     }
-    // While an entry is being written, this row may already be its copy, which must keep its expiry.
+    // A running checkpoint may have just written this row from the entry. Its expiry must not be cleared then.
     const isCurrent =
       !changes.isFresh(address) &&
       !entries.hasMark(address, marks.deleted) &&

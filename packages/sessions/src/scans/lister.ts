@@ -29,7 +29,7 @@ export type ListPage = Omit<RequestOf<'list'>, 'type'>;
 
 /** The size of an item in a page, without its strings and data. */
 const ITEM_BYTES = 100;
-/** Hidden records sort after all sessions of their shard. */
+/** Scans end at this key, because internal records, such as collection pages, sort after all sessions of their shard. */
 const firstHiddenKey = Uint8Array.of(HIDDEN_ID_BYTE);
 /** The cost of a lookup that reads a block, in scanned records. */
 const LOOKUP_COST = 16;
@@ -82,7 +82,7 @@ export class Lister {
     });
   }
 
-  /** @param visit must not keep the head */
+  /** @param visit called for each match. It must not keep `head`, whose memory is reused. */
   count(filter: ListFilter, nowMs: number, visit?: (id: string, head: SessionHead) => void): Promise<number> {
     return this.#select({ filter, nowMs }, async (found) => {
       let count = 0;
@@ -101,7 +101,7 @@ export class Lister {
     const { records, userIndexes, shards, yieldTurn } = this.#options;
     const { shard, user } = query.filter;
     if (shard !== undefined && shard >= shards) throw noShard(shard, shards);
-    // A read-only workload must evict too.
+    // Evict here too, or the cache would grow without bound when no writes are applied.
     userIndexes.freeMemory();
     const userIndex = user === undefined ? undefined : userIndexes.get(user);
     const views = { sessions: records.table.openView(), accesses: records.accesses?.table.openView() };

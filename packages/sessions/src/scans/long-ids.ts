@@ -16,7 +16,7 @@ interface Member {
   readonly head: SessionHead;
 }
 
-/** The stem is extended to a character boundary. Undefined for an ID that is no longer than its stem. */
+/** An ID's first `STEM_BYTES` bytes, extended to a character boundary. Undefined if that is the whole ID. */
 function stemOf(id: string): string | undefined {
   if (id.length * 3 <= STEM_BYTES) return undefined;
   const { bytes, length } = utf8(id);
@@ -34,20 +34,20 @@ export function positionOf({ id, shard }: SessionHead): string {
   return stem + lanes.join('') + shard;
 }
 
-/** Where a scan resumes. For a long id, that is before all ids with its stem. */
+/** Where a scan resumes. For a long ID, that is before all IDs that share its first `STEM_BYTES` bytes. */
 export function scanStartOf(position: string, shards: number): ScanPosition {
   const stem = stemOf(position);
   if (stem === undefined) return { partition: shardOf(position, shards), key: utf8Copy(position) };
   return { partition: (Number(position.slice(stem.length + DIGEST_LENGTH)) >>> 0) % shards, key: utf8Copy(stem) };
 }
 
-/** Equal for positions with the same stem and shard; undefined for a short id. */
+/** A key shared by long IDs with the same shard and first `STEM_BYTES` bytes. Undefined for a short ID. */
 function groupOf(position: string): string | undefined {
   const stem = stemOf(position);
   return stem === undefined ? undefined : stem + position.slice(stem.length + DIGEST_LENGTH);
 }
 
-/** The start of a sorted group, up to the first ID that no page has room for. */
+/** Truncates sorted `members` at `limit`, or after the first ID that exceeds a page's size limit. */
 function firstPage(members: readonly Member[], limit: number): Member[] {
   let idBytes = 0;
   const last = members.findIndex(({ head }) => {
@@ -57,7 +57,10 @@ function firstPage(members: readonly Member[], limit: number): Member[] {
   return members.slice(0, last < 0 ? limit : Math.min(limit, last + 1));
 }
 
-/** Puts a scan from `scanStartOf(after)` into list order. Only the results that fit one page, and one more, are valid. */
+/**
+ * Reorders a scan from `scanStartOf(after)`, so that long IDs with a common prefix are sorted by `positionOf`. Read at
+ * most one page plus one result: beyond that, IDs may be missing.
+ */
 export async function* inListOrder(
   slices: AsyncIterable<readonly SessionHead[]>,
   after: string,

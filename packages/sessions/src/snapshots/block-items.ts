@@ -1,6 +1,6 @@
 /**
- * Tables as items that hold their blocks, so that a member takes over a state without decoding or sorting its rows.
- * A `run` item names the table. Each of its segments follows as `block` items and one `segment` item.
+ * Snapshot items that carry tables as raw blocks, so that the receiver need not decode or sort rows. A `run` item
+ * begins a sorted run and names its table. Each of its segments follows as `block` items and one `segment` item.
  */
 import { copyOf, viewOf } from '@holdfast/base';
 import { type BlockIo, Directory, isSet, type Pacer, Row, Run, type RunSet, type SegmentView } from '@holdfast/tables';
@@ -22,7 +22,7 @@ const blockTables = [
 export type BlockTable = (typeof blockTables)[number];
 const COUNT_BYTES = 4;
 
-/** Yields after each slice. @param auditOf returns the check for a table's live rows, if it has one */
+/** Writes the tables, and yields at intervals. @param auditOf returns the check for a table's live rows, if any */
 export async function* writeBlockItems(
   { tables }: CheckpointView,
   writer: SnapshotItemWriter,

@@ -13,7 +13,7 @@ import { encodePreamble, preambles } from './snapshot-preamble.ts';
 import { verifiedItems } from './verified-items.ts';
 
 const ENTRY_HEAD_BYTES = 16;
-/** Backups omit membership. A range has a single state machine version, so any `set-version` in it had no effect. */
+/** Commands that backups omit: membership, and `set-version`, which had no effect because a range never spans versions. */
 const leftOut: ReadonlySet<number> = new Set([
   operationCodes['allocate-member'],
   operationCodes['update-member'],

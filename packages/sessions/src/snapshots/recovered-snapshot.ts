@@ -56,7 +56,7 @@ export function recoveredSnapshot(
 function rewrite(state: MachineState, { meta, survivor, revision, dropSessions }: RecoveredState): MachineState {
   const { members, counters } = state;
   const formerIds = [...members.removedIds(), ...members.all().map(({ nodeId }) => nodeId)];
-  // Sessions may have been dropped, or lost to damage.
+  // Recount quota usage, because sessions may have been dropped or lost to damage.
   state.quotas.recount(meta.index);
   return {
     ...state,
@@ -76,8 +76,8 @@ function rewrite(state: MachineState, { meta, survivor, revision, dropSessions }
 }
 
 /**
- * After sessions are dropped on purpose, no merge of a backup is expected. Deletions are still recorded in case one
- * comes.
+ * Stops expecting a backup to replace sessions lost to damage, because the operator has dropped all sessions on
+ * purpose. Deletions are still recorded, in case a backup is merged anyway.
  */
 function withoutPendingSalvage(misses: MissState): MissState {
   if (misses.salvageRevision === 0) return misses;

@@ -145,7 +145,7 @@ export class ItemLoader {
     return this.#insert(table, row);
   }
 
-  /** See `writeFixedItem`. */
+  /** Loads an item written by `writeFixedItem`. */
   fixed(table: Table, item: Uint8Array, valueBytes: number, what: string): void {
     this.#begin(item, what);
     const value = this.#take(valueBytes);
@@ -156,7 +156,7 @@ export class ItemLoader {
     this.#insert(table, row);
   }
 
-  /** See `writeRowItem`. */
+  /** Loads an item written by `writeRowItem`. */
   row(table: Table, item: Uint8Array, what: string): void {
     const keyBytes = this.#begin(item, what).getUint16(this.#take(2));
     const key = this.#take(keyBytes);

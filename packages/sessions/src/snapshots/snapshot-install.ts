@@ -18,7 +18,7 @@ import { checkPreamble, preambles } from './snapshot-preamble.ts';
 import { generationsOf } from './state-audit.ts';
 
 const CLIENT_ID_BYTES = 16;
-/** Items are buffered and sorted, because older nodes send them in any order. */
+/** This many segments' worth of rows are buffered and sorted before a write, because older nodes send them unsorted. */
 const BUFFERED_SEGMENTS = 2;
 
 /**
@@ -135,7 +135,7 @@ class Installation {
     if (store.pacer.spend(0)) await store.pacer.pause();
   }
 
-  /** Writes the root. */
+  /** Writes the checkpoint that makes the installed state valid. */
   async commit(eventRows: readonly EnginePair[]): Promise<TableStore> {
     await this.store.checkpoint(this.state, [eventRows.map((row) => ({ type: 'put', ...row }))]);
     this.store.caches.setEnabled(true);

@@ -25,9 +25,9 @@ export const itemKinds = {
   stagedUserIndex: 11,
   spilledClient: 12,
   timedTombstone: 13,
-  /** The row of the access table for the session in the next item. */
+  /** The read count and last access time of the session in the next item. */
   access: 14,
-  /** These three kinds replace the items for single rows, except clients and staged chunks. See `block-items.ts`. */
+  /** These three kinds carry all tables but `system` as raw blocks, instead of row by row. See `block-items.ts`. */
   run: 15,
   block: 16,
   segment: 17,
@@ -35,7 +35,7 @@ export const itemKinds = {
 } as const;
 export const CHUNK_BYTES_MAX = 262_144;
 export const ITEM_HEAD_BYTES = 5;
-/** The largest is a log entry in an incremental backup. */
+/** The size limit of an item, which must fit a whole log entry in an incremental backup. */
 const ITEM_BYTES_MAX = limits.entryBytesMax + 1_024;
 
 /** An item as it was read. */

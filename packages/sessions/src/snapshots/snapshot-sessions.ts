@@ -14,8 +14,8 @@ export const ITEM_ID_AT = 6;
 const stateKinds: ReadonlySet<number> = new Set(Object.values(itemKinds).filter((kind) => kind !== itemKinds.entry));
 
 /**
- * The session items of a snapshot, including hidden records, with all their reads. They are verified only once the
- * iteration has ended.
+ * Yields a snapshot's sessions, with their access statistics merged in, and the internal records of collections. The
+ * checksum is verified only at the end of the iteration.
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
  */
 export async function* sessionBatches(
@@ -36,7 +36,10 @@ export async function* sessionBatches(
   }
 }
 
-/** A malformed item is left as it is. After a salvage, the reads may be those of a session that was dropped. */
+/**
+ * Adds the statistics in `access` to a session item. The item is unchanged if it is malformed, or if `access` belongs
+ * to another session, which a recovery dropped as damaged.
+ */
 function withReads(item: Uint8Array, access: Uint8Array): Uint8Array {
   const id = access.subarray(ACCESS_VALUE_BYTES);
   const head = ITEM_ID_AT + id.length;
@@ -60,7 +63,7 @@ export async function snapshotInfo(chunks: AsyncIterable<Uint8Array>, hashBytes:
   throw damagedSnapshot('the state record is missing');
 }
 
-/** Hidden records do not count. */
+/** Counts the items, except internal records such as collection pages. */
 export function countSessions(items: readonly Uint8Array[]): number {
   let count = 0;
   for (const item of items) if (item[ITEM_ID_AT] !== HIDDEN_ID_BYTE) count += 1;

@@ -22,7 +22,7 @@ import { generationsOf } from './state-audit.ts';
 const nobody = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
 export interface SnapshotOptions {
-  /** Omits the members, their backup holds and the tokens. */
+  /** Omits the cluster's members, the tokens, and backups' requests to retain the log. */
   readonly withoutMembers?: boolean;
   /** For another member: sends the blocks of the tables instead of their rows, if every member can read that. */
   readonly prefersBlocks?: boolean;
@@ -108,7 +108,7 @@ async function* readRows(
   }
   if (isStaged(state.restore)) yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged, writer));
   yield* tables.tombstones.scan({}, pacer, (row) => {
-    // Nodes remove expired tombstones at different times, but must write the same rows.
+    // Skip expired tombstones: nodes remove them at different times, but their snapshots must be equal.
     if (tombstoneExpiryOf(row.view, row.valueAt) <= state.logTimeMs) return;
     const isTimed = row.end - row.valueAt > TOMBSTONE_BYTES;
     emit(isTimed ? itemKinds.timedTombstone : itemKinds.tombstone, writeFixedItem, row);

@@ -10,7 +10,7 @@ import { indexedCount } from '../records/user-indexes.ts';
 import { isMoving } from '../restore/restore-state.ts';
 import { itemKinds } from './snapshot-items.ts';
 
-/** The tables of one generation of sessions, and the kinds of their snapshot items. */
+/** The tables and snapshot item kinds of either the live sessions, or those that a restore is staging. */
 interface AuditedGeneration {
   readonly sessions: 'sessions' | 'stagedSessions';
   readonly userIndexes: 'userIndexes' | 'stagedUserIndexes';
@@ -19,7 +19,7 @@ interface AuditedGeneration {
   readonly audit: StateAudit;
 }
 
-/** The generations that a state has, each with a new audit. */
+/** The live sessions and, during a non-blocking restore, the staged ones, each with a new audit. */
 export function generationsOf({ counters, restore }: MachineState): AuditedGeneration[] {
   const live: AuditedGeneration = {
     sessions: 'sessions',
@@ -39,7 +39,7 @@ export function generationsOf({ counters, restore }: MachineState): AuditedGener
   return [live, staged];
 }
 
-/** Compares the rows of one generation with the counters and hashes that every change has maintained. */
+/** Recomputes the session counters and hashes from the rows, and compares them with the stored values. */
 class StateAudit {
   readonly #expected: ShardCounters;
   readonly #found: ShardCounters;
