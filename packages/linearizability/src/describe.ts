@@ -115,7 +115,7 @@ function describeWait(
 }
 
 function valueHeld(order: readonly PreparedOperation[], { writer }: SessionState, key: KeyHistory): string {
-  // If no operation refers to the value, the state names no writer, so use the last write.
+  // `writer` is no valid index if nobody read or expected the value. Then use the last write in the order.
   const written = key.operations[writer] ?? order.findLast(({ source, isRefused }) => isWrite(source) && !isRefused);
   return written !== undefined && isWrite(written.source) ? quote(written.source.value) : 'a value written before';
 }

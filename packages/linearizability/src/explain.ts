@@ -8,7 +8,7 @@ import type { Tolerance } from './session-model.ts';
 import { smallestViolation, writersOf } from './smallest-violation.ts';
 import type { Violation } from './verdict.ts';
 
-/** A longer list is cut to the operations around the point where the search got stuck. */
+/** An explanation with more operations lists only those near the point where the search got stuck. */
 const LISTED_MAX = 14;
 const LISTED_BEFORE_END = 8;
 

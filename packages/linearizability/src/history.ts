@@ -31,7 +31,7 @@ interface Call {
   /** When the client received the response or gave up. Ignored if the status is `info`. */
   readonly returnNs: number;
   readonly status: Status;
-  /** With status `ok` only. */
+  /** Present only if the status is `ok`. */
   readonly output?: Output;
 }
 

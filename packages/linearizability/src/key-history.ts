@@ -15,13 +15,13 @@ export interface PreparedOperation {
   readonly isRefused: boolean;
   /** The operation changes no state, wherever it is ordered. */
   readonly isPassive: boolean;
-  /** Number of the operation whose value it read or expected; `NOBODY` if there is none. */
+  /** Index of the write whose value this operation read or expected; `NOBODY` if there is none. */
   sees: number;
   /** Another operation read or expected its value. */
   isReferred: boolean;
-  /** The operation was called before the history begins, so the initial state may hold its value. */
+  /** The operation was called before the start of a truncated history, so the initial state may hold its value. */
   readonly isBefore: boolean;
-  /** The operation returned before the history begins, so it is never ordered. */
+  /** The operation returned before the start of a truncated history, so the search leaves it out. */
   readonly isOver: boolean;
   /** For an unknown outcome, the operation that proves that this one took effect. */
   shownBy: PreparedOperation | undefined;
@@ -150,7 +150,7 @@ function valueRead({ source, isRefused }: PreparedOperation): string | undefined
   return source.op === 'cas' ? source.expect : undefined;
 }
 
-/** Matches each refused or unknown `cas` to the write that it expected, since it also distinguishes values. */
+/** Sets `sees` for each `cas` that was refused or has an unknown outcome, since its result depends on that value too. */
 function matchExpectations(
   operations: readonly PreparedOperation[],
   writes: ReadonlyMap<string, WriteOperation>,

@@ -15,7 +15,6 @@ interface Sighting {
   readonly rev: number;
 }
 
-/** The first conflict, or undefined. */
 export function findRevisionConflict(operations: readonly Operation[]): RevisionConflict | undefined {
   const sightings: Sighting[] = [];
   for (const operation of operations) {

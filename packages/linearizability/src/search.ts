@@ -22,7 +22,7 @@ export type SearchResult = (
   | { readonly verdict: 'linearizable' }
   | { readonly verdict: 'violation'; readonly furthest: PartialOrder }
   | { readonly verdict: 'undecided' }
-) & { /** How many were looked at. */ readonly configurations: number };
+) & { /** The number visited. */ readonly configurations: number };
 
 interface Move {
   readonly operation: PreparedOperation;
@@ -37,7 +37,7 @@ interface Step {
   moveNumber: number;
 }
 
-/** The next operations that can come first, and the latest time at which the first of them takes effect. */
+/** The operations that may be ordered next, and their earliest return time. */
 interface Front {
   readonly candidates: readonly PreparedOperation[];
   readonly untilNs: number;
@@ -68,7 +68,7 @@ class Search {
   readonly #classOf: ReadonlyMap<PreparedOperation, number>;
   /** How many required operations that saw this operation's value are not yet in the order. */
   readonly #readersLeft: Int32Array;
-  /** Required operations with a bound on revisions, by that bound; the first `#boundsMet` are in the order. */
+  /** Required operations that have a `revisionAtMost`, sorted by it. The first `#boundsMet` are already ordered. */
   readonly #bounds: readonly PreparedOperation[];
   #boundsMet = 0;
   readonly #tried: TriedConfigurations;
@@ -173,7 +173,7 @@ class Search {
     while (this.#boundsMet > 0 && !this.#isOrdered(this.#bounds[this.#boundsMet - 1])) this.#boundsMet -= 1;
   }
 
-  /** The possible next moves; none if this configuration was already covered. */
+  /** The possible next moves; none if the search has already tried this configuration or a more permissive one. */
   #moves(): readonly Move[] {
     const front = this.#front();
     const results = front.candidates.map((operation) => this.#results(this.#state, operation, front, this.#fromNs));
@@ -220,11 +220,11 @@ class Search {
     if (operation.isRequired && operation.rev !== null && this.#lowestBound(operation) < operation.rev) return [];
     const isReader = operation.isRequired && !operation.isRefused && operation.sees === state.writer;
     const readersLeft = (this.#readersLeft[state.writer] ?? 0) - (isReader ? 1 : 0);
-    // A value that was replaced never comes back: values are unique.
+    // Values are unique, so a value must not be replaced while any of its readers is still unordered.
     return readersLeft > 0 ? results.filter(({ writer }) => writer === state.writer) : results;
   }
 
-  /** The lowest bound on revisions among the others that are left. */
+  /** The lowest `revisionAtMost` of the unordered operations, apart from `operation`. */
   #lowestBound(operation: PreparedOperation): number {
     for (let index = this.#boundsMet; index < this.#bounds.length; index += 1) {
       const other = this.#bounds[index];
@@ -234,8 +234,8 @@ class Search {
   }
 
   /**
-   * Inserts an optional operation only directly before an operation whose result it changes, or that was called after
-   * it returned. Any valid order can be rearranged into that form, or stays valid without the optional operation.
+   * The moves that add an optional operation, such as a write of unknown outcome. It is tried only if it changes a
+   * candidate's result, or returned before a candidate was called. Otherwise it can be postponed or omitted.
    */
   #optionalMoves(front: Front, results: readonly (readonly SessionState[])[]): readonly Move[] {
     const available = this.#optional.flatMap((members, index) => {

@@ -22,7 +22,7 @@ export interface ObservedTransaction {
 }
 
 type History = readonly ObservedTransaction[];
-/** For each node, its successors and the reason for each edge. Nodes beyond the history are points in time. */
+/** Each vertex's successors, with the reason for each edge. IDs from `history.length` on stand for points in time. */
 type Graph = Map<number, Map<number, string>>;
 
 interface KeyHistory {

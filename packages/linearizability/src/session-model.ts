@@ -9,7 +9,7 @@ import type { KeyHistory, PreparedOperation } from './key-history.ts';
 
 /** `writer` of a state without a session. */
 const ABSENT = -1;
-/** `writer` of a session whose value no operation refers to: all such values are alike. */
+/** `writer` of a session whose value no operation read or expected. The search treats all those values as equal. */
 const UNSEEN = -2;
 
 /** One state of a session. States that are equal are the same object. */
@@ -55,7 +55,7 @@ export class SessionModel {
     const writers = operations.filter(({ isBefore, isReferred, source }) => isBefore && isReferred && isWrite(source));
     return [
       this.absent,
-      // The deadline of an earlier session is unknown, so it may expire at any time or never.
+      // A session from before the truncated history has an unknown TTL, so it may expire at any time or never.
       ...[UNSEEN, ...writers.map(({ number }) => number)].map((writer) =>
         this.#state(writer, null, null, -Infinity, Infinity),
       ),
@@ -128,7 +128,7 @@ export class SessionModel {
       : this.#expiring(writer, operation.rev, ttlMs, operation);
   }
 
-  /** A new value with the deadline of the old. */
+  /** The state after a write that replaces the value but keeps the expiry. */
   #replaced(state: SessionState, operation: PreparedOperation): SessionState {
     const writer = operation.isReferred ? operation.number : UNSEEN;
     return this.#state(writer, operation.rev, state.ttlMs, state.earliestGoneNs, state.latestAliveNs);
@@ -155,7 +155,7 @@ export class SessionModel {
   }
 }
 
-/** Whether two revisions can be the same one; null is not known. */
+/** Whether two revisions may be equal. Null means unknown. */
 function fits(left: number | null, right: number | null): boolean {
   return left === null || right === null || left === right;
 }

@@ -8,7 +8,7 @@ import { SessionModel, type Tolerance } from './session-model.ts';
 export interface SmallestViolation {
   /** The operations whose responses contradict each other. */
   readonly certain: readonly Operation[];
-  /** Writes that are needed to tell values apart; nothing is assumed of their outcome. */
+  /** The other operations that were kept, because they may have written the values that `certain` observed. */
   readonly assumed: readonly Operation[];
   readonly key: KeyHistory;
   /** The longest valid order; undefined if an observed value was never written. */

@@ -9,7 +9,7 @@ import { thresholdNames } from './faults/thresholds.ts';
 import { SEED_MAX } from './world/random.ts';
 
 const FRESH_SEEDS = 1_000;
-/** A mean seed takes about a second. */
+/** By default, a seed that runs this long is reported as failed. An average seed takes about a second. */
 const SEED_TIMEOUT_SECONDS = 300;
 const SEED_TIMEOUT_SECONDS_MAX = 86_400;
 

@@ -10,7 +10,10 @@ import { newCounts } from './world/counts.ts';
  * young.
  */
 const workerFlags = ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32'];
-/** Node.js keeps the waits that a simulated crash leaves unfinished, and with them a few MiB for each seed. */
+/**
+ * A worker is replaced after this many seeds, because each leaks a few MiB in promises that simulated crashes leave
+ * pending.
+ */
 const SEEDS_PER_PROCESS = 200;
 
 /** Runs seeds in several processes, until none is left or the time is up. `onReport` gets them in the order in which they end. */
@@ -35,7 +38,7 @@ export async function runSeeds(search: Search, onReport: (report: SeedReport) =>
   await Promise.all(Array.from({ length: processes }, work));
 }
 
-/** A seed that spins may never yield to the event loop, so only another process can stop it. */
+/** Runs one seed in `child`, and kills it on timeout, because a seed in an endless loop cannot stop itself. */
 function runTask(child: ChildProcess, task: Task, timeoutMs: number): Promise<SeedReport> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMs);

@@ -4,13 +4,13 @@ import type { Counts } from '../world/counts.ts';
 import type { Random } from '../world/random.ts';
 import type { Scheduler } from '../world/scheduler.ts';
 
-/** The share of clock readings before which a computation stalls. */
+/** The chance that the process stalls when it reads the monotonic clock. */
 const STALL_CHANCE = 0.03;
-/** A stall is followed by this many times its length without one, so that the cluster keeps up. */
+/** After a stall, no other begins for this multiple of its length, so that the cluster can keep up. */
 const REST_PER_STALL = 9;
-/** A stall is one pause, or is spread over many readings, because time limits tell these apart. */
+/** How many clock readings a stall is spread over. Time limits treat one long pause differently from slow progress. */
 const stepsPerStall = [1, 1, 16, 128];
-/** Timers up to this long only yield to the event loop. */
+/** A timer with at most this delay counts as a yield to the event loop, and may fire late. */
 const YIELD_MS_MAX = 1;
 
 interface Dependencies {
@@ -31,7 +31,7 @@ export class BusyHost {
     this.#world = world;
   }
 
-  /** Code can observe that it was slow only by reading a clock, so that is when the time passes. */
+  /** Wraps a clock so that reading it may advance virtual time. Code can observe its own slowness only at those readings. */
   slowDown(clock: Clock): Clock {
     const { scheduler, profile, random } = this.#world;
     let lastYieldAtMs = 0;
@@ -43,7 +43,7 @@ export class BusyHost {
       },
       after: (delayMs, run) => {
         if (delayMs > YIELD_MS_MAX || profile.yieldMsMax === 0) return clock.after(delayMs, run);
-        // As in Node.js, such timers keep their order.
+        // As in Node.js, these short timers fire in the order in which they were set.
         lastYieldAtMs = Math.max(lastYieldAtMs, scheduler.nowMs + random.host.between(0, profile.yieldMsMax));
         return clock.after(delayMs + lastYieldAtMs - scheduler.nowMs, run);
       },

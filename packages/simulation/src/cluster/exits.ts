@@ -4,7 +4,7 @@ import { StorageError } from '@holdfast/storage';
 import { Violation } from '../invariants/violation.ts';
 
 const diskErrors: ReadonlySet<string> = new Set(['LOG_FAILED', 'NO_SPACE', 'IO', 'ENGINE_FAILED', 'ENGINE_FULL']);
-/** A member that has not yet noticed the end of a joiner's predecessor takes the joiner for a mistake. */
+/** Errors that refuse a joining node while the cluster still believes that an earlier node with its name or address runs. */
 const predecessorSeemsAlivePattern = /is already named|is already running at that address/;
 
 export interface ExitCircumstances {
@@ -19,10 +19,10 @@ export interface ExitCircumstances {
   readonly hasPredecessor: boolean;
 }
 
-/** Undefined if the exit is justified. */
+/** Returns a violation unless the circumstances justify the node's exit. */
 export function judgeExit(who: string, error: unknown, circumstances: ExitCircumstances): Violation | undefined {
   const causes = causesOf(error);
-  // The applier wraps what the checker throws while an entry is applied.
+  // A violation that is thrown while an entry is applied arrives wrapped in another error.
   const violation = causes.find((cause) => cause instanceof Violation);
   if (violation !== undefined || isJustified(causes, circumstances)) return violation;
   const problem = causes.map((cause) => cause.stack ?? cause.message).join('\ncaused by ');

@@ -45,7 +45,7 @@ export class Hardware {
     return `${this.ip}:${PORT}`;
   }
 
-  /** An address that follows the machine when it moves. */
+  /** The address by host name, which stays valid when the IP address changes. */
   get hostAddress(): string {
     return `${this.name}:${PORT}`;
   }

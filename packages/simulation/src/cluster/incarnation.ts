@@ -75,7 +75,7 @@ export class Incarnation {
     return this.#isAlive;
   }
 
-  /** The process crashes just before its `count`th effect from now. */
+  /** Makes the process crash at the `count`th call of `effect` from now. */
   crashAtEffect(count: number): void {
     this.#effectsToCrash = count;
   }

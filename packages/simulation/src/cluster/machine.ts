@@ -40,9 +40,9 @@ export class Machine extends Hardware {
   expectedExit: RegExp | undefined;
   /** Why a process last stopped by itself. */
   exit: unknown;
-  /** The last member that ran here since the disk was emptied. */
+  /** The identity of the node that last ran here. Reset when the disk is emptied. */
   member: Member | undefined;
-  /** Known before `member`, from the first start on. */
+  /** The node's transport ID. Set as soon as the node listens, which is before `member` is set. */
   peerId: string | undefined;
   incarnation: Incarnation | undefined;
   /** Undefined until a start has opened the storage, and while nothing runs. */
@@ -50,11 +50,11 @@ export class Machine extends Hardware {
   /** What `startNode` resolved with; undefined until then. */
   serving: EmbeddedNode | undefined;
   redisPort: RedisPort | undefined;
-  /** The next process crashes at this effect, and is restarted. */
+  /** If set, the next process crashes at its nth disk operation or send, and is restarted. */
   crashAtNextStart: number | undefined;
   /** A fault has damaged the disk, and no start has repaired it yet. */
   isSuspect = false;
-  /** An old copy of its disk was taken, and may be put back. */
+  /** The `rollback` fault has copied this disk, and may later restore the copy. */
   isMarked = false;
   #isRolledBack = false;
   /** The disk was corrupted or rolled back since it was last empty. */
@@ -313,14 +313,14 @@ export class Machine extends Hardware {
     void stored.engine.failed.then(({ code, message }) => {
       if (code === 'ENGINE_DAMAGED' && incarnation.isAlive) this.#engineIsDamaged(message);
     });
-    // The process goes on if it can repair itself.
+    // Drop only the failed replica. The process keeps running, and may repair its storage.
     void replica.failed.then((error) => {
       if (this.node === node) this.node = undefined;
       if (error.cause instanceof Violation) this.#world.fail(error.cause);
     });
   }
 
-  /** A node would rebuild its engine, and so hide the bug that damaged it. */
+  /** Fails the run unless a fault caused the damage. Otherwise the node would rebuild its engine and hide the bug. */
   #engineIsDamaged(problem: string): void {
     if (!this.#isEngineDamaged) this.#world.fail(new Violation('checkpoints are intact', `${this.who}: ${problem}`));
   }
@@ -331,7 +331,7 @@ export class Machine extends Hardware {
     const counter = countLogged(counts, message);
     if (counter === 'failovers') this.#world.triggers.fire('failover', this.name);
     if (repairs.some((name) => name === counter)) this.#world.triggers.fire('repair', this.name);
-    // A node that heals itself would hide the bug that lost its data.
+    // Data loss without a fault is a bug, which the node would hide by recovering from its peers.
     if ((counter === 'lostStates' || counter === 'lostLogs') && !this.#mayHaveLostData) {
       const problem = `${this.who}: ${message} ${JSON.stringify(fields ?? {})}`;
       this.#world.fail(new Violation('a node stops only for its disk', problem));

@@ -16,7 +16,7 @@ import type { MachineClock } from './machine-clock.ts';
 /** A node's identity. A machine that loses its disk gets a new one. */
 export type Member = MemberInternals['identity'];
 
-/** One incarnation of the product's member, as the checker watches it. It need not be serving yet. */
+/** A node's internals from one start until it stops, connected to the invariant checks. It need not be serving yet. */
 export class RunningNode {
   readonly member: Member;
   readonly replica: Replica;
@@ -32,7 +32,7 @@ export class RunningNode {
   readonly #seen: Seen;
   #lead = NONE;
 
-  /** @param mayHaveLostState its start may have replaced a damaged state, and the log with it, by that of a peer */
+  /** @param mayHaveLostState after a disk fault, the node may have replaced its state and log with a peer's snapshot */
   constructor(
     world: World,
     internals: MemberInternals,

@@ -7,15 +7,14 @@ import type { Machine, StartArguments } from './machine.ts';
 import type { RunningNode } from './node.ts';
 
 const POLL_EVERY_MS = 300;
-/** The node that was asked may die, and never answer. */
+/** How long the operator waits for a command, since the node that received it may die without answering. */
 const COMMAND_TIMEOUT_MS = 2_000;
 /** The chance per poll of uninstalling a removed node. Until then, the node may notice its removal and stop. */
 const UNINSTALL_CHANCE = 0.4;
 
 /**
- * Runs the cluster with the means of a user: installs nodes with `--join` and `--expect`, and sends the requests of
- * `holdfast members`. Knows which machines should be members, and takes one step toward that at a time. A step that is
- * lost is taken again.
+ * Administers the cluster as a user would: installs nodes with `--join` and `--expect`, and sends the requests of
+ * `holdfast members`. Changes one member at a time, with retries, until the voters match `wanted`.
  */
 export class Operator {
   /** Machines that should vote. */
@@ -46,8 +45,8 @@ export class Operator {
   }
 
   /**
-   * The members are settled, and every one of them knows. While only the leader knows that a joint configuration has
-   * ended, the others would ask the members that left for their votes, too.
+   * `isSettled` holds, and every member has applied the final configuration. A member that is still in the joint
+   * configuration would also need the votes of removed members.
    */
   get isKnownToBeSettled(): boolean {
     return (
@@ -103,7 +102,7 @@ export class Operator {
     return [...this.wanted].every(({ member }) => member !== undefined && voters.includes(member.nodeId));
   }
 
-  /** `--expect` stays in place, as in a deployment file, until the set of machines changes. */
+  /** Whether nodes still start with `--expect`. As in a deployment file, it stays until the set of machines changes. */
   get #keepsExpect(): boolean {
     const { profile, counts } = this.#world;
     if (this.#hasGrown || profile.expect === undefined) return false;
@@ -112,7 +111,7 @@ export class Operator {
     return this.wanted.size === this.#initial.length && this.#initial.every((machine) => this.wanted.has(machine));
   }
 
-  /** As the manual warns, `--expect` nodes that have lost their disks bootstrap again if they reach no member. */
+  /** Whether enough wiped nodes are cut off from all members to satisfy `--expect` and bootstrap a second cluster. */
   #risksSecondCluster(expect: number): boolean {
     const { network } = this.#world;
     const emptied = this.#initial.filter((machine) => this.#reinstalled.has(machine) && machine.member === undefined);
@@ -200,7 +199,7 @@ export class Operator {
     const { voters, learners } = state.conf;
     const members: NodeId[] = [...voters, ...learners];
     const wanted = [...this.wanted];
-    // The earlier ID of a node that came back with its key is dropped by the cluster itself.
+    // Match by peer ID: if a node rejoins with the same private key, the cluster removes its old node ID by itself.
     const unwanted = members.filter((id) => !wanted.some(({ peerId }) => peerId === state.member(id)?.peerId));
     // Remove stopped members first: while they count toward the quorum, the cluster refuses to remove a running one.
     const down = unwanted.find((id) => this.#cluster.machineOf(id)?.node === undefined);

@@ -19,7 +19,7 @@ export const rootSecret: Uint8Array = Buffer.from('the root secret of a simulate
 
 /** Callbacks chained to this promise run after the current event's inputs. Cheaper than `queueMicrotask`. */
 const endOfTurn = Promise.resolve();
-/** Treats `touch` as a new command, so that native clients also meet refusals before an upgrade. */
+/** Pretends that `touch` needs the newest state machine version, so that native clients meet refusals before an upgrade. */
 const ofCommand = (code: number, body: Uint8Array): number =>
   code === operationCodes.touch ? MACHINE_VERSION_MAX : versionNeededBy(code, body);
 /** Few shards: their hashes are compared after every entry. */
@@ -37,7 +37,7 @@ export interface ProcessHooks extends Pick<Instruments, 'onMember' | 'raftTap'> 
   readonly onRedisPort?: (port: RedisPort) => void;
 }
 
-/** Off, shorter than the partitions of the token workload, or longer. */
+/** The seed's `--stale-read-grace`: zero, or shorter or longer than the partitions of the `tokens` workload. */
 export function staleReadGraceMsOf({ profile, seed }: Pick<World, 'profile' | 'seed'>): number {
   return profile.workload === 'tokens' ? ([0, 60_000, 1_000][seed % 3] ?? 0) : 0;
 }
@@ -58,7 +58,7 @@ export function configOf({ profile, seed }: World, hardware: Hardware): Omit<Nod
     snapshotBytesPerSecond: profile.snapshotBytesPerSecond,
     tickMs: profile.tickMs,
     leaseReads: profile.leaseReads && !profile.leaselessMachines.includes(hardware.name),
-    // The budget's timer would slow down every other seed.
+    // Set a memory limit only for this fault, because its periodic check slows the simulation.
     ...(profile.faults.has('memory-pressure') && { memoryBytesMax: 'auto' as const }),
     ...(profile.redis && { redis: { listen: '127.0.0.1:6379' } }),
   };
@@ -68,7 +68,7 @@ export function platformOf(world: World, hardware: Hardware, incarnation: Incarn
   const { network, profile, random } = world;
   const storage = storagePorts(world, hardware, incarnation, hooks.report);
   const { disk, randomBytes, yieldTurn } = storage;
-  // Without a CPU clock, the stalls of a busy host count against the time limits of scripts, as the other seeds need.
+  // Other seeds get no CPU clock, so that simulated stalls count toward the time limits of scripts.
   const cpuClock = profile.faults.has('even-slowness') && { cpuMs: () => incarnation.cpuMs };
   const clock = world.host.slowDown({ ...hardware.clock.of(incarnation), ...cpuClock });
   const peerIdOf = (key: Uint8Array): string => `peer-${Buffer.from(key).toString('hex')}`;
@@ -114,9 +114,9 @@ export function platformOf(world: World, hardware: Hardware, incarnation: Incarn
     },
     instruments: {
       ...hooks,
-      // A copy of the only voter leads a cluster of its own.
+      // Hide a node on a copied disk from the model: a copy of the only voter commits entries of its own.
       storage: hooks.isCopy ? storageOverrides : observed(world, storageOverrides),
-      // Smaller than a user may configure, so that a short run reaches them.
+      // These limits are smaller than a user may configure, so that a short run reaches them.
       settings: {
         diskSpace: { disk, directory: DATA_DIRECTORY, reserveBytes: RESERVE_BYTES, ballast },
         logKeepBytes: profile.logKeepBytes,
@@ -145,7 +145,7 @@ export function gaugesOf(clock: Clock): Platform['process']['gauges'] {
   });
 }
 
-/** The state machine reports what it applies to the model. */
+/** Returns `ports` with an observer that reports each applied entry to the reference model. */
 export function observed<Ports extends Pick<StorageBootPorts, 'machineOptions'>>(world: World, ports: Ports): Ports {
   const observer: ApplyObserver = (...entry) => {
     const observe = world.model.observer(...entry);
@@ -188,7 +188,7 @@ export function storagePorts(
     compression: noCompression,
     randomBytes: random.product.bytes,
     hashBytes: checksum,
-    // A real delay, so that entries are applied between the steps of a long job.
+    // Yielding takes virtual time, so that entries are applied in the middle of a long job.
     yieldTurn: () => new Promise((resolve) => incarnation.after(1, resolve)),
     versions: { min: 1, max: hardware.version, ofCommand },
     logCacheBytes: profile.logCacheBytes,

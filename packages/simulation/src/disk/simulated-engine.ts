@@ -12,7 +12,7 @@ import type { Counts } from '../world/counts.ts';
 import type { Random } from '../world/random.ts';
 import { type Change, decodeJournal, encodeBatch } from './journal.ts';
 
-/** Keys of the block store. */
+/** The engine keys under which the table store keeps its blocks and its checkpoint root. */
 const BLOCK_PREFIX = '\xff\xfe\x20';
 const ROOT_KEY = '\xff\xff\x10';
 
@@ -38,7 +38,7 @@ export class SimulatedEngine implements Engine {
   readonly #values = new Map<string, Uint8Array>();
   #file: DiskFile | undefined;
   #sizeBytes = 0;
-  /** Stays rejected after a failure. */
+  /** Serializes disk operations. After a failure it stays rejected, so all later operations fail. */
   #queue: Promise<void> = Promise.resolve();
 
   private constructor(ports: EnginePorts) {
@@ -86,7 +86,7 @@ export class SimulatedEngine implements Engine {
     });
   }
 
-  /** The real engine checksums its values, so a salvage finds a damaged block missing. */
+  /** Simulates a corrupt block by deleting it. To offline repair, a block with a bad checksum looks missing too. */
   async loseBlock(random: Random): Promise<void> {
     const keys = [...this.#values.keys()].filter((key) => key.startsWith(BLOCK_PREFIX));
     if (keys.length === 0) return;

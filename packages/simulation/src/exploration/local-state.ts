@@ -3,7 +3,7 @@ import { grow, type LogPrefix, upTo } from './log-prefix.ts';
 import type { NetworkMessage } from './network-message.ts';
 import type { StableLog } from './stable-log.ts';
 
-/** Everything inside one node: the core, its disk, and the storage work that waits. Never changed. */
+/** The immutable state of one node: its Raft core, disk and pending storage work. */
 export interface LocalState {
   /** Its number among all local states of the exploration. */
   readonly id: number;
@@ -12,7 +12,7 @@ export interface LocalState {
   readonly disk: StableLog;
   /** Pending disk writes, oldest first. */
   readonly writes: readonly Message[];
-  /** Committed entries handed out and not applied. */
+  /** Batches of committed entries that wait to be applied. */
   readonly applies: readonly Message[];
   /** The log as the Raft core sees it. `durable` is the log on disk. */
   readonly log: LogPrefix;

@@ -137,7 +137,7 @@ export class LocalSteps {
     for (const response of work.responses) draft.raw.step(response);
   }
 
-  /** Processes all `Ready` output, as the real driver does at the end of each turn. */
+  /** Processes all of Raft's `Ready` output, as the real driver does after each batch of inputs. */
   #drain(draft: Draft): void {
     while (draft.raw.hasReady()) {
       const { messages, readStates } = draft.raw.ready();
@@ -152,7 +152,7 @@ export class LocalSteps {
     }
   }
 
-  /** Skips a write that changes only the commit index, which the disk does not store, if no response waits for it. */
+  /** Queues a disk write, unless no response waits for it and it changes only the commit index, which is not stored. */
   #queueWrite({ writes, disk }: Draft, work: Message): void {
     const last = writes.findLast(({ term }) => term > 0);
     const { term, vote } = last ?? { term: disk.durableTerm, vote: disk.durableVote };

@@ -12,7 +12,7 @@ export interface LogPrefix {
   readonly next: Map<string, LogPrefix>;
 }
 
-/** The empty log, from which all others grow: prefixes of different trees are never equal. */
+/** Creates an empty log. Prefixes are compared by identity, so they must all grow from the same empty log. */
 export function emptyLog(): LogPrefix {
   return { index: base.index, term: base.term, before: undefined, path: '', next: new Map() };
 }

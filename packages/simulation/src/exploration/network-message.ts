@@ -6,7 +6,7 @@ export interface NetworkMessage {
   readonly message: Message;
 }
 
-/** One line, as `1->2 MsgApp term 3 after 2/5 commit 4 [3/6 "a"]`; entries and logs are `term/index`. */
+/** One line, as `1->2 MsgApp term 3 at 2/5 commit 4 [3/6 "1"]`. Log positions are `term/index`. */
 export function describeMessage(message: Message): string {
   const { type, from, to, term, logTerm, index, entries, commit, reject, rejectHint, context } = message;
   return [

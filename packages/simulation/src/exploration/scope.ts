@@ -8,7 +8,7 @@ export interface Scope {
   readonly terms: number;
   /** Election timeouts. */
   readonly campaigns: number;
-  /** Proposals; the empty entries of new leaders come on top. */
+  /** Client proposals, not counting the empty entries of new leaders. */
   readonly entries: number;
   /** Crashes, each with a restart from what was durable. */
   readonly crashes: number;
@@ -18,13 +18,13 @@ export interface Scope {
   readonly heartbeats: number;
   /** Linearizable reads, asked of any node. */
   readonly reads: number;
-  /** Pre-vote, check-quorum and reads as in the product; followers forget their leader. Default: the bare algorithm. */
+  /** Enables pre-vote, check-quorum, forget-leader and the product's ReadIndex shortcut. False means basic Raft. */
   readonly product: boolean;
   /** Appends carry one entry each, so that a peer may have any part of a log. */
   readonly paged: boolean;
   /** Committed entries are applied some time later, not at once. */
   readonly applyLater: boolean;
-  /** Storage does each write within the event that asks for it: a crash loses what is in memory only. */
+  /** Disk writes complete synchronously, so a crash never loses a pending write. */
   readonly writeAtOnce: boolean;
   /** Also distinguishes states by messages that can no longer have an effect. */
   readonly keepAll: boolean;

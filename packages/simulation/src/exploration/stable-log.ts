@@ -4,8 +4,8 @@ import type { ConfState, Entry, LogIndex, LogView, Message, NodeId, SnapshotMeta
 export const base = { index: 1, term: 1 } as const;
 
 /**
- * What one node has on its disk. Never changed: a write makes a new one. The commit index is not kept, which Raft does
- * not need; a restarted node that has to learn it anew is the worst case.
+ * One node's disk contents, immutable. The commit index is omitted: Raft does not require it to be stored, and
+ * relearning it after a restart is the worst case.
  */
 export class StableLog implements LogView {
   readonly durableTerm: Term;
@@ -39,7 +39,7 @@ export class StableLog implements LogView {
   entries(low: LogIndex, high: LogIndex, sizeBytesMax: number): readonly Entry[] | undefined {
     if (low < this.firstIndex()) return undefined;
     const from = low - this.firstIndex();
-    // Explored logs are far smaller than any limit but that of one entry at a time.
+    // Ignore every size limit except `ONE_ENTRY`, because explored logs are too small to reach it.
     return this.held.slice(from, sizeBytesMax === ONE_ENTRY ? from + 1 : high - this.firstIndex());
   }
 

@@ -12,7 +12,7 @@ export interface Walks {
   readonly violation: Violation | undefined;
 }
 
-/** A walk that is this long goes in circles. */
+/** A random walk stops after this many events, because it is probably in a cycle. */
 const EVENTS_MAX = 10_000;
 
 /** Takes checked random walks, each until no event is possible. For scopes too large to search exhaustively. */

@@ -11,7 +11,7 @@ const FAULT_EVERY_MS = 400;
 const DURATION_MS = 2_000;
 const POLL_EVERY_MS = 20;
 
-/** Leaves nodes down and stream resets armed, so heal the cluster afterwards. */
+/** Bootstraps under faults. Nodes may stay down and stream resets pending, so the caller must heal the cluster. */
 export async function bootstrapUnderFaults(target: Target): Promise<void> {
   const { world, operator } = target;
   const { scheduler, profile, random } = world;
@@ -20,7 +20,8 @@ export async function bootstrapUnderFaults(target: Target): Promise<void> {
   networkFaults['stream-reset'](target)();
   nemesis.start(kinds, FAULT_EVERY_MS);
   operator.bootstrap();
-  // With fewer expected nodes, one lost disk could lose the quorum or allow a second cluster: see `bootstrap/rules.ts`.
+  // Wipe only if `--expect` counts all nodes, and at least three. Otherwise one lost disk could lose the quorum or
+  // allow a second cluster: see `bootstrap/rules.ts`.
   if (profile.expect === profile.nodes && profile.nodes >= 3 && random.nemesis.chance(0.5)) {
     void wipeAfterPromise(target, random.nemesis.pick([...operator.wanted]));
   }
@@ -28,7 +29,10 @@ export async function bootstrapUnderFaults(target: Target): Promise<void> {
   nemesis.stop();
 }
 
-/** Wipes a node that has agreed to bootstrap. The others must replace it if they have bootstrapped, or else withdraw. */
+/**
+ * Wipes a node that has agreed to bootstrap. Its peers must replace it, or cancel the agreement if no cluster exists
+ * yet.
+ */
 async function wipeAfterPromise({ world, operator }: Target, machine: Machine): Promise<void> {
   const { scheduler, random, counts } = world;
   while (!machine.disk.paths().includes(`${DATA_DIRECTORY}/founding.json`)) {

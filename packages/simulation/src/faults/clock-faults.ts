@@ -4,14 +4,14 @@ import type { Fault } from './fault.ts';
 
 const HOUR_MS = 3_600_000;
 const jumpsMs = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HOUR_MS];
-/** Longer than a leader needs to record a step of the clocks. */
+/** How long a fault waits for the leader to record a wall clock jump in the log. */
 const STEP_RECORDED_MS = 15_000;
 /** The faults that set wall clocks. */
 const wallClockFaults = ['clock-jump', 'crash-after-step', 'skewed-start'] as const;
 /** Faults that may leave the machine with a wrong clock as the only voter. */
 const shrinkingFaults = ['membership', 'removals', 'stalled-change'] as const;
 
-/** A fault with several steps would never reach its last if the next one began meanwhile. */
+/** Until this time, no further multi-stage clock fault begins, so that the current one can finish. */
 const busyUntilMs = new WeakMap<World, number>();
 const isBusy = (world: World): boolean => world.scheduler.nowMs < (busyUntilMs.get(world) ?? 0);
 
@@ -42,8 +42,8 @@ export const clockFaults = {
   },
 
   /**
-   * All clocks are stepped, while the nodes run or at a restart. Once the leader has recorded that, the power fails, often
-   * before any disk has the commit index. Before one of the next starts, an operator may undo the step.
+   * All wall clocks jump, while the nodes run or at a restart. Once the leader has logged the jump, the power fails,
+   * often before that commit index is on any disk. The clocks may be corrected before one of the next starts.
    */
   'crash-after-step': ({ world, cluster }) => {
     const { scheduler, random } = world;
@@ -64,7 +64,7 @@ export const clockFaults = {
     const stepMs = nemesis.pick([2 * HOUR_MS, -2 * HOUR_MS, -48 * HOUR_MS]);
     if (stepMs < 0 && nemesis.chance(0.5)) restartAll(stepMs);
     else jump(stepMs);
-    // The share of the step that is undone during each of the stops.
+    // One element per full restart: the fraction of the clock jump that is undone while the nodes are down.
     const shares = nemesis.pick(stepMs < 0 ? [[1], [1], [0, 1], [0.5, 0.5], [0]] : [[0], [0], [1]]);
     const stop = ([share, ...rest]: readonly number[]): void => {
       if (world.hasHealed || share === undefined) return;
@@ -112,7 +112,7 @@ export const clockFaults = {
       else if (rank < minority) machine.clock.jump(nemesis.pick(jumpsMs) + ownErrorMs(nemesis));
       scheduler.after(nemesis.between(0, withinMs), () => world.hasHealed || machine.start());
     }
-    // A cluster cannot tell whether its clocks were wrong before a step, or are wrong after it.
+    // NTP may set a false time here: to the cluster, that looks the same as correcting clocks that were wrong.
     const errorMs = beforeMs + (isMinority ? 0 : nemesis.pick([2 * HOUR_MS, 2 * HOUR_MS, -HOUR_MS]));
     const stepAfterMs = withinMs + nemesis.between(1_000, 4_000);
     busyUntilMs.set(world, scheduler.nowMs + stepAfterMs + nemesis.between(1_000, 6_000));
@@ -122,7 +122,10 @@ export const clockFaults = {
     return undefined;
   },
 
-  /** An uptime and a wall clock that jump together look like a sleep, which only a majority of right clocks can refute. */
+  /**
+   * Advances one machine's uptime by a day. Advancing its wall clock too looks like a suspension, so that is done only
+   * if a majority of correct clocks can disprove it.
+   */
   'uptime-jump': ({ world, cluster }) => {
     const { faults } = world.profile;
     const { nemesis } = world.random;
@@ -138,7 +141,7 @@ export const clockFaults = {
   },
 } satisfies Record<string, Fault>;
 
-/** No two hosts are wrong by the same amount. */
+/** A random error to add to each host's clock jump, so that no two clocks agree exactly. */
 function ownErrorMs(random: Random): number {
   return random.between(-1, 1) * random.pick([50, 50, 3_000, 60_000]);
 }

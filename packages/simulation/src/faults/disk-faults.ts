@@ -15,7 +15,7 @@ export const diskFaults = {
   'disk-full': (target) => {
     const { nemesis } = target.world.random;
     const { machines } = target.cluster;
-    // If all disks are hit, they only run low: without a majority that can write, nothing would be tested.
+    // If the fault hits every disk, they become low on space but not full, so that a majority can still write.
     const areAll = nemesis.chance(0.25);
     const disks = (areAll ? machines : [nemesis.pick(machines)]).map(({ diskHealth }) => diskHealth);
     const isFull = !areAll && nemesis.chance(0.7);
@@ -56,7 +56,7 @@ export const diskFaults = {
     return () => machine.start();
   },
 
-  /** The node loses its log, all but its key, or its whole disk, and returns as a new member. */
+  /** The node loses its log, all files except its private key, or its whole disk. It rejoins as a new member. */
   wipe: (target) => {
     const machine = spare(target);
     if (machine === undefined) return undefined;
@@ -67,7 +67,7 @@ export const diskFaults = {
     return () => machine.start();
   },
 
-  /** The node restarts in its process, and rebuilds its state from a snapshot file or from a peer. */
+  /** Reports storage engine damage, so the node restarts in-process and rebuilds from a snapshot file or a peer. */
   'engine-damage': (target) => {
     if (target.world.profile.hasDiskEngine) spare(target)?.damageEngine();
     return undefined;

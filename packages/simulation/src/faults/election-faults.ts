@@ -4,9 +4,9 @@ import { electionTimeoutMs } from '@holdfast/replica';
 import type { Interceptor } from '../host/network.ts';
 import type { Fault, Target } from './fault.ts';
 
-/** Election timeouts allowed for the leader to send the awaited message, and for a successor to be elected. */
+/** The `deposal` fault ends after this many election timeouts, enough to silence the leader and elect a successor. */
 const DEPOSAL_TIMEOUTS = 4;
-/** Less than the successor needs to commit its first entry. */
+/** The old leader's delayed messages arrive within this time of its successor's first append, before that commits. */
 const LATE_MS_MAX = 1;
 
 const hasEntries = ({ type, entries }: Message): boolean => type === 'MsgApp' && entries.length > 0;

@@ -7,7 +7,7 @@ export interface Target {
   readonly world: World;
   readonly cluster: Cluster;
   readonly operator: Operator;
-  /** The machine whose step has triggered the fault. */
+  /** The preferred victim: the machine whose activity, such as an fsync, triggered the fault. */
   readonly aim?: Machine | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Most bugs need a certain workload together with certain faults, which independent draws seldom combine. So each default
- * seed starts from such a combination, and adds workloads, faults and thresholds of its own.
+ * A focus is a workload with a matching set of faults. Most bugs need such a combination, which independent random
+ * draws seldom produce. So each default seed starts from a focus, and adds random workloads, faults and thresholds.
  */
 import { sinceVersion } from '@holdfast/protocol';
 import { Random } from '../world/random.ts';
@@ -14,7 +14,7 @@ type Size =
   | 'cleanupIntervalMs'
   | `${'block' | 'checkpoint' | 'logSegment' | 'logKeep'}Bytes`
   | 'inputBytesMax';
-/** Fields of a profile. */
+/** The `Profile` fields that a focus can override. */
 type Fixed = Partial<Record<Size, number> & Record<'awaitsLeader' | 'hasDiskEngine' | 'leaseReads', boolean>>;
 
 export interface Focus {
@@ -29,13 +29,13 @@ export interface Focus {
   readonly faultEveryMs?: number;
   /** Thresholds that this focus always lowers. */
   readonly thresholds?: readonly string[];
-  /** Each is lowered in half of the seeds, because it can keep the load from reaching the others. */
+  /** Thresholds that only half of the seeds lower, because a low value can keep the load from reaching other thresholds. */
   readonly someThresholds?: readonly string[];
   /** Profile fields that override the seed's draws. */
   readonly fixed?: Fixed;
 }
 
-/** Log entries decide what a run costs, while idle time costs almost nothing. */
+/** Settings for a cheap run. CPU cost grows with the number of log entries, and hardly with idle time. */
 const quick = (entries: number): Fixed => ({ entries, tickMs: 50, awaitsLeader: true });
 /** Frequent checkpoints, compactions and snapshot transfers. */
 const small = (entries: number): Fixed => ({
@@ -58,7 +58,7 @@ const busy = {
   fixed: quick(400),
 } as const;
 const three = { nodes: 3, seconds: 4, faultEveryMs: 1_500, fixed: quick(60) } as const;
-/** Each timeout takes seconds, in which one idle node costs almost nothing. */
+/** A long single-node run. Each timeout takes seconds of virtual time, which costs little CPU on one idle node. */
 const timeouts = { ...alone, seconds: 60, faults: ['timeout'], faultEveryMs: 2_000 } as const;
 const chunks = ['sessions.snapshotChunkBytes'];
 const steps = [...chunks, 'sessions.restoreCopyBytes'];
@@ -67,15 +67,15 @@ const caching = { workload: 'caching', thresholds: ['redis.changeLagMs'] } as co
 const proxied = { ...three, proxies: 2, seconds: 10, faultEveryMs: 4_000 } as const;
 const outages = ['proxy-crash', 'proxy-partition', 'kill', 'pause'] as const;
 const credentials = ['proxy.tokenGraceMs', 'proxy.credentialChecks', 'proxy.idleUpstreamMs'];
-/** Few ticks make idle minutes cheap. These focuses kill no process, so one process meets each fault many times. */
+/** Long runs, kept cheap by a slow Raft tick. Their faults kill no process, so one process meets each fault many times. */
 const long = {
   seconds: 45,
   faultEveryMs: 6_000,
   fixed: { ...small(100), tickMs: 200, cleanupIntervalMs: 10_000, inputBytesMax: 3_000 },
 } as const;
-/** Long enough for two nodes in turn to be found slow, and to lose their clients. */
+/** Runs long enough for two nodes in turn to be detected as slow, and for their clients to move away. */
 const slow = { nodes: 3, seconds: 20, faults: slowFaultKinds, faultEveryMs: 3_000, fixed: quick(80) } as const;
-/** The timed phase is most of the run. */
+/** For `timedFaultKinds`, which run as a separate phase. The ordinary workload is kept minimal. */
 const timed = { workload: 'counters', nodes: 3, seconds: 1, fixed: quick(10) } as const;
 
 const focuses: readonly Focus[] = [
@@ -143,7 +143,7 @@ const focuses: readonly Focus[] = [
   { ...three, ...caching, seconds: 10, faults: ['delay', 'isolation', 'forwarding'], fixed: quick(1) },
   { ...alone, workload: 'boundaries', fixed: { entries: 80, inputBytesMax: 200_000 } },
   { ...busy, workload: 'strings' },
-  // Overwritten values are checked only between other faults, so those are rare here.
+  // Faults are rare here, because `Overwrites` skips its check if a fault happens meanwhile.
   { ...proxied, workload: 'late-writes', seconds: 15, faults: [], faultEveryMs: 60_000, fixed: { entries: 1 } },
   { ...timeouts, workload: 'strings' },
   { ...three, workload: 'counters', seconds: 20, faults: ['lag', 'timeout'], faultEveryMs: 4_000 },
@@ -229,10 +229,10 @@ const focuses: readonly Focus[] = [
   },
 ];
 
-/** Each round of consecutive seeds has every focus once. Its other seeds draw everything, including the cluster's size. */
+/** Each block of this many consecutive seeds uses every focus once. Its nine other seeds are entirely random. */
 export const SEEDS_PER_ROUND = focuses.length + 9;
 
-/** Each round has another order, so that short searches do not all miss the same focuses. */
+/** The seed's focus. Each block of seeds shuffles the focuses, so that short searches do not all miss the same ones. */
 export function focusOf(seed: number): Focus {
   const random = new Random(Math.ceil(seed / SEEDS_PER_ROUND), 'focuses');
   const order: number[] = [];

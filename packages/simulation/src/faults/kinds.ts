@@ -1,10 +1,10 @@
 /** Only seeds with proxies draw these. */
 export const proxyFaultKinds = ['proxy-crash', 'proxy-pause', 'proxy-partition'] as const;
 
-/** One machine stays slow for seconds, among the other faults. */
+/** Faults that slow one machine down for seconds, while other faults continue. */
 export const slowFaultKinds = ['throttled-disk', 'starved-cpu', 'slow-links', 'bandwidth'] as const;
 
-/** Phases before the other faults, which check latencies, terms or messages. They need three nodes or more. */
+/** Faults that run alone, before all others, and check latency, elections or Pub/Sub delivery. They need 3 or more nodes. */
 export const timedFaultKinds = ['even-slowness', 'slow-node', 'slow-leaders', 'message-moves', 'failing-node'] as const;
 export type TimedFaultKind = (typeof timedFaultKinds)[number];
 
@@ -70,7 +70,7 @@ export const faultKinds = [
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
-/** Faults that hit one given node at once, and so can interrupt its recovery from another. */
+/** Faults that can hit a chosen node immediately, and so interrupt its recovery from an earlier fault. */
 export const secondFaultKinds: readonly FaultKind[] = [
   'crash',
   'kill',
@@ -99,7 +99,7 @@ const presets = [
   'callers',
 ] as const;
 type Preset = (typeof presets)[number];
-/** Client workloads. Those that are not presets run beside a preset, and check properties that the model does not. */
+/** All client workloads. Each of those named below runs beside the mixed workload, and adds checks of its own. */
 export const workloadKinds = [
   ...presets,
   'restores',

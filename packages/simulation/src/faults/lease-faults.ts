@@ -45,7 +45,7 @@ export const leaseFaults = {
     return undefined;
   },
 
-  /** The request to campaign arrives after the leader has aborted the transfer, and the leader does not hear of the election. */
+  /** `MsgTimeoutNow` arrives after the leader has aborted its transfer, and the leader is cut off from that election. */
   'late-transfer': (target) => {
     const { world, cluster } = target;
     const { scheduler, profile, network } = world;

@@ -1,10 +1,13 @@
-/** A bug that makes a majority wait for a broken member stays hidden if every fault ends. So this one lasts until the rest have served. */
+/**
+ * Keeps a minority broken until the majority has served requests. Temporary faults would hide a bug that makes the
+ * majority wait for a broken member.
+ */
 import type { Machine } from '../cluster/machine.ts';
 import type { LinkState } from '../host/network-link.ts';
 import type { Target } from './fault.ts';
 import type { FaultKind } from './kinds.ts';
 
-/** After these, a majority of the machines may be no quorum until the cluster has settled. */
+/** Faults after which a majority of the machines may not form a quorum, until repairs and membership changes finish. */
 export const unsettlingFaults: readonly FaultKind[] = [
   'membership',
   'removals',
@@ -87,7 +90,7 @@ function cutOff({ world, cluster }: Target, machine: Machine, inbound: LinkState
       cutLink(name, machine.name, inbound);
       cutLink(machine.name, name, outbound);
     }
-    // The timer of an earlier fault may still open a link.
+    // Repeat the cut, because the end of an earlier fault may reopen a link.
     scheduler.after(CUT_AGAIN_MS, cut);
   };
   cut();

@@ -12,7 +12,7 @@ import type { Target } from './fault.ts';
 import { checkSalvage, readIntact } from './salvage.ts';
 
 const CRASHES_MAX = 4;
-/** About as many disk effects as a recovery has. */
+/** An injected crash happens within this many disk operations, roughly the length of a recovery. */
 const EFFECTS_MAX = 400;
 
 interface Disaster {
@@ -22,7 +22,7 @@ interface Disaster {
   readonly isLossless: boolean;
 }
 
-/** Undefined, with nothing done, when no running member could be the survivor. */
+/** Wipes all machines but one, which is crashed. Does nothing and returns undefined if no member is fit to survive. */
 export function destroyQuorum({ world, cluster, operator }: Target): Disaster | undefined {
   const candidates = cluster.running.filter(({ machine, node }) => {
     return (
@@ -44,13 +44,13 @@ export function destroyQuorum({ world, cluster, operator }: Target): Disaster | 
   for (const other of cluster.machines) if (other !== machine) other.clear();
   machine.crash();
   machine.diskHealth.heal();
-  // Without its service the machine ignores pending restarts.
+  // Unset `service`, so that pending restart timers cannot start the node during the offline recovery.
   const { service } = machine;
   machine.service = undefined;
   return { machine, service, isLossless };
 }
 
-/** Repeats the recovery until one attempt is not interrupted. After a loss it drops all sessions. */
+/** Runs the offline recovery, retrying after injected crashes. If committed entries were lost, it drops all sessions. */
 export async function recoverCluster(world: World, disaster: Disaster): Promise<void> {
   const { machine, service, isLossless } = disaster;
   const { nemesis, disk } = world.random;
@@ -72,7 +72,7 @@ export async function recoverCluster(world: World, disaster: Disaster): Promise<
     });
   }
   world.counts[isLossless ? 'losslessRecoveries' : 'lossyRecoveries'] += 1;
-  // Raft's invariants hold within one epoch.
+  // Reset the checkers, because Raft's invariants do not hold across a forced recovery.
   world.checker = new Checker();
   world.time = new TimeChecker();
   world.leader = undefined;
@@ -85,7 +85,7 @@ async function trySalvage(world: World, { machine }: Disaster): Promise<void> {
   await onCopy(world, machine, (ports, record) => checkSalvage(world, ports, record, intact));
 }
 
-/** Afterwards the disk is as it was before. */
+/** Calls `run` on the machine's disk, and then undoes all its changes. */
 async function onCopy<T>(
   world: World,
   machine: Machine,
@@ -104,7 +104,7 @@ async function onCopy<T>(
 
 async function attempt(world: World, { machine, isLossless }: Disaster, incarnation: Incarnation): Promise<void> {
   const offline = offlinePorts(world, machine, incarnation);
-  // After a loss, the survivor's log may continue with entries of an older term, which the model has seen replaced.
+  // Hide a lossy replay from the model: the survivor's log may end in entries that a later leader had overwritten.
   const ports = isLossless ? observed(world, offline) : offline;
   const { disk, directory } = ports;
   await settleRecovery(disk, directory.path);

@@ -16,7 +16,7 @@ import { proxyFaults } from './proxy-faults.ts';
 import { slowFaults } from './slow-faults.ts';
 import { timeoutFaults } from './timeout-faults.ts';
 
-/** Faults that the nemesis injects repeatedly. The excluded kinds are phases of a run. */
+/** Faults that the nemesis injects repeatedly. `Simulation` runs the excluded kinds itself, as separate phases. */
 type RecurringKind = Exclude<FaultKind, 'lost-quorum' | 'lost-minority' | 'idle' | 'bootstrap' | TimedFaultKind>;
 
 const faults: Readonly<Record<RecurringKind, Fault>> = {
@@ -33,13 +33,13 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...slowFaults,
 };
 
-/** Maximum delays from a trigger to its fault, to hit the triggering step, its fsync or its round trips. */
+/** Maximum delays from a trigger, such as a write, to its fault. They hit that action, its fsync or its round trips. */
 const delaysMs = [0, 0.2, 2, 6];
 const AWAIT_MS = 300;
 const RARITY = 5;
-/** Limits the faults aimed at each kind of recovery step. Each causes more recovery, which could starve all requests. */
+/** The most faults aimed at each of `recoverySteps`. Without a limit, endless recoveries could starve all requests. */
 const SECOND_FAULTS_MAX = 2;
-/** Maximum delays that put a second fault during a recovery step, or just after it. */
+/** Maximum delays from a recovery action, such as an election, to the fault that is meant to interrupt it. */
 const secondDelaysMs = [0.2, 3, 20, 200];
 /** Short delays, so that a recurring fault hits the recovery from its previous occurrence. */
 const recursWithinMs = [20, 300, 1_500];
@@ -87,7 +87,7 @@ export class Nemesis {
     });
   }
 
-  /** Aims faults at some of the next nodes that take this step. */
+  /** Injects up to `count` faults, each just after a node performs the recovery action `step`, such as a restart. */
   #interrupt(step: TriggerKind, count: number): void {
     const { scheduler, random, triggers, profile, counts } = this.#target.world;
     const { nemesis } = random;

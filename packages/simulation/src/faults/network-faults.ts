@@ -18,7 +18,7 @@ export const networkFaults = {
   'stream-reset': ({ world }) => {
     const { nemesis } = world.random;
     for (const protocol of trappedProtocols) {
-      // A transfer can resume only after its first chunks.
+      // Break snapshot streams later, because a transfer has something to resume only after its first chunks.
       const framesMax = protocol === 'snapshot' ? 24 : nemesis.pick([4, 4, 24]);
       world.network.traps.set(protocol, nemesis.below(framesMax));
     }
@@ -47,7 +47,10 @@ export const networkFaults = {
     return setLinks(target, state, (from, to) => (isDeaf ? to : from) === deaf && nemesis.chance(share));
   },
 
-  /** A follower no longer hears the leader. Once it forwards its callers' requests, that connection fails too. */
+  /**
+   * Drops the leader's Raft messages to a follower. Once it forwards client requests to a peer, breaks the forwarding
+   * too.
+   */
   forwarding: (target) => {
     const { world, cluster } = target;
     const { nemesis } = world.random;
@@ -62,11 +65,11 @@ export const networkFaults = {
       if (nemesis.chance(0.3)) world.network.traps.set('forward', nemesis.below(8));
       else {
         const end = setLinks(target, nemesis.pick(['stalled', 'stalled', 'broken']), (_, to) => to === deaf);
-        // Often for longer than the forwarded requests wait.
+        // The outage often outlasts the timeout of the forwarded requests.
         world.scheduler.after(nemesis.between(200, 1_500), end);
       }
     };
-    // The first frames only open the connection.
+    // Let some forwarded frames pass before failing, because the first ones only open the connection.
     const afterFrames = (count: number): void => {
       if (count === 0) world.scheduler.after(nemesis.between(0, 2), failAgain);
       else if (!isOver) world.triggers.wait('forward', FAILOVER_MS_MAX, () => afterFrames(count - 1));

@@ -14,7 +14,7 @@ export const operationFaults = {
     return undefined;
   },
 
-  /** The node advises its clients to move, and returns by itself. */
+  /** Drains a node: for a limited time, it tells its clients to move to other nodes. */
   drain: (target) => {
     const machine = victim(target);
     if (machine?.member === undefined) return undefined;
@@ -28,7 +28,7 @@ export const operationFaults = {
     return undefined;
   },
 
-  /** An orderly shutdown, in which a leader hands over, and a start. */
+  /** Stops a node gracefully, which transfers its leadership, and later starts it again. */
   restart: (target) => {
     const machine = victim(target);
     if (machine?.serving === undefined) return undefined;
@@ -54,7 +54,7 @@ export const operationFaults = {
   membership: ({ world, cluster, operator }) => {
     const { nemesis } = world.random;
     const { wanted } = operator;
-    // A disk fault in progress is survivable only with the current members.
+    // Keep the membership while a disk may have lost data, because a different quorum might lack committed entries.
     if (cluster.machines.some(({ isInDoubt }) => isInDoubt)) return undefined;
     const free = cluster.machines.filter((machine) => !wanted.has(machine) && machine.service === undefined);
     const action = nemesis.pick(['grow', 'shrink', 'replace'] as const);

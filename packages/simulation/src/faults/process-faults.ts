@@ -4,7 +4,7 @@ import { type Fault, type Target, victim } from './fault.ts';
 
 /** A scheduled crash happens within this many effects (disk operations and sends). */
 const EFFECTS_MAX = 60;
-/** Roughly the number of effects in a join and the following start. */
+/** Roughly the number of disk operations and sends in a join and startup. `crash-in-start` crashes at one of them. */
 const START_EFFECTS_MAX = 150;
 const SYNC_WAIT_MS = 500;
 
@@ -12,17 +12,17 @@ export const processFaults = {
   'memory-pressure': (target) => {
     const { nemesis } = target.world.random;
     const machines = nemesis.chance(0.25) ? target.cluster.machines : [nemesis.pick(target.cluster.machines)];
-    // One usage level for each stage of the memory budget.
+    // Each of these fractions of the memory limit triggers a different stage of the node's response.
     const share = nemesis.pick([0.77, 0.82, 0.9]);
     const set = (machine: Machine, memoryShare: number, retainsMemory = false): void => {
       Object.assign(machine, { memoryShare, retainsMemory });
     };
     for (const machine of machines) set(machine, share);
-    // With a lowered allowance, a process that stays large would disconnect its clients forever.
+    // If this buffer limit is lowered, memory use must fall again, or the node would disconnect clients forever.
     const mayRetain = !('frontend.clientBytesMin' in target.world.profile.thresholds) && nemesis.chance(0.5);
     return () => {
       for (const machine of machines) {
-        // A process that was full may never shrink, and must accept writes again all the same.
+        // An allocator may never return freed memory to the system. The node must accept writes again anyway.
         if (mayRetain && machine.node?.requests.resources.memory.isExhausted === true) {
           machine.retainsMemory = true;
           machine.onDeath(() => set(machine, NORMAL_MEMORY_SHARE));

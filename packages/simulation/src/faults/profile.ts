@@ -24,35 +24,35 @@ export interface Profile {
   /** Length of the phase with faults. */
   readonly faultMs: number;
   readonly faults: ReadonlySet<FaultKind>;
-  /** The faults outside the seed's focus (see `focuses.ts`), which happen less often. */
+  /** Faults that were added at random to the seed's main ones (see `focuses.ts`). They are injected less often. */
   readonly rareFaults: ReadonlySet<FaultKind>;
-  /** The faults that are also aimed at the steps of a recovery. */
+  /** Faults that are also injected while a node recovers from another fault, as during an election or restart. */
   readonly secondFaults: readonly FaultKind[];
   /** Mean time between two faults of one kind. */
   readonly faultEveryMs: number;
-  /** Faults last longer, often recur, and end link by link. */
+  /** Faults last longer and often recur, and partitions heal one link at a time. */
   readonly hasLastingFaults: boolean;
-  /** The fraction of faults that wait for one of `triggers`. */
+  /** The fraction of faults that are timed to hit one of the node actions in `triggers`, such as an fsync. */
   readonly triggeredShare: number;
   readonly triggers: readonly TriggerKind[];
   /** Most faults wait until the cluster has a leader again, so that there is something to disturb. */
   readonly awaitsLeader: boolean;
   readonly logKeepBytes: number;
   readonly logSegmentBytes: number;
-  /** Older entries are read from the log's files. */
+  /** The size of the in-memory cache of recent log entries. */
   readonly logCacheBytes: number;
   readonly cleanupIntervalMs: number;
   /** The Raft tick interval, which sets the nodes' speed relative to the network and disks. */
   readonly tickMs: number;
-  /** The end of a turn of the event loop comes up to this much later; 0: at once. */
+  /** The maximum delay of callbacks that are deferred to the end of an event loop iteration. */
   readonly turnMsMax: number;
-  /** Some computations take up to this long; 0: none takes any time. */
+  /** The longest injected CPU stall. With 0, computing takes no virtual time. */
   readonly stallMsMax: number;
   /** Code that yields to the event loop with a timer resumes up to this much later. */
   readonly yieldMsMax: number;
   /** The thresholds that differ from their defaults. */
   readonly thresholds: ThresholdNumbers;
-  /** The largest boundary input. */
+  /** The maximum size of the edge-case inputs that `BoundaryInputs` generates. */
   readonly inputBytesMax: number;
   readonly leaseReads: boolean;
   /** With lease reads: the names of the machines that run without the option. */
@@ -61,11 +61,11 @@ export interface Profile {
   readonly workload: WorkloadKind;
   /** Further workloads, which run at the same time. */
   readonly companions: readonly WorkloadKind[];
-  /** About how many log entries the mix writes. */
+  /** About how many log entries the mixed workload writes. */
   readonly entries: number;
   /** Nodes have a Redis listener. */
   readonly redis: boolean;
-  /** Redis proxies, apart from one that is compromised. */
+  /** The number of ordinary Redis proxies. If there are any, one more is added that skips permission checks. */
   readonly proxies: number;
   /** The fraction of Redis connections that use a proxy, if there is one. */
   readonly proxyShare: number;
@@ -111,14 +111,14 @@ const durationsInSeconds: Partial<Record<WorkloadKind, readonly number[]>> = {
   'late-writes': [30],
 };
 const presetSeconds = [2, 2, 3, 3, 3, 5, 5, 15];
-/** Run lengths for workloads that are not presets. Short, because their load grows with the length. */
+/** Run lengths for the remaining specialized workloads. They are short, because their cost grows with the length. */
 const busySeconds = [2, 3, 4];
 /** The most voters in a cluster. Each voter adds a response to every commit. */
 export const NODES_MAX = 7;
 export const PROXIES_MAX = 3;
-/** The chance that a default seed has proxies if its focus specifies none. */
+/** The chance that a seed has proxies if neither the options nor its scenario (`Focus`) decide that. */
 const PROXY_CHANCE = 0.35;
-/** The chance that a focus for three nodes runs on five. */
+/** The chance that a three-node scenario (`Focus`) runs on five nodes instead. */
 const ENLARGED_CHANCE = 0.1;
 /** Workloads that can run beside another: they use their own keys, and inject few faults. */
 const companionWorkloads: readonly WorkloadKind[] = [
@@ -132,12 +132,12 @@ const companionWorkloads: readonly WorkloadKind[] = [
 ];
 /** Companion workloads whose checks also hold if their keys are flushed or restored. */
 const restoreCompanions: readonly WorkloadKind[] = ['caching', 'iterators', 'tokens'];
-/** The load of a companion grows with the length of the run. */
+/** Longer runs get no `companionWorkloads`, whose cost grows with the length of the run. */
 const COMPANION_SECONDS_MAX = 10;
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
 
-/** At their minimum in the `overload` workload, unless the seed varies them. They make the capacity small, and the queues quick to react. */
+/** Thresholds that the `overload` workload minimizes, unless the seed varies them, so that nodes shed load early. */
 const overloadThresholds: readonly string[] = [
   'frontend.admissionWindow',
   'frontend.defaultTimeoutMs',
@@ -147,7 +147,7 @@ const overloadThresholds: readonly string[] = [
   'replica.batchesInFlight',
 ];
 
-/** Latency is promised for healthy hosts, on which a write seldom waits for a new segment or a checkpoint. */
+/** Settings for runs that check latency. The bounds assume healthy hosts, and few log rotations or checkpoints. */
 const productionTiming: Partial<Profile> = {
   tickMs: 50,
   turnMsMax: 0,
@@ -169,11 +169,11 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const mayGrow = focus.nodes === 3 && isPreset(workload) && focus.faults?.includes('idle') !== true;
   const isEnlarged = mayGrow && new Random(seed, 'size').chance(ENLARGED_CHANCE);
   const nodes = options.nodes ?? (isEnlarged ? 5 : (focus.nodes ?? drawn));
-  // Many other faults and thresholds would hide those of the focus.
+  // `breadth` scales the random extra faults and thresholds. It is mostly small, or they would mask `focus.faults`.
   const breadth =
     focus.faults === undefined ? 1 : new Random(seed, 'breadth').pick([0, 0, 0.05, 0.1, 0.1, 0.2, 0.2, 1]);
   const share = breadth * random.pick([0.1, 0.2, 0.2, 0.5]);
-  // Rare, because a recovery also repairs whatever the other faults have left stuck.
+  // Quorum loss is rare, because recovering from it would hide anything that other faults have left stuck.
   const losesQuorum = new Random(seed, 'lost-quorum').chance(0.1 * breadth);
   const routes = new Random(seed, 'routes');
   const isOfProxies = (kind: FaultKind): boolean => proxyFaultKinds.some((other) => other === kind);
@@ -183,13 +183,14 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     if (isOfProxies(kind)) return proxies > 0 && new Random(seed, kind).chance(0.5);
     if (kind === 'lost-quorum') return losesQuorum;
     if (kind === 'lost-minority') return nodes >= 3 && new Random(seed, kind).chance(0.25);
-    // Each of these phases costs as much as a whole seed, so only seeds that focus on it run it.
+    // Never add these kinds at random, because each costs as much CPU time as a whole seed.
     if (kind === 'idle' || timedFaultKinds.some((other) => other === kind)) return false;
     // Rare, because the newest features are disabled until the upgrade completes.
     if (kind === 'upgrade') return random.chance(0.2 * breadth);
     // Drawn often, because this fault is cheap and happens only once per run.
     if (kind === 'bootstrap' && nodes > 1) return new Random(seed, kind).chance(0.4);
-    // Each kind has its own random stream, so adding one changes no other. Few other faults reach the forwarding code.
+    // Each kind has its own random stream, so adding one changes no other. `forwarding` is favored, because few other
+    // faults make a node forward requests.
     return new Random(seed, kind).chance(kind === 'forwarding' ? 0.5 * breadth : share);
   };
   const swarm = new Random(seed, 'swarm');
@@ -211,7 +212,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const isCombined = !isAimed && !isTimed && workload !== 'overload' && seconds <= COMPANION_SECONDS_MAX;
   const companionShare = isCombined ? swarm.pick(focus.faults === undefined ? [0.2, 0.4] : [0, 0.1, 0.3]) : 0;
   const companions = (workload === 'restores' ? restoreCompanions : companionWorkloads).filter(
-    // The workload of quotas writes several times as much as the others.
+    // Choose `quotas` less often, because it writes several times as much as the other workloads.
     (kind) => kind !== workload && swarm.chance(kind === 'quotas' ? companionShare / seconds : companionShare),
   );
   return {
@@ -244,7 +245,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     leaseReads: random.chance(0.3) || options.leaseReads === true,
     leaselessMachines: leases.pick([[], [], [], ['m2'], ['m1', 'm3']]),
     leasePromiseMs: leases.pick([20, 80, 80, 300]),
-    // The proxy of a timed phase would have to wait for the upgrade.
+    // Runs with `timedFaultKinds` start on the newest version, or their proxy would have to wait for the upgrade.
     firstVersion: faults.has('upgrade') && !isTimed ? MACHINE_VERSION_MAX - 1 - random.below(4) : MACHINE_VERSION_MAX,
     pageBytes: random.pick([128, 128, 256]),
     hasDiskEngine: random.chance(0.75),

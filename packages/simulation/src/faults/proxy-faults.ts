@@ -1,9 +1,9 @@
 import type { ProxyMachine } from '../proxies/proxy-machine.ts';
 import { type Fault, installed, type Target } from './fault.ts';
 
-/** Frames and replies that a proxy may send before it crashes at one. */
+/** A scheduled crash happens within this many of the proxy's next frames and replies. */
 const EFFECTS_MAX = 20;
-/** Around the time in which a proxy leaves a node, gives up a command, and stops trusting a token. */
+/** Partition lengths, near a proxy's timeouts for changing nodes, failing a command and distrusting a cached token. */
 const cutsMs = [300, 1_500, 5_500, 12_000];
 
 export const proxyFaults = {
@@ -23,7 +23,7 @@ export const proxyFaults = {
     return () => incarnation?.resume();
   },
 
-  /** A proxy loses some nodes or all. Often only their responses are held up, so that its writes take effect. */
+  /** Cuts a proxy off from some or all nodes. Often only responses are delayed, so its writes still take effect. */
   'proxy-partition': (target) => {
     const { network, random, scheduler, profile, counts } = target.world;
     const { nemesis } = random;

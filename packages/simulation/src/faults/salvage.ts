@@ -1,4 +1,7 @@
-/** Damages one block of a stopped node. A salvage, and a merge after it, must leave no session in an outdated state. */
+/**
+ * Checks offline repair (salvage) of a node with one damaged block. Neither the repair, nor merging a backup
+ * afterwards, may leave a session in an outdated state.
+ */
 import { crc32 } from 'node:zlib';
 import { type Answers, type Command, encodeBatch, encodeCommandBody, operationCodes } from '@holdfast/protocol';
 import { openStorage, openSurvivor, type StorageBootPorts, salvageSurvivor } from '@holdfast/replica';
@@ -10,19 +13,19 @@ import type { World } from '../world/world.ts';
 
 type Backup = Awaited<ReturnType<typeof backUpCheckpoint>>;
 
-/** Reads the expected sessions from the undamaged node, before and after a merge. May write to the disk. */
+/** Reads the expected sessions from the undamaged node, before and after merging a backup. May write to the disk. */
 export async function readIntact(ports: StorageBootPorts, record: NodeRecord) {
   const backup = await backUpCheckpoint(ports, record);
   const intact = await openSurvivor(ports, record);
   const expected = await sessionDigests(intact.machine);
-  // The node's engine must not get the merge.
+  // Disable flushes, so that the trial merge below never reaches the storage engine.
   intact.machine.flushOnlyIf(() => false);
   const expectedAfterMerge = await merge(intact.machine, backup);
   await intact.close();
   return { backup, expected, expectedAfterMerge };
 }
 
-/** Leaves the damage on the disk. */
+/** Destroys one block, repairs the node offline, and checks its sessions. The caller must restore the disk. */
 export async function checkSalvage(
   { random, counts }: World,
   ports: StorageBootPorts,
@@ -55,7 +58,7 @@ export async function checkSalvage(
   const named = new Set(losses.sessions.map(({ id }) => id));
   if (!awaitsBackup) check('a salvage reports its losses', [...named], 'are dropped, but await no merge');
   const unnamed = [...expected.keys()].filter((id) => !found.has(id) && !named.has(id));
-  // The number of sessions in a lost restore is unknown.
+  // Skip this check if a committed restore could not be replayed, because the report cannot count its sessions.
   if (!losses.lostRestore) check('a salvage reports its losses', unnamed, 'are missing', losses.unidentifiedSessions);
   counts.salvages += 1;
   counts.sessionsLostInSalvages += losses.sessions.length + losses.unidentifiedSessions;
@@ -72,7 +75,7 @@ async function backUpCheckpoint(ports: StorageBootPorts, record: NodeRecord) {
   return { chunks, revision: machine.revision, index: machine.appliedIndex };
 }
 
-/** Undefined if another restore is open. */
+/** Merges the backup into the state, and returns the session digests. Undefined if another restore is in progress. */
 async function merge(machine: SessionMachine, { chunks, revision }: Backup): Promise<Map<string, string> | undefined> {
   const restoreId = 'after the salvage';
   const commands: Command[] = [
@@ -98,7 +101,7 @@ async function merge(machine: SessionMachine, { chunks, revision }: Backup): Pro
   return sessionDigests(machine);
 }
 
-/** By ID: a digest of what an application relies on. Revisions, creation times and read counts may differ after a salvage. */
+/** A digest of each session, by ID. It omits revisions, creation times and access counts, which a repair may change. */
 export async function sessionDigests(machine: SessionMachine): Promise<Map<string, string>> {
   const digests = new Map<string, string>();
   let cursor: string | null = null;

@@ -1,4 +1,4 @@
-/** A machine that stays slow without failing. It never falls silent, so no timeout has to notice it. */
+/** Faults that make a machine slow. It keeps responding, so timeouts may never detect them. */
 import type { Machine } from '../cluster/machine.ts';
 import { TransmitQueue } from '../host/network-card.ts';
 import type { World } from '../world/world.ts';
@@ -28,7 +28,7 @@ export function throttledDisk({ random }: World, syncMs: number): Slowness {
   };
 }
 
-/** The process handles no event for this share of the time: it waits for a core, or has one and computes. */
+/** Pauses the process for `share` of each period. The pause counts as its CPU time if `busy`, but not if `starved`. */
 export function shortOfCpu(
   { scheduler, random }: World,
   share: number,
@@ -68,7 +68,7 @@ export function packetLoss(world: World, share: number): Slowness {
   );
 }
 
-/** Other traffic fills the queues of its switch port. */
+/** Delays packets at random, as when other traffic fills the queues of the machine's switch port. */
 export function congestion(world: World, delayMsMax: number): Slowness {
   const { network } = world.random;
   return delayedPackets(world, `delays of up to ${Math.round(delayMsMax)} ms`, () => network.between(0, delayMsMax));
@@ -132,7 +132,7 @@ function slowFault(draw: (world: World, between: (min: number, max: number) => n
   };
 }
 
-/** The amounts range from those that nobody notices to those that cause elections. */
+/** Each fault's severity ranges from unnoticeable to enough to cause elections. */
 export const slowFaults = {
   'throttled-disk': slowFault((world, between) => throttledDisk(world, between(12, 900))),
   'starved-cpu': slowFault((world, between) => shortOfCpu(world, 1 - between(0.01, 0.7), 'starved')),

@@ -5,7 +5,7 @@ import { Random } from '../world/random.ts';
 /** Values or hit counts, by threshold name. */
 export type ThresholdNumbers = Readonly<Record<string, number>>;
 
-/** Thresholds that throttle the whole load, and so keep it from reaching others. Seeds lower them less often. */
+/** Thresholds that throttle the load, which then reaches no other threshold. Seeds therefore lower them less often. */
 const throttles: readonly string[] = [
   'frontend.admissionBytes',
   'frontend.admissionWindow',
@@ -50,7 +50,7 @@ function drawValue(random: Random, { simulatedRange: [min, max] }: Threshold): n
   return min + Math.round((max - min) * random.next() ** 3);
 }
 
-/** Runs `action` with these values. The hits include every threshold, also those that were not reached. */
+/** Runs `action` with these threshold values. Returns how often each threshold was reached, including zeros. */
 export async function countHits(values: ThresholdNumbers, action: () => Promise<void>): Promise<ThresholdNumbers> {
   const before = new Map(allThresholds().map((threshold) => [threshold, threshold.hits]));
   await withThresholds(values, action);

@@ -6,11 +6,11 @@ import type { Machine } from '../cluster/machine.ts';
 import type { NetworkLink } from '../host/network-link.ts';
 import { type Fault, installed, type Target, victim } from './fault.ts';
 
-/** Retry intervals and timeouts lie between 100 ms and 5 s. */
+/** Maximum packet delays, chosen to span the product's retry intervals and timeouts (100 ms to 5 s). */
 const lagsMs = [150, 600, 1_500, 1_500, 2_500, 6_000];
-/** Longer than a Redis command waits, and than an HTTP request waits. */
+/** Outage lengths, just above the timeouts of a Redis command and of an HTTP request. */
 const outagesMs = [3_500, 3_500, 5_500];
-/** A command leads to about this many requests to a replica, at most. */
+/** The `timeout` fault hits one of this many next replica requests, about as many as one client command can cause. */
 const FOLLOW_UPS_MAX = 6;
 const REQUEST_WAIT_MS = 2_000;
 
@@ -33,9 +33,9 @@ export const timeoutFaults = {
   },
 
   /**
-   * One of the next requests to a replica gets no response until its caller has timed out, and a write takes effect all the
-   * same. Counting requests also hits those that a node sends by itself: the pop of a woken client, the next step of a
-   * deletion, or a retry.
+   * Withholds the response to one of the next replica requests until its caller times out. A write still takes effect.
+   * The victim may be a request that a node sends by itself, such as a retry, the pop for a woken client, or a
+   * deletion's next batch.
    */
   timeout: (target) => {
     const { world, cluster } = target;
@@ -53,7 +53,7 @@ export const timeoutFaults = {
   },
 } satisfies Record<string, Fault>;
 
-/** Hangs all disks or stalls all links from the node's peers, so that forwarding cannot help. */
+/** Hangs all disks or stalls all links from the node's peers, so that the request also times out if forwarded to a peer. */
 function withholdResponses(target: Target, machine: Machine, kind: 'write' | 'read'): void {
   const { scheduler, random, counts, trace } = target.world;
   const machines = installed(target);

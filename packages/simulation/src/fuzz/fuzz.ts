@@ -20,7 +20,10 @@ export interface FuzzFinding {
   readonly problem: string;
 }
 
-/** One numbered input: the same number and seed give the same bytes. Returns a finding, or notes the outcome. */
+/**
+ * Tests one mutation, determined by `seed` and `number`. Returns a finding if the reader mishandles it, and updates
+ * `tally`.
+ */
 export async function fuzzOnce(
   reader: FuzzReader,
   seed: number,

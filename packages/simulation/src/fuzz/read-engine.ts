@@ -6,7 +6,7 @@ import type { FuzzReader } from './reader.ts';
 
 const BATCHES = 5;
 const RECORDS = 12;
-/** The first byte of each key. The remaining bytes are secret. */
+/** The first byte of every test key. With a keyring, the engine encrypts the rest of the key. */
 const KIND = 0x6b;
 const whole = { from: new Uint8Array(0), to: Uint8Array.of(0xff, 0xff, 0xff, 0xff), limit: 1_000, sizeBytesMax: 1e9 };
 

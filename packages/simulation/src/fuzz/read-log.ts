@@ -11,7 +11,7 @@ const floorSlot = { from: 512, to: 524 };
 const conf: ConfState = { voters: [1, 2, 3], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 const hardState = { term: 3, vote: 2, commit: ENTRIES };
 
-/** A log of several segments that was closed in order, so that everything in it is known to have been durable. */
+/** Fuzzes a multi-segment log. The log was closed cleanly, so the reader knows that all its entries were durable. */
 export async function logReader(name: string, more: Partial<LogOptions> = {}): Promise<FuzzReader> {
   const random = new Random(1, 'segment ids');
   const options: LogOptions = {
@@ -64,7 +64,10 @@ function entryOf(index: number): Entry {
   return { term: index < 60 ? 1 : 3, index, type: 'EntryNormal', data: new TextEncoder().encode(text) };
 }
 
-/** Whether the mutation may have destroyed both the tail and its durable length, which no single bit flip can. */
+/**
+ * Whether the mutation hit the durable length in the last segment's header. If so, the reader cannot tell lost entries
+ * from a torn write, and may return a shorter log.
+ */
 function mayBeTorn({ path, from, to }: Mutation, last: string | undefined): boolean {
   return path === last && from < floorSlot.to && to > floorSlot.from;
 }

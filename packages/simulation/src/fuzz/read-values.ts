@@ -1,6 +1,6 @@
 /**
- * Values that a client or a backup can forge. No checksum protects them, so a changed one may be another valid value. Every
- * command must then end in a reply or in an error reply.
+ * Fuzzes streams and HyperLogLogs, whose bytes a client or backup can forge. They have no checksum, so a mutated value
+ * may be valid. Every command on it must return a reply or an error reply, and never throw.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { rootPrincipal } from '@holdfast/frontend';
@@ -26,7 +26,7 @@ function run(keyspace: PlainKeyspace, lines: string): Resp[] {
   return new UnitRun(keyspace, unit, true).expect(undefined) as Resp[];
 }
 
-/** Keeps one stream in the product's pages. */
+/** A keyspace whose only stream is stored in the product's paged collection. */
 class PagedKeyspace extends PlainKeyspace {
   readonly rows = newCollection('stream', PAGE_BYTES);
 
@@ -53,7 +53,7 @@ export function streamReader(name: string): FuzzReader {
       const bytes = (path: string): Uint8Array => files.get(path) as Uint8Array;
       const members = written.map((_, at) => ({ name: bytes(`name ${at}`), value: bytes(`value ${at}`), score: 0 }));
       for (const member of members) keyspace.rows.apply({ type: 'put', ...member });
-      // The state machine calls this for events, so it must not throw.
+      // The state machine calls this function to build change events, so it must not throw on damaged rows.
       Array.from(packedStreamEntries(keyspace.rows));
       run(keyspace, STREAM_COMMANDS);
       const rows = members.map(decodeStreamRow);

@@ -1,7 +1,7 @@
 import { type Channel, defaultHostLimits, type Remote, TransportError } from '@holdfast/transport';
 import type { TcpConnection } from './tcp-connection.ts';
 
-/** As in the real channel: `onDrain` is called when a queue that has reached the first size is below the second. */
+/** As in the real channel, `onDrain` fires when a queue that has reached `DRAIN_BYTES_MIN` is below `DRAIN_BYTES`. */
 const DRAIN_BYTES_MIN = 65_536;
 const DRAIN_BYTES = 524_288;
 /** How long `close` waits for the far end to close too. */
@@ -47,7 +47,7 @@ export class SimulatedChannel implements Channel {
     this.#connection = connection;
     this.#ports = ports;
     this.#onFinished = onFinished;
-    // Frames before an orderly end can still be read.
+    // If the peer has closed the stream cleanly, losing the connection must not discard the unread frames.
     this.#unsubscribe = connection.onClose(() => this.#hasFarEnded || this.#finish(this.#lost()));
   }
 
@@ -83,7 +83,7 @@ export class SimulatedChannel implements Channel {
     this.#queuedPeak = Math.max(this.#queuedPeak, this.queuedBytes);
     const sentAtMs = this.#ports.nowMs();
     this.#connection.send(() => {
-      // An abort drops the frames of its own turn, which have not been written yet.
+      // An abort drops frames sent at the same instant, which a real channel would not have written yet.
       if (sentAtMs !== this.#abortedAtMs) this.far.#receive(frame);
     }, frame.length);
   }

@@ -87,7 +87,7 @@ export class SimulatedHost implements Host {
     parseAddress(address);
     const existing = this.#sessionWith(peerId);
     if (existing !== undefined) {
-      // A connection that does not answer is dead, and is replaced once.
+      // If the existing connection does not answer in time, reset it and dial a new one below.
       const silence = this.endpoint.incarnation.after(defaultHostLimits.streamTimeoutMs, () =>
         existing.connection.reset(),
       );
@@ -216,8 +216,8 @@ export class SimulatedHost implements Host {
   }
 
   /**
-   * One step of a dial. It fails when the connection closes or the caller gives up.
-   * @param begin gets a `resolve` that tells whether the step was still wanted
+   * Awaits one round trip of a dial. Rejects when the connection closes or the caller gives up.
+   * @param begin gets a `resolve` that returns false if the wait has already ended
    */
   #await<T>(
     address: string,

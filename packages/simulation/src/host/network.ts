@@ -68,7 +68,7 @@ export class Network implements Fabric {
   windowBytes = 1_048_576;
   /** The IP address of each host name. */
   readonly dns = new Map<string, string>();
-  /** For each of these protocols, the number of frames after which one of its streams is reset, whenever that is. */
+  /** Scheduled stream resets: for each protocol, how many more frames pass before one of its streams is reset. */
   readonly traps = new Map<TrappedProtocol, number>();
   readonly #world: Dependencies;
   readonly #hosts = new Set<SimulatedHost>();
@@ -95,7 +95,7 @@ export class Network implements Fabric {
     this.#hosts.delete(host);
   }
 
-  /** A process has ended. After a power cut, no kernel is left to reset its connections until it has booted again. */
+  /** Resets an ended process's connections, now or after a keepalive timeout. A power cut makes the delay more likely. */
   leave(incarnation: Incarnation, isPowerCut: boolean): void {
     const { random } = this.#world;
     const isNoticed = random.chance(this.conditions.noticed * (isPowerCut ? 0.7 : 1));

@@ -2,7 +2,7 @@ import type { Incarnation } from '../cluster/incarnation.ts';
 import type { Scheduler } from '../world/scheduler.ts';
 import type { NetworkLink } from './network-link.ts';
 
-/** A packet that waits for bandwidth notices within this time that the limit has ended. */
+/** How often a queued packet checks whether the bandwidth limit has been lifted. */
 const QUEUE_POLL_MS = 50;
 
 /** One process on the network. */
@@ -20,7 +20,7 @@ export interface Medium {
   latencyMs(): number;
 }
 
-/** The packets of one turn, which leave in one write. */
+/** Packets that are sent at the same virtual time, and arrive together. */
 interface Burst {
   readonly sentAtMs: number;
   readonly arrivesAtMs: number;

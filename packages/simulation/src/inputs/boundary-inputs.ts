@@ -21,7 +21,7 @@ export class BoundaryInputs {
     this.#random = random;
   }
 
-  /** From 0 to `max`, within two of an edge or of `max`. */
+  /** A random size from 0 to `max`, at most 2 away from `max` or from one of `edges`. */
   size(max: number): number {
     const edge = this.#random.pick([...edges.filter((length) => length < max), max]);
     return Math.max(0, Math.min(max, edge - 2 + this.#random.below(5)));
@@ -32,7 +32,7 @@ export class BoundaryInputs {
     return this.#textOf(Math.max(1, this.size(bytesMax) - suffix.length)) + suffix;
   }
 
-  /** Distinct names of one length, which is often the longest. `bytesMax` is at least 16. */
+  /** Distinct names of equal length, often `bytesMax`, which must be at least 16. */
   series(count: number, bytesMax: number): string[] {
     const digits = String(count).length;
     const sizeBytes = this.#random.chance(0.5) ? bytesMax : this.size(bytesMax);

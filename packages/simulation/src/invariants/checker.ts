@@ -21,7 +21,7 @@ interface Seen {
   isLeader: boolean;
   applied: LogIndex;
   logTimeMs: number;
-  /** The commit index last passed to the log. The Raft core may be one turn ahead. */
+  /** The commit index last passed to the log. Raft's own may be newer until the event loop iteration ends. */
   commit: LogIndex;
   quorums: Quorums;
 }
@@ -74,7 +74,7 @@ export class Checker {
     };
   }
 
-  /** Whether some node has applied its removal. */
+  /** Whether any node has applied the removal of `nodeId`. */
   isRemoved(nodeId: NodeId): boolean {
     return this.#removed.has(nodeId);
   }
@@ -84,7 +84,7 @@ export class Checker {
     this.mirror(nodeId).wentBack();
   }
 
-  /** A recovery has replayed this node's log. */
+  /** Checks the state that an offline recovery has rebuilt from this node's log. */
   replayed(nodeId: NodeId, machine: SessionMachine): void {
     const { appliedIndex, appliedTerm } = machine;
     const nextTerm = this.committed.term(appliedIndex + 1);
@@ -94,7 +94,7 @@ export class Checker {
     if (this.committed.term(appliedIndex) === appliedTerm) this.#digests.checkState(nodeId, machine);
   }
 
-  /** A replica begins to run. */
+  /** Starts checking a replica that has just started. */
   begins(nodeId: NodeId, replica: Replica): Seen {
     const { raft, machine } = replica;
     const { term } = raft;
@@ -257,7 +257,7 @@ export class Checker {
       const problem = `node ${nodeId} has applied ${appliedIndex}, committed is ${replica.raft.commitIndex}`;
       throw new Violation('only what is committed is applied', problem);
     }
-    // A blocking restore is applied in steps, between which nothing is read.
+    // Skip the comparison while a restore is half applied. No client can read that intermediate state.
     if (!machine.restores.isMoving) this.#digests.checkState(nodeId, machine);
   }
 }

@@ -78,8 +78,8 @@ export class CommittedLog {
     const { written } = mirror;
     for (let index = this.#lastIndex; index > written.base.index; index -= 1) {
       const committed = this.#entries.get(index);
-      // A stale leader may lack entries committed in its term or later. By log matching, checking the newest other
-      // entry covers all before it.
+      // Skip entries that may have been committed in this term or later, which a stale leader may lack. By log
+      // matching, it suffices to check the newest remaining entry.
       if (committed === undefined || committed.knownInTerm >= term) continue;
       if (written.term(index) === committed.term) return;
       throw new Violation(

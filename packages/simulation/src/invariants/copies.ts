@@ -2,9 +2,9 @@ import type { Replica } from '@holdfast/replica';
 import { Violation } from './violation.ts';
 
 /**
- * A node that is connected to a member must refuse a copy of it. Other nodes cannot tell a copy from a move, which the
- * operator must prevent, so this hook refuses the copy for them.
- * @param copyIncarnations the incarnation numbers that copies claim
+ * Checks that a node refuses a peer on a copied disk while it is connected to the original. Without that connection, a
+ * copy looks like an address change and only the operator can prevent it, so this hook refuses the copy itself.
+ * @param copyIncarnations the process identifiers that the copies present
  */
 export function watchCopies(
   { trust, raft }: Replica,

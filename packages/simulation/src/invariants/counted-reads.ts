@@ -17,17 +17,20 @@ interface Total {
 interface ReadSession {
   readonly id: string;
   readonly createdRevision: number;
-  /** The running totals after each entry that counts reads of the session. */
+  /** The session's access statistics after each log entry that updates them. */
   readonly totals: Total[];
 }
 
-/** On every node, a session has exactly the reads that the log has counted for it. */
+/** Checks that on every node, a session's `accessCount` is the sum of its `access` commands in the log. */
 export class CountedReads {
   readonly #byKey = new Map<string, ReadSession>();
   readonly #sessions: ReadSession[] = [];
-  /** The requests that were counted. A repeated one must count once. */
+  /** The IDs of the requests seen so far, so that a retry is not counted twice. */
   readonly #requests = new Set<string>();
-  /** Regenerated sessions, and those created up to `#inheritedRevision`, may start with a nonzero count. */
+  /**
+   * IDs created by `regenerate`. These sessions, and all created up to `#inheritedRevision`, may inherit an access
+   * count.
+   */
   readonly #regenerated = new Set<string>();
   #inheritedRevision = 0;
   #index: LogIndex = 0;
@@ -36,7 +39,7 @@ export class CountedReads {
   /** @param revisionBefore the state machine's revision before the entry */
   applied(nodeId: NodeId, machine: SessionMachine, entry: LogEntry, applied: Applied, revisionBefore: number): void {
     if (entry.index > this.#index) {
-      // An offline command has applied the entries between.
+      // A gap in revisions means that an offline command applied entries, whose accesses this check has missed.
       if (revisionBefore !== this.#revision) this.#inheritedRevision = revisionBefore;
       this.#note(entry, applied, machine.revision);
       this.#index = entry.index;
@@ -49,7 +52,7 @@ export class CountedReads {
     try {
       if (session !== undefined) this.#check(nodeId, machine, session, machine.get(session.id));
     } catch (error) {
-      // The engine reports its damage to the node by itself.
+      // Ignore storage errors here, because the engine also reports them to the node.
       if (!(error instanceof StorageError)) throw error;
     }
   }

@@ -4,16 +4,16 @@ import { DATA_DIRECTORY } from '../cluster/platform.ts';
 import type { World } from '../world/world.ts';
 import { Violation } from './violation.ts';
 
-/** An idle log records its durable end after a second. The rest allows for a slow sync. */
+/** A log records its durable length after one idle second. The extra 100 ms allow for a slow sync. */
 const IDLE_MS = 1_100;
 const IDLE_WAITS_MAX = 4;
 const RECORD_MAGIC = 'HFRC';
 
-/** Once a log has been idle, a copy with zeros over its last records must be refused, or still have every entry. */
+/** Zeroes the last records in a copy of an idle log. Opening the copy must report damage, or still yield every entry. */
 export async function checkDurableEnd({ scheduler, random }: World, machine: Machine): Promise<void> {
   const { node, member } = machine;
   let lastIndex: number | undefined;
-  // Read counts and sweeps follow the last request.
+  // Wait until the log stops growing: access statistics and expiry add entries after the last request.
   for (let left = IDLE_WAITS_MAX; left > 0 && lastIndex !== node?.stored.log.lastIndex(); left -= 1) {
     lastIndex = node?.stored.log.lastIndex();
     await scheduler.sleep(IDLE_MS);
@@ -28,7 +28,7 @@ export async function checkDurableEnd({ scheduler, random }: World, machine: Mac
     .sort()
     .at(-1)}`;
   const bytes = Buffer.from(disk.contents(path));
-  // A reused file ends in the records of its earlier segment ID.
+  // Search by the current segment ID, because a recycled file may end in stale records.
   const segmentId = bytes.subarray(8, 16);
   const from = bytes.lastIndexOf(RECORD_MAGIC, bytes.lastIndexOf(segmentId, bytes.lastIndexOf(segmentId) - 1));
   if (from < 0) return;

@@ -14,16 +14,19 @@ import { type Applied, type LogEntry, requireNativeData, type SessionMachine } f
 import { Violation } from './violation.ts';
 
 const LOOKUP_BYTES = 1_024;
-/** A write and a deletion that begin within their budgets run to their ends. Each may read and write everything once. */
+/** Allowed passes over all data: one write and one deletion may overrun the budget, and each may read and write it all. */
 const PASSES_MAX = 4;
 /** An allowance for lookups of absent sessions and of pages. */
 const SLACK_BYTES = 64 * LOOKUP_BYTES;
-/** Parsing is charged by the field and by the value, not by size. */
+/** The work, in bytes, that parsing one field or one value counts as, whatever its size. */
 const [FIELD_BYTES, VALUE_BYTES] = [256, 64];
 
-/** An entry may cost its budgets and a few passes over the data, but no pass for each of its operations. */
+/**
+ * Checks that applying an entry costs at most the work budgets plus a few passes over the data, not a pass per
+ * operation.
+ */
 export class WorkBound {
-  /** The largest size so far: the pages of a deleted collection are still read when they are freed. */
+  /** The peak size of all data. It bounds `reclaim`, which reads the pages of collections that are already deleted. */
   #dataBytes = 0;
 
   apply(nodeId: NodeId, machine: SessionMachine, entry: LogEntry, apply: (entry: LogEntry) => Applied): Applied {
@@ -48,14 +51,17 @@ export class WorkBound {
   }
 }
 
-/** The one save or patch that exceeds the budget may parse the widest of their sessions. */
+/**
+ * The highest cost of parsing any session that the entry saves or patches. One command may overrun the budget by that
+ * much.
+ */
 function widestParseBytes(machine: SessionMachine, entry: LogEntry): number {
   let widest = 0;
   for (const command of commandsOf(entry, operationCodes.save, operationCodes.patch)) {
     const record = 'id' in command ? machine.get(command.id) : undefined;
     if (record === undefined) continue;
     const count = { fields: 0, values: 0 };
-    // A collection's members are counted once more when its pages are assembled.
+    // A collection's members count twice: once for assembling its pages, and once for parsing.
     const parses = record.collectionBytes > 0 ? 2 : 1;
     try {
       readFields(requireNativeData(record, machine.readPage), count);
@@ -67,7 +73,7 @@ function widestParseBytes(machine: SessionMachine, entry: LogEntry): number {
   return widest;
 }
 
-/** Counting a read rewrites a record with the names of its changed and removed fields, which its size omits. */
+/** The bytes of field-history names that the entry's `access` commands rewrite. Session sizes do not include them. */
 function accessedNameBytes(machine: SessionMachine, entry: LogEntry): number {
   let sizeBytes = 0;
   for (const command of commandsOf(entry, operationCodes.access)) {

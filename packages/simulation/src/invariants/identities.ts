@@ -28,7 +28,7 @@ export class Identities {
     if (clusterId !== this.#clusterId) {
       throw new Violation('one cluster is bootstrapped', `node ${nodeId} runs in ${clusterId}, not ${this.#clusterId}`);
     }
-    // A recovery from a survivor that lags may hand out the IDs of destroyed nodes again.
+    // IDs are unique only per epoch: recovering from a lagging survivor may reassign the IDs of destroyed nodes.
     const key = `${epoch}/${nodeId}`;
     const owner = this.#nonces.get(key) ?? nonce;
     if (owner !== nonce) {
@@ -42,12 +42,15 @@ export class Identities {
     this.#nodeIds.set(nonce, nodeId);
   }
 
-  /** This node was removed, and has not asked for another ID before. */
+  /** Records that a node was removed before it asked for a new ID, so it must not rejoin. */
   removed({ nonce }: Identity): void {
     this.#removed.add(nonce);
   }
 
-  /** A node has replaced itself. A recovery, which begins a new epoch, may have undone its removal. */
+  /**
+   * Checks that a node that rejoins under a new ID was not removed, unless a recovery (a new epoch) may have undone
+   * that.
+   */
   replaced(former: Identity, { epoch, nodeId }: Identity): void {
     if (!this.#removed.has(former.nonce) || epoch !== former.epoch) return;
     throw new Violation('a removed node stays removed', `node ${former.nodeId} has rejoined as node ${nodeId}`);

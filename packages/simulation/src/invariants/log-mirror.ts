@@ -46,7 +46,7 @@ class LogImage {
     return new LogImage(this.base, [...this.terms], this.hardState);
   }
 
-  /** Whether a log that was opened could be this one; trimming may have moved its beginning. */
+  /** Whether the reopened log `found` equals this image, ignoring entries that were compacted away. */
   matches(found: LogImage): boolean {
     const { term, vote } = this.hardState;
     if (found.hardState.term !== term || found.hardState.vote !== vote || found.lastIndex !== this.lastIndex) {

@@ -28,7 +28,7 @@ export async function checkForOrphanPages(
     else if (page.cursor === null) break;
     else cursor = page.cursor;
   }
-  // Expired collections are not listed.
+  // The listing omits expired collections, so remove those with a cleanup.
   while ((await client.query({ type: 'cleanup' })) === undefined) await retry();
   while (replica.machine.hasGarbage) await retry();
   const orphans = await countPages(node);

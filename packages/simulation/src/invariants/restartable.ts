@@ -1,6 +1,7 @@
 /**
- * Files that are written or removed in the wrong order do harm only if the power fails at that moment, which a fault seldom
- * meets. So after such steps, the product opens a copy of what a power cut could leave, while the node runs on.
+ * Writing or removing files in the wrong order does harm only if the power fails at that moment, which random faults
+ * seldom hit. So after some disk operations, this check simulates a power cut on a copy of the disk, and opens the
+ * copy.
  */
 import { problemOf } from '@holdfast/protocol';
 import { openStorage, type StorageBootPorts } from '@holdfast/replica';
@@ -17,10 +18,13 @@ import type { LogMirror } from './log-mirror.ts';
 import { Violation } from './violation.ts';
 
 const steps: ReadonlySet<DiskOperation> = new Set(['write', 'truncate', 'rename', 'remove']);
-/** The nth step of a kind is checked with this chance, divided by n. A step that overtakes a slow sync weighs more. */
+/**
+ * The nth disk operation of a kind is checked with chance `WEIGHT / n`, or `SLOW_WEIGHT / n` during a slow fsync
+ * elsewhere.
+ */
 const WEIGHT = 0.25;
 const SLOW_WEIGHT = 4;
-/** Bounds the cost of a machine with large files. */
+/** A machine's checks stop once they have copied this many bytes, to bound their cost. */
 const COPIED_BYTES_MAX = 8 * 1_048_576;
 /** A start does not read every block, so this share of the checks also reads the whole state. */
 const AUDIT_SHARE = 0.2;
@@ -82,7 +86,10 @@ export class RestartCheck {
     this.#world.counts.checkedRestarts += 1;
   }
 
-  /** Usually the worst case for the order of writes: the step survives, and all that is unsynced elsewhere is lost. */
+  /**
+   * Copies the disk as after a power cut. Usually picks the worst case: unsynced changes survive only in
+   * `changedDirectory`.
+   */
   #cutPower(changedDirectory: string): DiskCopy {
     const isWorst = this.#random.chance(0.7);
     const copy = this.#hardware.disk.copyAfterCrash(this.#random.next, (directory) =>
@@ -97,7 +104,7 @@ export class RestartCheck {
     const disk = new MemoryDisk();
     disk.restore(copy);
     const atOnce = async (): Promise<void> => {};
-    // A start would rebuild a damaged engine, and so hide the bug that damaged it.
+    // Fail on any reported error. Otherwise the start would rebuild a damaged engine, and hide the bug.
     const ports = storagePorts(world, this.#hardware, new Incarnation(world.scheduler), (level, message, fields) => {
       if (level === 'error') throw new Error(`${message} ${JSON.stringify(fields ?? {})}`);
     });

@@ -9,7 +9,7 @@ const WHOLE_EVERY = 8;
 
 interface ReplyDigest {
   readonly nodeId: NodeId;
-  /** Hash of the replies without their long outputs. `whole` includes them. */
+  /** Hash of the replies without outputs above `CACHED_OUTPUT_BYTES_MAX`. `whole` includes those outputs. */
   readonly digest: number;
   readonly whole: number;
   readonly longOutputs: number;
@@ -51,7 +51,7 @@ export class StateDigests {
   }
 
   checkReplies(nodeId: NodeId, { index, replies }: Applied): void {
-    // Only memory keeps the long output of a repeated write, so a node that has restarted may lack it.
+    // Long outputs are cached only in memory, so a restarted node may answer a retried write without its output.
     const stored = replies.map(withoutLongOutput);
     const longOutputs = replies.filter((reply, at) => reply !== stored[at]).length;
     const digest = digestOf(stored);

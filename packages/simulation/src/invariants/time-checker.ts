@@ -13,13 +13,13 @@ const WRONG_MS = 1_000;
 const SLEW_MAX = 0.1;
 /** Replaces `SLEW_MAX` if a machine's clocks may run at twice their speed. */
 const DRIFTING_SLEW_MAX = 1.2;
-/** A first leader takes its time from wall clocks, and a later one from frames, which may be late. */
+/** How early and late sessions may expire. Leaders take their time from inexact wall clocks, or from delayed messages. */
 const EARLY_MS_MAX = 2 * WRONG_MS;
 const LATE_MS_MAX = 5_000;
-/** The length of a sleep is known to about a second. */
+/** Extra tolerance if machines are suspended, since nodes measure a suspension only to about a second. */
 const SLEEP_ERROR_MS = 2_000;
 
-/** A step that the cluster has announced, and the log time until which its wall offset is known to have held. */
+/** An offset of wall time from log time that the cluster has recorded, and the last log time at which it applied. */
 interface Recorded {
   readonly offsetMs: number;
   untilMs: number;
@@ -35,7 +35,7 @@ interface Process {
   term: Term;
 }
 
-/** A stopped cluster has elected its first leader. */
+/** A restart of the whole cluster, recorded when it elects its first leader. */
 interface Start {
   /** When that leader's process began. */
   readonly sinceMs: number;
@@ -48,18 +48,18 @@ interface Measurement {
   /** Log time minus true time. */
   readonly aheadMs: number;
   readonly atMs: number;
-  /** The time of the last entry, and the number of recorded offsets. */
+  /** The log time of the last applied entry. `steps` is the number of wall clock offsets recorded so far. */
   readonly entryMs: number;
   readonly steps: number;
-  /** The cluster starts since this measurement. */
+  /** The restarts of the whole cluster since this measurement. */
   readonly starts: Start[];
 }
 
 /**
- * Checks the promises of `docs/reference/clock-rules.md` by true time. Sessions and tokens expire by the leader's time, so one
- * ends early or late by as much as that time gains or loses on true time during its life. Between any two moments, only
- * slewing may explain that. The exception is a start of the whole cluster, which may move the time as far as the true
- * errors of the clocks explain. Whether there was such a start follows from which processes ran, not from what they claim.
+ * Checks `docs/reference/clock-rules.md` against the simulator's true time. Sessions and tokens expire by the leader's
+ * time, which may gain or lose on true time only by gradual adjustment (slewing). Only a restart of the whole cluster
+ * may make it jump, by as much as the wall clocks' errors explain. The checker detects those restarts from which
+ * processes ran, not from what nodes report.
  */
 export class TimeChecker {
   readonly #processes = new Map<NodeId, Process>();
@@ -69,17 +69,17 @@ export class TimeChecker {
   #current: Recorded = { offsetMs: 0, untilMs: 0 };
   readonly #history = [this.#current];
   #steppedBackAtMs = Number.NEGATIVE_INFINITY;
-  /** A state of version 5 stores neither the time of a step nor the offset before the step. */
+  /** State machine version 5 stores neither the time of a clock jump nor the previous offset, so its bounds are looser. */
   #hasRunVersion5 = false;
   #last: Measurement | undefined;
-  /** How early and how late a session could end now, beyond the slewing, if it was stored at the worst moment. */
+  /** The worst-case time by which a session could now expire early or late, after subtracting the allowed slewing. */
   #earlyMs = 0;
   #lateMs = 0;
   #isInDoubt = false;
-  /** A first leader reads the clocks shortly after its election, so steps count until it has chosen its time. */
+  /** For the first leader after a full restart: a function that resamples the clock errors until it has chosen its time. */
   readonly #clockReaders = new Map<Replica, () => void>();
 
-  /** Wrong clocks at a start may have moved log time, so a workload cannot tell when its sessions expire. */
+  /** Whether wrong clocks at a full restart may have shifted the cluster's time, which makes expiry unpredictable. */
   get isInDoubt(): boolean {
     return this.#isInDoubt;
   }
@@ -90,7 +90,7 @@ export class TimeChecker {
     );
     this.#processes.set(replica.raft.id, { clock, incarnation, startedAtMs: realMs, ended, term: 0 });
     if (this.#last !== undefined) return;
-    // The check begins anew after a recovery, but log time continues from the survivor's state.
+    // Take the baseline from the first node's state, because log time continues across a recovery from quorum loss.
     const { logTimeMs: entryMs, wallOffsetMs, stepBack } = replica.machine;
     this.#current = { offsetMs: stepBack?.fromOffsetMs ?? 0, untilMs: 0 };
     this.#history.splice(0, 1, this.#current);
@@ -99,7 +99,10 @@ export class TimeChecker {
     this.#last = { aheadMs, atMs: realMs, entryMs, steps: this.#history.length, starts: [] };
   }
 
-  /** A node has begun to lead or follow. The cluster was stopped if a quorum of its voters has not seen the last leader. */
+  /**
+   * Call when a node learns of a leader. Records a full restart if a quorum of the processes never saw the previous
+   * leader.
+   */
   noteLeader(replica: Replica, incarnation: Incarnation): void {
     const { raft, machine } = replica;
     const own = this.#processes.get(raft.id);
@@ -166,28 +169,29 @@ export class TimeChecker {
     throw new Violation('sessions expire on time', `sessions end ${error}, beyond what slewing and the clocks explain`);
   }
 
-  /** The range of log time minus true time that the starts since the last measurement explain. */
+  /** The range of log time minus true time that is allowed, given the full restarts since the last measurement. */
   #explainedMs({ aheadMs, entryMs, steps, starts }: Measurement, realMs: number): [leastMs: number, mostMs: number] {
     if (starts.length === 0) return [aheadMs, aheadMs];
     const trueMs = WALL_START_MS + realMs;
     const offsetsMs = this.#history.slice(steps - 1).map(({ offsetMs }) => offsetMs);
     const recentMs = allThresholds().find(({ name }) => name === 'sessions.recentStepMs')?.value ?? 0;
-    // After a recent step back, real downtime may be forgiven, up to the size of the step.
+    // If the clocks recently jumped back, the cluster may mistake downtime for their correction, and not count it.
     const mayForgive = this.#hasRunVersion5 || entryMs - this.#steppedBackAtMs < recentMs;
     const highestMs = Math.max(...offsetsMs, ...(mayForgive ? this.#history.map(({ offsetMs }) => offsetMs) : []));
     let [leastMs, mostMs] = [aheadMs, aheadMs];
     for (const { sinceMs, quorum, clocks } of starts) {
-      // Clocks that only return to a recent offset must not expire sessions.
+      // If the clocks merely undo a recent jump, that must not count as downtime and expire sessions.
       const recent = this.#history.slice(0, steps).filter(({ untilMs }, index) => {
         return trueMs + mostMs + WRONG_MS - untilMs < recentMs && (index === 0 || !this.#hasRunVersion5);
       });
       const returnMs = Math.max(...recent.map(({ offsetMs }) => offsetMs), Math.min(...offsetsMs));
-      // The fastest quorum may decide by its median. That is the later of two if the earlier is behind the last entry.
+      // Upper bound: the median clock of the quorum that is furthest ahead. Of two middle clocks the earlier counts,
+      // unless the leader may have ignored a clock for being behind the last entry.
       const lastEntryMs = Math.min(this.#logTimeMs - WALL_START_MS - sinceMs, mostMs) + Math.max(...offsetsMs);
       const mayIgnore = Math.min(...clocks.flat()) < lastEntryMs - 0.9 * WRONG_MS;
       const fastestMs = clocks.map((errorsMs) => Math.max(...errorsMs)).sort((a, b) => b - a);
       mostMs = Math.max(mostMs, (fastestMs[(mayIgnore ? quorum - 1 : quorum) >> 1] ?? 0) - returnMs);
-      // Any slow clock may decide, except a single one that is behind the last entry.
+      // Lower bound: the slowest clock, after ignoring at most one that is behind the last entry's time.
       const dead = clocks.find(
         (errorsMs) => trueMs + Math.max(...errorsMs) - Math.min(...offsetsMs) < entryMs - WRONG_MS,
       );
@@ -198,7 +202,7 @@ export class TimeChecker {
   }
 }
 
-/** Must come true after the faults: no majority of the voters has its clocks on one side of any node's cluster time. */
+/** Whether cluster time has converged: on no node is it more than `WRONG_MS` ahead of, or behind, most voters' clocks. */
 export function followsClocks(nodes: readonly { readonly clock: MachineClock; readonly replica: Replica }[]): boolean {
   const voters = nodes.filter(({ replica }) => replica.machine.conf.voters.includes(replica.raft.id));
   return nodes.every(({ replica: { machine, clusterClock } }) => {

@@ -15,12 +15,12 @@ import type { World } from '../world/world.ts';
 import { abandonNatively } from './native-logouts.ts';
 import { Overwrites } from './overwrites.ts';
 
-/** The bound for any closed connection, a pause that is too short to be detected, and the error of log time. */
+/** How long after its connection closes a write may be logged: the documented 6 s, an undetected pause, and clock error. */
 const BOUND_MS = 6_000 + 400 + 1_000;
 /** The shortest client timeout for which the manual promises that no logout is undone. */
 const TIMEOUT_MS = 1_000;
 const LONG_TIMEOUT_MS = 30_000;
-/** The share of the rounds in which nodes freeze for longer than the bound. */
+/** The fraction of node pauses that last longer than `BOUND_MS`. */
 const LONG_FREEZE_SHARE = 0.2;
 
 type Server = Machine | ProxyServer;
@@ -94,7 +94,7 @@ export class LateWrites implements Scenario {
       const atMs = await createdAtMs(id);
       if (atMs !== undefined) throw new Violation('no late write', `${id} returned at ${atMs} ms after: ${history}`);
     }
-    // Slewing toward a wrong clock moves creation times away from true time.
+    // Skip this check after clock jumps, which make creation times drift from true time.
     for (const [id, closedAtMs] of profile.faults.has('clock-jump') ? [] : this.#closedAtMs) {
       const lateMs = ((await createdAtMs(id)) ?? 0) - closedAtMs;
       if (lateMs > BOUND_MS)
@@ -103,7 +103,10 @@ export class LateWrites implements Scenario {
     client.close();
   }
 
-  /** Writes go to one node just before and after some nodes pause, so that they wait at every step of their way. */
+  /**
+   * Sends writes just before and after pausing some nodes, so that writes get stuck at every stage on their way to the
+   * log.
+   */
   async #freeze(): Promise<void> {
     const { scheduler, network, triggers, proxies } = this.#world;
     const random = this.#random;
@@ -124,11 +127,12 @@ export class LateWrites implements Scenario {
     const isCutOff = leader !== target && random.chance(isLong ? 0.5 : 0.2);
     if (isCutOff) network.setLink(leader.name, target.name, 'lossy');
     await write(isCutOff ? 12 : 1, 500);
-    // A peer that resumes soon drops its connections, so only the first frame that has waited is sure to be read.
+    // Pause just as a request is forwarded. After resuming, the peer soon drops its connections, and may read only the
+    // first waiting frame.
     const isForwarded = isCutOff && new Promise((resolve) => triggers.wait('forward', 50, resolve));
     await Promise.all([isCutOff ? write(1, 0) : write(4, 1), isForwarded]);
     const some = running.filter((other) => random.chance(isCutOff && other !== target ? 0.8 : 0.5));
-    // A logout can overtake a write only while a quorum runs.
+    // Short pauses mostly hit one node, because a logout needs a running quorum to overtake the write.
     const frozen = (isLong || random.chance(0.2) ? some : [random.pick([target, target, leader])]).map(
       ({ incarnation }) => incarnation,
     );
@@ -164,7 +168,7 @@ export class LateWrites implements Scenario {
     await Promise.all([...writes, scheduler.sleep(500)]);
   }
 
-  /** A proxy finds saves in the queue of its listener, whose clients have long given up and may have logged out elsewhere. */
+  /** Starts a proxy whose listen queue holds a write from a client that has disconnected. The write must be dropped. */
   async #startBehindSocket(): Promise<void> {
     const proxy = new ProxyMachine(
       this.#world,
@@ -212,7 +216,10 @@ export class LateWrites implements Scenario {
     const id = this.#newId();
     const steps: string[] = [];
     let machine = first;
-    /** The proxies that have had a save abandoned. Only they can fence it off, so the promise ends with them. */
+    /**
+     * The proxy processes at which a save was given up. Only they can block that save, so the check is skipped if one
+     * dies.
+     */
     const fencers: (Incarnation | undefined)[] = [];
     for (const action of ['save', 'logout'] as const) {
       for (let isDone = false; !isDone; ) {
@@ -226,7 +233,7 @@ export class LateWrites implements Scenario {
         );
         if (isDone) break;
         machine = this.#next(machine);
-        // A node that is down refuses at once.
+        // Back off after a fast failure, because a node that is down refuses at once.
         await scheduler.sleep(scheduler.nowMs - sentAtMs < TIMEOUT_MS / 2 ? 50 : 0);
       }
     }
@@ -240,7 +247,10 @@ export class LateWrites implements Scenario {
     return this.#mayDelay(server) ? server : this.#random.pick(this.#world.proxies.honest);
   }
 
-  /** A node cannot see delays on the way to it. Only the proxy that has sent such a write can hold back a logout. */
+  /**
+   * Whether writes may be delayed between this proxy and the nodes. Nodes cannot detect that, so a logout is then safe
+   * only through the same proxy.
+   */
   #mayDelay(server: Server): boolean {
     const { faults } = this.#world.profile;
     return isProxy(server) && (this.#isProxyCut || faults.has('proxy-partition') || faults.has('proxy-pause'));
@@ -259,7 +269,10 @@ export class LateWrites implements Scenario {
     return isAcknowledged === true;
   }
 
-  /** A plain SET is proposed by the node, and the other saves are executed by the leader. */
+  /**
+   * Sends a random form of the write, to cover both paths: a plain SET is proposed directly, and others run on the
+   * leader.
+   */
   #sendRedis(machine: RedisServer, id: string, action: 'save' | 'logout'): Sent {
     const redis = connectRedis(machine);
     const set = ['SET', id, 'ann'];
@@ -276,13 +289,16 @@ export class LateWrites implements Scenario {
     const reply = Promise.all(commands.map((command) => redis.send(...command))).then((replies) =>
       replies.flat().at(-1),
     );
-    // An earlier save of the other type proves as well that the session exists.
+    // WRONGTYPE counts as success: an earlier attempt has created the key with another type.
     const isDone = (value: Resp): boolean =>
       value instanceof Error ? value.message.startsWith('WRONGTYPE') : value !== undefined;
     return { acknowledged: reply.then(isDone), close: redis.end };
   }
 
-  /** Submits a write as the HTTP listener does. The write of a client that keeps waiting may share its log entry. */
+  /**
+   * Submits a write as the HTTP listener does. A large one may share its log entry with a second client that keeps
+   * waiting.
+   */
   #sendHttp({ incarnation, node }: Machine, id: string, action: 'save' | 'logout'): Sent {
     let onClose = (): void => {};
     const isLarge = this.#random.chance(0.3);

@@ -10,9 +10,9 @@ const TIMEOUT_MS = 1_000;
 const PATIENT_TIMEOUT_MS = 5_000;
 /** A healthy cluster completes a write in this time. */
 const HEALTHY_MS = 300;
-/** The manual allows a write that is proposed just as its client closes to race with the next one. */
+/** The wait between giving up a write and overwriting it. The manual allows writes that are closer together to race. */
 const RACE_MS = 200;
-/** It also allows this much for a write that had to wait in its proxy, as lowered limits make it do. */
+/** Replaces `RACE_MS` in the length of the pause if thresholds are lowered, because writes may then queue in the proxy. */
 const DELAYED_MS = 1_000;
 
 /**
@@ -54,7 +54,7 @@ export class Overwrites {
       throw new Violation('no late write', problem);
   }
 
-  /** Followers that pause too hold no election, so the proxy has nowhere to go, as with a long election timeout. */
+  /** Pauses the leader, and usually all followers too, so that no election gives the proxy another leader to use. */
   async #pause(leader: Machine, running: readonly Machine[], proxy: RedisServer): Promise<void> {
     const { scheduler, network, profile } = this.#world;
     const random = this.#random;
@@ -79,7 +79,7 @@ export class Overwrites {
     const isHash = this.#random.chance(0.3);
     const write = isHash ? ['HSET', key, 'user'] : ['SET', key];
     const read = isHash ? ['HGET', key, 'user'] : ['GET', key];
-    // The proxy joins this client's command and the abandoned one into one request.
+    // A second client keeps waiting. The proxy batches its command with the abandoned one below.
     const patient = isHash && this.#send(first, PATIENT_TIMEOUT_MS, 'HSET', key, 'theme', 'dark');
     await this.#send(first, TIMEOUT_MS, ...write, 'abandoned');
     await this.#world.scheduler.sleep(RACE_MS);

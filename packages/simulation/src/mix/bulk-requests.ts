@@ -34,7 +34,10 @@ function list(inputs: Inputs, id: string, ttlMs: number | null): Request {
   return { type: 'load-members', id, ifRevision: null, kind: 'list', base: null, ttlMs, tags: [], members };
 }
 
-/** A flush runs in steps. It must delete every key in its scope that nobody has written meanwhile. @throws {Violation} */
+/**
+ * Sends FLUSHALL or FLUSHDB, which is not atomic. Every key in scope must be gone, unless written meanwhile. @throws
+ * {Violation}
+ */
 export async function flush({ world, machines, inputs: { random }, principal, token }: CallerPorts): Promise<void> {
   const client = connectRedis(world.proxies.route(chooseMachine(machines, random)));
   const database = principal.scope?.db ?? random.below(2);

@@ -23,9 +23,9 @@ export interface CallerPorts {
 export interface Caller {
   /** Sends up to this many requests at once, and checks their replies. False if the cluster was unavailable. */
   burst(size: number, habits: Shape): Promise<boolean>;
-  /** The next burst uses a new process or connection. */
+  /** Disconnects, so that the next burst uses a new process or connection. */
   leave(): void;
-  /** Leaves without waiting for replies. False if it has no process or connection. */
+  /** Disconnects without waiting for replies. Returns false if the caller was not connected. */
   abandon?(): boolean;
 }
 
@@ -38,6 +38,6 @@ export function beginWindow(world: World): () => Window {
   const from = model.history.position;
   const isLeading = leader?.incarnation.isAlive && !leader.incarnation.isPaused && leader.replica.raft.isLeader;
   const clusterTimeMs = isLeading ? leader.replica.clusterClock.nowMs() : 0;
-  // The clock of a later leader may be behind.
+  // After a leader change, drop the lower bound on time, because the new leader's clock may be behind.
   return () => ({ from, to: model.history.position, earliestMs: world.leader === leader ? clusterTimeMs : 0 });
 }

@@ -13,7 +13,7 @@ export class Inputs {
   readonly random: Random;
   readonly keys: readonly string[];
   readonly #world: World;
-  /** Undefined unless the seed uses boundary inputs. */
+  /** Generates edge-case names and values. Undefined if the seed uses ordinary ones. */
   readonly #boundary: BoundaryInputs | undefined;
   readonly #names: readonly string[];
   readonly #ttlMsMax: number;
@@ -86,7 +86,7 @@ export class Inputs {
     return this.random.pick(this.#names);
   }
 
-  /** Whole sessions and hashes may have more and longer names than a patch. */
+  /** Field names for a whole session or hash, which may be more numerous and longer than a patch allows. */
   wideNames(): string[] {
     const count = this.random.pick([2, 5, 16, 130]);
     const bytesMax = Math.min(NAME_BYTES_MAX, Math.floor(this.#largest() / count));

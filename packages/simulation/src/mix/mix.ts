@@ -30,20 +30,20 @@ const rights: readonly { readonly role: 'app' | 'read'; readonly scope: Scope | 
   { role: 'read', scope: undefined },
 ];
 const listOfAll = { type: 'list', filter: {}, limit: limits.listLimitMax, cursor: null, withData: true } as const;
-/** The number of waves that a caller waits for a pending burst before it starts another concurrently. */
+/** If a caller's requests are still pending after this many waves of load, it sends more on a new connection. */
 const PATIENCE_WAVES = 6;
 const OPEN_BURSTS_MAX = 3;
-/** A caller gives up within a round trip, within a commit, or during a fault. */
+/** Maximum waits before a caller abandons its requests: about one round trip, one commit, or one fault. */
 const giveUpMs = [2, 10, 1_000];
 const WAVES_MAX = 60;
-/** The share of a run's requests that callers may send ahead of time. */
+/** Callers may get ahead of an even request rate by this fraction of the run's total requests. */
 const LEAD = 0.15;
 const ENTRIES_PER_CALLER = 12;
 const REQUESTS_PER_ENTRY = 10;
-/** Before each wave, a caller may change its mix of requests, or fall silent for up to half of the run. */
+/** Chances, per wave of load, that a caller changes its kinds of request, or goes idle for up to half of the run. */
 const NEW_HABITS_CHANCE = 0.1;
 const SILENCE_CHANCE = 0.01;
-/** About how many log entries a companion workload writes. */
+/** About how many log entries each concurrent workload (`profile.companions`) adds. */
 const COMPANION_ENTRIES = 40;
 const CALM_BURST = 8;
 const CACHED_RESPONSES = 60;
@@ -87,7 +87,7 @@ export class Mix implements Scenario {
 
   async run(): Promise<void> {
     const { hasQuota, commands } = this.#shape;
-    // A history cannot express a flush or a restore.
+    // Record no linearizability history if flushes or restores can occur, because its checker cannot model them.
     const changesAll =
       this.#world.profile.workload === 'restores' || commands.some(({ name }) => name.startsWith('flush'));
     const recorded = changesAll ? [] : (['recorded', 'recorded'] as const);
@@ -100,7 +100,7 @@ export class Mix implements Scenario {
     this.#isOver = true;
   }
 
-  /** No wave begins for this long. Neither that time nor its log entries count toward the run. */
+  /** Suspends new requests for this long. That time and its log entries do not count toward the workload's budgets. */
   pause(durationMs: number): void {
     const { scheduler, counts } = this.#world;
     const { entries } = counts;
@@ -110,7 +110,7 @@ export class Mix implements Scenario {
     });
   }
 
-  /** Begins the next wave now. */
+  /** Ends the callers' rest, so that they send their next requests now. */
   wake(): void {
     this.#endRest();
   }
@@ -158,7 +158,7 @@ export class Mix implements Scenario {
     if (this.#world.profile.workload === 'callers') await this.#fillResponseCache();
   }
 
-  /** Each scope has request IDs of its own, so one ID must write once in every scope. */
+  /** Sends one request ID with tokens of different scopes. Deduplication is per scope, so every write must apply. */
   async #shareRequestId(): Promise<void> {
     const requestId = this.#auditor().newRequestId();
     const byScope = new Map([root, ...this.#tokens].map((each) => [JSON.stringify(each.principal.scope), each]));
@@ -171,7 +171,7 @@ export class Mix implements Scenario {
     }
   }
 
-  /** A recovered cluster has few reasons to refuse a request. */
+  /** Sends requests to the recovered cluster, where an unjustified refusal is a violation. */
   async #useCalmly(): Promise<void> {
     const ports = this.#portsOf(this.#machines, this.#random.pick([root, ...this.#tokens]), 'latecomer');
     for (const caller of [new SessionCaller(ports, 'http'), new RedisCaller(ports)]) {
@@ -180,7 +180,7 @@ export class Mix implements Scenario {
     }
   }
 
-  /** A caller that chooses its request IDs never acknowledges a reply. It must be able to write all the same. */
+  /** Checks that a caller with its own request IDs can keep writing, although it never releases its cached responses. */
   async #fillResponseCache(): Promise<void> {
     const caller = new SessionCaller(this.#portsOf(this.#machines, root, 'auditor'), 'http with IDs');
     const thenDo = Array(10).fill(incrementCommand('kept', 'count', { create: true }));
@@ -211,10 +211,10 @@ export class Mix implements Scenario {
       if (kind === 'redis') return new RedisCaller(ports);
       return new SessionCaller(ports, kind === 'http' && random.chance(0.3) ? 'http with IDs' : kind);
     };
-    // The native client sends the writes on one session one after the other.
+    // Keep native bursts short, because that client serializes writes to the same key.
     const sizeMax = (): number => (kind === 'native' ? Math.min(habits.burstMax, keys) : habits.burstMax);
     let caller = newCaller();
-    // Long bursts would only add to the refusals of an unavailable node.
+    // While this is false, bursts stay short, because an unavailable node would only refuse them.
     let isServed = true;
     const open = new Map<Caller, Promise<void>>();
     // A caller's next request may repair damage from its last one and hide a bug, so some callers leave for good.
@@ -254,7 +254,7 @@ export class Mix implements Scenario {
       if (random.chance(NEW_HABITS_CHANCE)) habits = drawHabits(random, this.#shape);
       if (random.chance(SILENCE_CHANCE)) silentUntilMs = scheduler.nowMs + random.between(0, profile.faultMs / 2);
       if (scheduler.nowMs < silentUntilMs) continue;
-      // A run with few log entries has small waves rather than few.
+      // With a small budget of log entries, callers often skip a wave, so that waves get smaller instead of rarer.
       if (!random.chance(this.#world.profile.entries / (ENTRIES_PER_CALLER * this.#shape.callers.length))) continue;
       open.set(caller, work(caller));
     }
@@ -262,7 +262,7 @@ export class Mix implements Scenario {
     caller.leave();
   }
 
-  /** Asks every node for the session that has changed last. A stale node must not answer. */
+  /** Reads the most recently changed session through every node, to catch stale reads. */
   #readBack(): void {
     const { id, revision = 0 } = this.#world.model.events.at(-1) ?? {};
     if (id === undefined || revision === this.#readBackRevision || this.#isOver) return;
@@ -297,7 +297,10 @@ export class Mix implements Scenario {
     return this.#wave;
   }
 
-  /** Spreads the run's log entries, which decide its cost, over its length. A new leader, process or route gets requests at once. */
+  /**
+   * Waits between waves, to spread the budget of log entries over the run. An election, restart or forward may end it
+   * early.
+   */
   async #rest(): Promise<void> {
     const { triggers, profile, counts } = this.#world;
     const entries = profile.entries + COMPANION_ENTRIES * profile.companions.length;

@@ -6,7 +6,7 @@ import { type RedisCommand, redisCommands } from './redis-commands.ts';
 import { type SessionOperation, sessionRequests } from './session-requests.ts';
 import type { Form, Shape } from './shape.ts';
 
-/** If any of these thresholds is lowered, a long burst would use up the run's budget of log entries. */
+/** Thresholds that limit batching. If one is lowered, bursts are kept short, or they would create too many log entries. */
 const batchLimits = ['redis.openCommands', 'redis.runUnits', 'redis.runBytes'];
 
 const named = (pattern: RegExp): RedisCommand[] =>
@@ -123,7 +123,7 @@ export function drawShape(random: Random, { workload, companions, thresholds, pr
     keys: random.pick([2, 3, 6, 12, 24]),
     hasBoundaries: false,
     hasQuota: isAlone && !companions.includes('quotas') && random.chance(0.15),
-    // Only callers with tokens use the compromised proxy.
+    // With proxies, some callers need scoped tokens, because only they test the proxy that skips permission checks.
     scopedShare: random.pick(proxies > 0 ? [0.3, 0.6] : [0, 0.3, 0.6]),
     pinnedShare: random.pick([0, 0.5, 1]),
     spreadMs: random.pick([0, 0, 3]),

@@ -4,7 +4,7 @@ import { WorkloadClient } from '../workload/workload-client.ts';
 import type { Caller, CallerPorts } from './caller.ts';
 
 const BURST_MAX = 3;
-/** Longer histories of one key cost too much to check. */
+/** Callers move to a new key after this many operations, because longer histories cost too much to check. */
 const OPERATIONS_PER_KEY = 40;
 const NANOSECONDS_PER_MS = 1_000_000;
 

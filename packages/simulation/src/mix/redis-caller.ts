@@ -78,7 +78,7 @@ export class RedisCaller implements Caller {
       if (inputs.random.chance(0.3 / size)) this.#select(session);
       const watched = form === 'watch' ? await this.#watch(session, habits) : new Map();
       if (session.client.hasEnded) break;
-      // A violation fails the run as an unhandled rejection, even while this burst waits.
+      // Not awaited yet. A violation still fails the run at once, as an unhandled rejection.
       sent.push(this.#send(session, form, this.#draw(habits, form, session.database), watched));
       if (inputs.random.chance(1 / size)) await world.scheduler.sleep(inputs.random.between(0, 3));
     }
@@ -132,7 +132,7 @@ export class RedisCaller implements Caller {
     const reply = await client.send('WATCH', ...keys.map(bytesOf));
     const { position } = world.model.history;
     world.trace.line(this.#ports.name, () => `gets ${show(reply)} for WATCH ${show(keys)}`);
-    // Several connections then send their transactions at the same moment.
+    // Sleep until a multiple of the period, so that several connections send their transactions at the same moment.
     const periodMs = inputs.random.pick([1, 8, 32, 32, 128]);
     await world.scheduler.sleep(periodMs - (world.scheduler.nowMs % periodMs));
     for (let left = inputs.random.below(3); left > 0 && !client.hasEnded; left -= 1) {
@@ -227,13 +227,13 @@ export class RedisCaller implements Caller {
     reply: Resp,
     { client, isUnchecked }: Session,
   ): 'answered' | 'refusedWrites' | 'unknown' {
-    // A transaction that fails as a whole may have that error for each command.
+    // If a whole transaction fails, EXEC may repeat the error for each command, so inspect the first.
     const error = isTransaction && Array.isArray(reply) ? reply[0] : reply;
     const isBlockingPop = !isTransaction && /^b[lrz]/.test(commands[0]?.[0] ?? '');
-    // A node that closes a connection in order has sent every element that it popped.
+    // A clean close without a reply means that nothing was popped, since a node sends popped elements before closing.
     if (reply === undefined && isBlockingPop && !client.isBroken) return 'refusedWrites';
     if (reply === undefined || (error instanceof Error && isUnknownOutcome(error))) return 'unknown';
-    // A DEL in steps has failed partway.
+    // A large DEL, which runs in batches, has failed after deleting some keys.
     if (error instanceof Error && error.message.startsWith('ERR only ')) return 'unknown';
     // A watched key has changed, or a blocking pop has timed out.
     if (reply === null && (isTransaction || isBlockingPop)) return 'refusedWrites';

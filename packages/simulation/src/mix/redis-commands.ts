@@ -76,7 +76,7 @@ const syntax: Readonly<Record<string, string>> = {
   zrevrange: 'k i i [WITHSCORES]',
   'zrangebyscore zrevrangebyscore': 'k bound bound [WITHSCORES] [LIMIT n n]',
   'zcount zremrangebyscore': 'k bound bound',
-  // Other bounds are defined only if all scores are equal.
+  // Use only `-` and `+`: Redis defines other lexical ranges only if all scores are equal.
   'zrangebylex zlexcount zremrangebylex': 'k - +',
   zrevrangebylex: 'k + - [LIMIT n n]',
   'zunion zinter': `${ZCOMBINE} [WITHSCORES]`,
@@ -90,7 +90,7 @@ const syntax: Readonly<Record<string, string>> = {
   xrange: 'k (-|id) (+|id) [COUNT n]',
   xrevrange: 'k (+|id) (-|id) [COUNT n]',
   xsetid: 'k id [ENTRIESADDED by] [MAXDELETEDID id]',
-  // A blocked read of `$` or in a group is not atomic, so the workload `streams` checks those.
+  // BLOCK is omitted with `$` and with groups, where it is not atomic. The `streams` workload checks those cases.
   xread: '[COUNT n] (STREAMS k +|STREAMS k k 0 $|BLOCK 5 STREAMS k k id id|BLOCK 200 STREAMS k id)',
   xreadgroup: 'GROUP g m [COUNT n] [NOACK] STREAMS (k >|k >|k 0|k k > id)',
   xgroup: `(CREATE k g 0 MKSTREAM|CREATE k g 0|CREATE k g $|SETID k g id ENTRIESREAD n|DESTROY k g|CREATECONSUMER k g m|DELCONSUMER k g m)`,

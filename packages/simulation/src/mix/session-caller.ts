@@ -96,7 +96,8 @@ export class SessionCaller implements Caller {
   /** Sends and checks the requests. Resolves to true if fewer than half ended in a retryable failure. */
   async run(requests: readonly Request[], requestId?: string): Promise<boolean> {
     const calls = await Promise.all(requests.filter(isValid).map((request) => this.#call(request, requestId)));
-    // The native client keeps the requests on one session in order, after each write.
+    // A native client's request must take effect after its earlier writes to the same session, so track their
+    // positions.
     const written = new Map<string, Position>();
     for (const call of calls) {
       if (call === undefined) continue;
@@ -122,7 +123,7 @@ export class SessionCaller implements Caller {
     const deletions =
       request.type === 'regenerate' ? [{ id: request.id }] : acknowledgedBy(request, outcome.answer, undefined);
     for (const write of this.#abandoned.filter((other) => other.process === process)) {
-      // A deletion by user does not wait for writes that are still pending.
+      // A deletion by user blocks only writes that were given up before the deletion was sent.
       const user = write.request.type === 'store' && write.window.to < window.from ? write.request.user : null;
       if (deletions.some((each) => ('id' in each ? idsIn(write.request).includes(each.id) : each.user === user)))
         write.account?.fence(window.to);
@@ -141,7 +142,7 @@ export class SessionCaller implements Caller {
   newRequestId(): string {
     const { random, state } = this.#ports.inputs;
     if (this.#idPrefix === undefined) {
-      // The mix that follows a recovery draws the same bytes again, so the time keeps the client ID unique.
+      // Include the time to keep the ID unique: a workload that restarts after a recovery draws the same random bytes.
       const clientId = Buffer.from(random.bytes(16));
       clientId.writeDoubleBE(this.#ports.world.scheduler.nowMs, 8);
       this.#idPrefix = `${clientId.toString('hex')}:${state.timeMs}`;
@@ -149,7 +150,10 @@ export class SessionCaller implements Caller {
     return `${this.#idPrefix}:${++this.#sequence}`;
   }
 
-  /** Undefined if an equal write is pending. */
+  /**
+   * Sends a request, and may retry an unknown outcome. Sends nothing and returns undefined if an identical write is
+   * pending.
+   */
   async #call(given: Request, givenId: string | undefined): Promise<Call | undefined> {
     const { world, inputs, principal, name } = this.#ports;
     const request = given.type === 'watch' ? { ...given, from: this.#cursor } : given;
@@ -243,7 +247,7 @@ export class SessionCaller implements Caller {
     return undefined;
   }
 
-  /** Whether the model must explain a failure. All others are refusals, or unknown outcomes. */
+  /** Whether a failure depends on the stored data, like CONFLICT, and so must match the model. */
   #isVerdict(request: Request, failure: Failure): boolean {
     const { principal, world, isCalm } = this.#ports;
     const isUnjustified = isCalm
@@ -286,7 +290,7 @@ function idsIn(request: Request): readonly string[] {
   return isWrite(request) ? idsOf(request) : 'id' in request ? [request.id] : [];
 }
 
-/** Some combinations of drawn inputs exceed a limit. */
+/** Whether the request passes validation. Some random combinations of inputs exceed a limit. */
 export function isValid(request: Request): boolean {
   try {
     if (isWrite(request)) checkCommand(request);

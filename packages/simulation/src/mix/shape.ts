@@ -4,10 +4,10 @@ import type { SessionOperation } from './session-requests.ts';
 
 export type Form = 'command' | 'transaction' | 'watch' | 'script' | 'abandoned';
 
-/** The callers of a mix, and what they send. */
+/** The clients of the mixed workload, and what they send. */
 export interface Shape {
   readonly callers: readonly ('native' | 'http' | 'redis')[];
-  /** Requests are drawn from these, which may have repeats. */
+  /** Requests are drawn from these lists. Repeating an item makes it more likely. */
   readonly operations: readonly SessionOperation[];
   readonly commands: readonly RedisCommand[];
   readonly forms: readonly Form[];

@@ -18,7 +18,7 @@ export function matches(expected: unknown, actual: unknown): boolean {
   return true;
 }
 
-/** A cached failure holds only the beginning of a long ID. */
+/** Whether `given` is `id` truncated, as it is in an error that is replayed from the response cache. */
 function isShortened(id: unknown, given: unknown): boolean {
   if (typeof id !== 'string' || id.length <= legacyLimits.idBytesMax) return false;
   return given === `${id.slice(0, legacyLimits.idBytesMax).toWellFormed()}…`;

@@ -37,7 +37,7 @@ export function acknowledgedByReply(unit: Unit, reply: Resp): Deletion[] {
   });
 }
 
-/** The unit's flushes, including those in a script's arguments. */
+/** The FLUSHALL and FLUSHDB calls in a command or transaction, including those in a script's arguments. */
 export function flushesIn(unit: Unit): Deletion[] {
   return unit.commands.flat().flatMap((word) => flushBy(unit, word));
 }
@@ -47,7 +47,7 @@ function flushBy({ principal, database }: Unit, name: string): Deletion[] {
   return [{ prefix: '', scope: principal.scope ?? (name === 'flushdb' ? { db: database, prefix: '' } : undefined) }];
 }
 
-/** The deletions by user that a command may stand for. A login with a limit of one session ends the user's others. */
+/** The deletions of all of a user's sessions that a command may cause, including a login with a limit of one session. */
 export function possiblyByUser(command: ClientCommand | RefreshCommand, scope: Scope | undefined): Deletion[] {
   if (command.type === 'txn')
     return [...command.thenDo, ...command.elseDo].flatMap((part) => possiblyByUser(part, scope));

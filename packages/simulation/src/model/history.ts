@@ -15,7 +15,7 @@ export interface Session {
   readonly tags: readonly string[];
   readonly revision: number;
   readonly createdRevision: number;
-  /** When the data was last replaced, and when each field was changed since. */
+  /** The revision that last replaced all data. `fieldRevisions` has the revisions of later changes to fields. */
   readonly storedRevision: number;
   readonly fieldRevisions: ReadonlyMap<string, number>;
 }
@@ -56,7 +56,7 @@ export class History {
     }
   }
 
-  /** @param earliestMs the state is read no earlier than this, in log time */
+  /** @param earliestMs expiry is evaluated at this log time, if it is later than the state's own */
   at(position: Position = this.position, earliestMs = 0): State {
     const time = this.#times[position] as Time;
     const timeMs = Math.max(time.timeMs, earliestMs);
@@ -78,7 +78,7 @@ export class History {
     return after < upTo && ((last?.position ?? 0) > after || this.at(after).get(id) !== this.at(upTo).get(id));
   }
 
-  /** Whether a session with this ID has expired, and was still the latest one after that position. */
+  /** Whether any version of this session that was current at or after position `after` has expired. */
   hasExpired(id: string, after: Position): boolean {
     const versions = this.#versions.get(id) ?? [];
     return versions.some(({ session }, at) => {

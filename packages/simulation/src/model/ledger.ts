@@ -20,19 +20,22 @@ import type { Expected } from './session-writes.ts';
 
 /** One execution of a request in the log. */
 export interface Application {
-  /** The history position after the request. Redis units that share a log command get fractions below that position. */
+  /** The history position after the request. Redis requests that are logged together get ascending fractions up to it. */
   readonly order: number;
   readonly hasWritten: boolean;
   /** The model's result, if the request was a native command. */
   readonly expected?: Expected;
-  /** A deletion has stopped early. */
+  /** The request was a deletion that reached its work limit before deleting everything. */
   readonly isPartial?: boolean;
-  /** For a Redis unit: its reply, and the keys that earlier units of its command have written. */
+  /** For a Redis request: its reply, and the keys written by earlier requests in the same logged batch. */
   readonly reply?: Resp;
   readonly writtenBefore?: readonly string[];
 }
 
-/** All calls with the same request. At most one of them is pending, so that each application has one claimant. */
+/**
+ * Tracks all calls of an identical request. Only one may be pending, so that executions in the log can be attributed to
+ * it.
+ */
 export class Account {
   isPending = false;
   /** The executions since the latest call began. */
@@ -87,7 +90,7 @@ export class Account {
       throw new Violation('no late write', `${this.#describe()} has written after a later request of its client`);
   }
 
-  /** Allows for an equal request that a node sends by itself. */
+  /** Permits one more execution, because a node may send an identical request by itself. */
   allowOneMore(): void {
     this.#calls += 1;
   }
@@ -120,7 +123,7 @@ export function nameOfCommand(command: Command, scope?: Scope): string {
   return `${command.type} ${isScoped ? `${scope.db}:${scope.prefix}` : ''} ${text}`;
 }
 
-/** A plain SET, EXPIRE or DEL may reach the log as a native command, so it gets that command's name. */
+/** Like `nameOfCommand`, for Redis. A plain SET, EXPIRE or DEL may be logged as a native command, so it gets that name. */
 export function nameOfUnit(unit: Unit): string {
   const { principal, database, commands, isTransaction } = unit;
   const [words = []] = commands;

@@ -23,7 +23,7 @@ import { isSameReply, respOf, SCRIPT, service, type Unit, UnitRun, withScriptTex
 import { type Restore, RestoreOracle, type RevisionOf } from './restore-oracle.ts';
 import { type Expected, Write } from './session-writes.ts';
 
-/** The state machine's own limits, which the model does not know. A command that meets one must change nothing. */
+/** Errors from limits that the model does not track. It accepts them for any command that has changed nothing. */
 const limitCodes = ['OVERLOADED', 'TOO_LARGE', 'QUOTA_EXCEEDED', 'CLIENT_EXPIRED', 'NOT_SUPPORTED', 'RESULT_DROPPED'];
 
 /** The start of a log entry, or the end of a command or restore. */
@@ -52,13 +52,13 @@ interface Step {
 export class Model {
   readonly #history = new History();
   readonly oracle = new RestoreOracle(this.#history);
-  /** The moments that a backup can hold, in order. */
+  /** The points in the history to which a backup can be restored, in order. */
   readonly points: Point[] = [];
-  /** The state machines that run now. They show what a restore has decided where it had a choice. */
+  /** The running state machines. Where a restore may either keep or drop a session, the model adopts their result. */
   machines = (): readonly SessionMachine[] => [];
   /** The events that a watch must report, except touches and expiries. */
   readonly events: (Write['events'][number] & { readonly revision: number })[] = [];
-  /** The revision at which watches have reported the expiry of a session, by its ID and own revision. */
+  /** The revision of each reported expiry event, keyed by the session's revision and ID, to detect duplicates. */
   readonly expiries = new Map<string, number>();
   /** Each token's rights at creation, by name. They override any rights that a request claims. */
   readonly tokens = new Map<string, Principal>();
@@ -69,9 +69,9 @@ export class Model {
   readonly #hasExactConflicts: boolean;
   readonly #fail: (error: unknown) => void;
   #index = 0;
-  /** A restore takes effect after the entry that commits it, and a blocking one takes a while. */
+  /** A restore that is committed in the log, but may not have taken effect on any node yet. */
   #committed: Restore | undefined;
-  /** A test has restored a backup that the model does not know. */
+  /** The model has stopped checking, because a test restored a backup whose contents it does not know. */
   #isLost = false;
 
   /** @param hasExactConflicts false if the state machine forgets the revisions of fields, and so finds more conflicts */
@@ -80,13 +80,13 @@ export class Model {
     this.#fail = fail;
   }
 
-  /** Includes a restore from the moment when some node can serve its sessions. Read it anew after every wait. */
+  /** The history, updated with any restore that a node has finished. Call this getter again after every `await`. */
   get history(): History {
     this.followRestore();
     return this.#history;
   }
 
-  /** Completes a restore that some node has applied. Call it before a node ends, which may be the only one that has. */
+  /** Adds a finished restore to the history. Call before a node exits, because no other node may have finished it yet. */
   followRestore(): void {
     if (this.#committed === undefined) return;
     const machine = this.machines().find(
@@ -101,7 +101,7 @@ export class Model {
     return (this.history && this.points.findLast(fits)?.position) ?? 0;
   }
 
-  /** Begins a call. Undefined while an equal one is pending. */
+  /** Registers a client's call. Returns undefined if an identical request is still pending. */
   open(name: string, describe: () => string): Account | undefined {
     const account = this.#accounts.get(name) ?? new Account(describe);
     if (account.isPending) return undefined;
@@ -110,7 +110,7 @@ export class Model {
     return account;
   }
 
-  /** The final checks send requests of their own, which may equal those of clients. */
+  /** Stops matching writes to calls, so that a request of the final checks is not mistaken for a client's duplicate. */
   closeAccounts(): void {
     this.#accounts.clear();
   }
@@ -161,7 +161,7 @@ export class Model {
     this.points.push({ position, index: this.#index, revision, timeMs: this.#history.at().timeMs });
   }
 
-  /** @param isDone false if a deletion in the same entry has postponed the restore until another commit */
+  /** @param isDone false if a deletion in the same log entry has postponed the restore until the next `restore-commit` */
   #completeRestore(isDone: boolean, revisionOf: RevisionOf): void {
     const restore = this.#committed;
     this.#committed = undefined;
@@ -169,7 +169,7 @@ export class Model {
     const { revision } = this.points.at(-1) as Point;
     try {
       this.oracle.complete(restore, revision, revisionOf);
-      // The restore has advanced the revision by an unknown amount, so this point is not a whole number.
+      // The restore has raised the revision by an unknown amount. Adding 0.5 sorts this point after the old revision.
       this.#addPoint(revision + 0.5);
     } catch (error) {
       this.#fail(error);
@@ -228,7 +228,7 @@ export class Model {
       if (!reply.ok) write = new Write(this.#history.at(), step.revision);
     }
     if (!matches(expected, reply)) {
-      // A refusal before the command runs, such as that of a client ID from the future.
+      // Accept refusals from before the command runs, such as for a client ID with a future timestamp.
       if (!reply.ok && reply.failure.code === 'VALIDATION' && /client|version/.test(show(reply.failure))) return;
       throw new Violation(
         'replies match the model',
@@ -241,20 +241,24 @@ export class Model {
       ?.apply({ order, hasWritten: write.changes.size > 0, expected, isPartial: left > 0 });
   }
 
-  /** A deletion may stop early. The Redis listener then deletes the rest with another command. */
+  /**
+   * Drops the last `left` keys, which a partial deletion did not reach. The Redis listener deletes them with another
+   * command.
+   */
   #withoutLast(command: ClientCommand | RefreshCommand, left: number): ClientCommand | RefreshCommand {
     if (command.type === 'delete-unchanged') return { ...command, sessions: command.sessions.slice(0, -left) };
     if (command.type !== 'delete') return command;
     const rest = { type: 'delete', ids: command.ids.slice(-left) } as const;
     const name = nameOfCommand(rest);
-    // A caller may send an equal request for the first time before the rest is applied.
+    // Create the account now, or the node's follow-up could count as a duplicate of a client's later, identical
+    // request.
     if (this.#accounts.has(nameOfCommand(command)) && !this.#accounts.has(name))
       this.#accounts.set(name, new Account(() => show(rest)));
     this.#accounts.get(name)?.allowOneMore();
     return { ...command, ids: command.ids.slice(0, -left) };
   }
 
-  /** The `quotas` workload checks which sessions are evicted. */
+  /** Copies an eviction's result from the state machine. The `quotas` workload checks the choice of victims. */
   #followRemovals(ids: readonly string[], step: Step): void {
     const write = new Write(this.#history.at(), step.revision);
     write.remove(ids.filter((id) => !step.isStored(id)));
@@ -263,7 +267,7 @@ export class Model {
 
   #followEffects({ operations, output, revision }: EffectsCommand, step: Step): void {
     if (!step.reply.ok || (step.reply.answer as EffectsResult).outcome !== 'applied') return;
-    // Plain SETs, which the leader has not executed.
+    // A batch of plain SETs is logged without running on the leader, so treat each as a native store.
     if (revision === null && operations.every(({ type }) => type === 'store')) {
       const reply = { ok: true, operation: 'store', answer: {} } as const;
       for (const store of operations as ClientCommand[]) {
@@ -289,7 +293,7 @@ export class Model {
 
   #followUnit(keyspace: PlainKeyspace, unit: Unit, reply: Resp, order: number): void {
     if ((reply instanceof Error && isRefusal(reply)) || (unit.isTransaction && !Array.isArray(reply))) return;
-    // WAIT asks for the progress of replication, which the model does not have.
+    // Skip the internal command behind WAIT, because the model does not track replication.
     if (unit.commands[0]?.[0] === 'replicas-at') return;
     const writtenBefore = [...keyspace.written];
     const expected = new UnitRun(keyspace, unit, true).expect(reply);
@@ -319,7 +323,8 @@ export class Model {
       );
       if (first === undefined || version !== 2 || isForeign) return undefined;
       const { requester, database } = first;
-      // A node that forwards its requests reads the keys of its blocked clients in one unit, whatever their databases.
+      // The model cannot run a batch that spans databases. A node forwards such batches to poll for its blocked
+      // clients.
       if (calls.some((call) => call.database !== database)) return undefined;
       const principal = this.tokens.get(requester.principal.name) ?? requester.principal;
       units.push({ principal, database, commands, isTransaction: watched !== undefined });

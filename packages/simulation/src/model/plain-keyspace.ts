@@ -28,7 +28,7 @@ type Content<T extends Value['type']> = Extract<Value, { type: T }>['content'];
 export interface Key {
   readonly value: Value;
   readonly expiresAt: number | null;
-  /** A write in place keeps the user and the absolute limit of a native session. */
+  /** The owner of a native session; `endsAt` is the end of its maximum lifetime. Modifying the value keeps both. */
   readonly user: string | null;
   readonly endsAt: number | null;
 }
@@ -253,7 +253,7 @@ class PlainList<Item> {
   }
 }
 
-/** The rows of a stream, sorted by name alone, which exposes any score that sorts differently in the product. */
+/** A stream's rows, sorted by name. The product also sorts by score, so a wrong score shows up as a mismatch. */
 class PlainRows extends PlainList<CollectionMember> {
   /** This size decides how much approximate trimming (`~`) removes. */
   get sizeBytes(): number {

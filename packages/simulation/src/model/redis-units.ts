@@ -18,8 +18,8 @@ export interface Unit {
 }
 
 /**
- * Runs the length-prefixed commands in its arguments. If the first is GET, it then spins until its time limit is
- * checked.
+ * A script that runs the length-prefixed commands in ARGV. If the first is GET, it then loops long enough to trigger a
+ * check of the script time limit.
  */
 export const SCRIPT = `local replies, at = {}, 1
 while at <= #ARGV do
@@ -31,7 +31,7 @@ for i = 1, ARGV[2] == 'get' and 20000 or 0 do end
 return replies`;
 const SCRIPT_SHA = createHash('sha1').update(SCRIPT).digest('hex');
 
-/** Requests between nodes may name the script by its SHA-1. */
+/** Rewrites an EVALSHA of `SCRIPT` as EVAL, because nodes may send each other only the SHA-1. */
 export function withScriptText(words: Words): Words {
   const [name = '', sha, ...rest] = words;
   return name.startsWith('evalsha') && sha === SCRIPT_SHA ? [name.replace('sha', ''), SCRIPT, ...rest] : words;
@@ -70,7 +70,7 @@ export function callOf({ principal, database }: Unit, words: Words): Call {
   return new Call({ principal, service } as Requester, command, args, idsOfKeys(command, args, database), database);
 }
 
-/** Computes a unit's expected reply. Where Redis allows several replies, it accepts the actual one if that is among them. */
+/** Computes the expected reply to a command, script or transaction. If several are valid, it prefers the actual one. */
 export class UnitRun {
   readonly #keyspace: PlainKeyspace;
   readonly #unit: Unit;

@@ -20,7 +20,7 @@ import { PlainKeyspace } from './plain-keyspace.ts';
 import { isSameReply, type Unit, UnitRun } from './redis-units.ts';
 import { type Expected, metadataOf, Write } from './session-writes.ts';
 
-/** When a call may have taken effect. It must see whatever any node had applied before it began. */
+/** The range of history positions in which a call may have taken effect. `from` is the newest state when it began. */
 export interface Window {
   readonly from: Position;
   readonly to: Position;
@@ -31,7 +31,7 @@ export interface Window {
 /** Maps each watched key to the latest position at which its WATCH may have taken effect. */
 export type Watched = ReadonlyMap<string, Position>;
 
-/** The first position whose state gives the reply, also at the earliest time of the call. */
+/** The first position in the window whose state satisfies `fits`, even after expiring sessions up to `earliestMs`. */
 function firstFit({ history }: Model, { from, to, earliestMs }: Window, fits: (state: State, at: Position) => boolean) {
   for (let position = Math.ceil(from); position <= to; position += 1) {
     const state = history.at(position);
@@ -83,7 +83,7 @@ function expectedRead(request: Request, state: State): Expected {
     return { ok: true, answer: { metadata, ...((request.ttlMs ?? ttlMs) !== ttlMs && { isDue: true }) } };
   if (request.type !== 'read-members') return { ok: true, answer: { id, data, metadata } };
   const page = tree?.kind === 'list' ? tree.members.slice(request.offset, request.offset + request.limit) : [];
-  // A page of large members ends early.
+  // Compare items only for small lists, because a size limit may shorten the page.
   const items = page.length > 0 && data.length < 100_000 && { items: page.map(({ value }) => ({ value })) };
   return { ok: true, answer: { revision, ...(tree && { kind: tree.kind, size: tree.members.length }), ...items } };
 }
@@ -98,7 +98,7 @@ export function checkReply(
   watched: Watched,
 ): Position {
   const { history } = model;
-  // A DEL in steps is not atomic.
+  // A DEL that was split into batches is not atomic, so its reply cannot be checked against one state.
   if (account.applications.some(({ isPartial }) => isPartial)) {
     account.end(true, () => show(actual));
     return window.from;
@@ -218,7 +218,7 @@ export function checkEvents(
     if ((isModelled && at < 0) || isEarly || !isWanted(event.id, event.metadata.user))
       problem = `reports ${lineOf(event)}`;
   }
-  // A cursor may lie within a revision.
+  // A cursor may point between the events of one revision, so require only revisions that are fully covered.
   const missing = owed.find(
     ({ revision }) => revision < next.revision && (revision > from.revision || from.order === 0),
   );

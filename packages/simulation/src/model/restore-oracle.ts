@@ -1,12 +1,13 @@
 /**
- * What the manual promises of a restore, in terms of the model's history and of what clients were told:
+ * Checks restores against the manual's guarantees:
  *
  * - A session that was deleted after the backup stays deleted, unless the operator includes deleted sessions.
- * - Once the command has registered, every acknowledged deletion wins, even if only the backup holds the session. That
- *   holds for deletions by ID and by user, and for flushes, each within its scope.
+ * - Once the restore has registered with the cluster, it undoes no newly acknowledged deletion (by ID, by user or by
+ *   flush, within its scope), even of a session that exists only in the backup.
  * - Every other session of the backup comes back. A merge leaves existing sessions alone, and a replacement drops them.
  *
- * The cluster decides the cases between, such as a write that finds its session missing, or whose outcome is unknown.
+ * Either result is accepted in ambiguous cases, such as after a write that found its session missing or has an unknown
+ * outcome.
  */
 import { sinceVersion } from '@holdfast/protocol';
 import { tombstoneRetention } from '@holdfast/sessions';
@@ -15,7 +16,7 @@ import { show } from './compare.ts';
 import { covers, type Deletion } from './deletions.ts';
 import { type History, isLive, type Position, type Session } from './history.ts';
 
-/** How long the first TTL of a key without a user counts as part of its creation. */
+/** A first TTL that is set within this time of creating a key without a user counts as part of the creation. */
 const CREATION_MS = 1_000;
 
 /** One run of the restore command. */
@@ -27,9 +28,9 @@ export interface Restore {
   readonly includesDeleted: boolean;
   /** When the operator started the command. */
   readonly start: Position;
-  /** When the command said that it had registered, or began to read the backup if that was earlier. */
+  /** When the command reported its registration with the cluster, or began to read the backup if that was earlier. */
   registration?: Position;
-  /** The command has reported that nothing was changed. */
+  /** The command's error, if it reported that the restore changed nothing. */
   failure?: string;
   outcome?: { readonly position: Position; readonly restored: ReadonlyMap<string, Session> };
 }
@@ -70,13 +71,13 @@ export class RestoreOracle {
   ): void {
     const { position } = this.#history;
     const [before, after] = [this.#history.at(position - 1), this.#history.at(position)];
-    // Earlier versions may take a deletion by user for more than its scope.
+    // Older state machine versions may ignore the token's scope when they record a deletion by user.
     const isExact = after.version >= sinceVersion.mergeRule;
     for (const deletion of byUser)
       this.#logged.push({ position, deletion: isExact ? deletion : { ...deletion, scope: undefined } });
     for (const id of new Set([...named, ...changes.keys()])) {
       const [old, now] = [before.get(id), after.get(id)];
-      // Before version 6, a first expiry that is already over can count as part of the creation, and leave no tombstone.
+      // Before version 6, deleting a new key by setting an expiry in the past may leave no tombstone.
       const isNew = old?.user === null && old.expiresAt === null && after.timeMs - old.createdAt < CREATION_MS;
       const isUnrecorded = !isExact && isNew && changes.get(id) !== undefined;
       if (now === undefined) this.#logged.push({ position, deletion: { id }, removed: isUnrecorded ? undefined : old });
@@ -98,7 +99,10 @@ export class RestoreOracle {
     for (const deletion of this.#flushes) this.#logged.push({ position: this.#history.position, deletion });
   }
 
-  /** A client has got its reply. The deletion may have preceded a restore that is complete by now. @throws {Violation} */
+  /**
+   * Records acknowledged deletions, and checks that no restore has undone them while they were in flight. @throws
+   * {Violation}
+   */
   acknowledged(deletions: readonly Deletion[], window: Window): void {
     if (this.restores.size === 0) return;
     for (const deletion of deletions) {
@@ -155,12 +159,13 @@ export class RestoreOracle {
     );
     if (isBack && removal !== undefined) throw undone(restore, id, `it was deleted at ${removal.position}`);
     if (isBack && logout !== undefined) throw undone(restore, id, `${show(logout.deletion)} was acknowledged`);
-    // A missed deletion by user leaves a tombstone that names only the ID, and so also holds back another owner's session.
+    // If a deletion by user kept this session from being restored, its tombstone names only the ID. Later restores may
+    // therefore skip that ID, whoever owns it.
     const mayBeMissed = !isBack && removal === undefined && history.at().version >= sinceVersion.mergeRule;
     const missed = logged.findLast((write) => write.position > restore.start && 'user' in write.deletion);
     if (mayBeMissed && missed !== undefined) this.#logged.push({ position: missed.position, deletion: { id } });
     if (removal === undefined && logout !== undefined) this.counts.logoutsOfMissingSessions += 1;
-    // A session that has expired earlier than its backup says may count as deleted.
+    // A session may also stay absent if its live version has expired, even though the backup's version has not.
     if (isBack || logged.length > 0 || logout !== undefined || history.hasExpired(id, since)) return;
     const problem = `${describe(restore)} omits ${show(id)} of user ${session.user}, which nobody has deleted`;
     throw new Violation('a restore brings back the rest', problem);
@@ -170,13 +175,13 @@ export class RestoreOracle {
     if (removed === undefined || this.#mayBeForgotten(position, this.#history.position)) return false;
     const { version } = this.#history.at(position);
     if (position > registration && version >= sinceVersion.missedWrites) return true;
-    // The deletion of such a key is remembered only until its expiry.
+    // For a lock-like key (no user, a TTL, never updated), the tombstone lasts only until the key would have expired.
     const isLikeLock =
       removed.user === null && removed.expiresAt !== null && removed.revision === removed.createdRevision;
     return !includesDeleted && !isLikeLock;
   }
 
-  /** Whether a deletion that was sent at one position must win against a restore that completes at another. */
+  /** Whether the manual guarantees that a restore finishing at `completion` does not undo a deletion sent at `sent`. */
   #isPromised({ registration }: Restore, deletion: Deletion, sent: Position, completion: Position): boolean {
     if (registration === undefined || sent < registration || this.#mayBeForgotten(sent, completion)) return false;
     return (

@@ -29,7 +29,7 @@ export type Expected =
 
 type Fields = Map<string, Uint8Array | undefined>;
 
-/** Thrown instead of an error, which would be slow. */
+/** Thrown when a command fails. It is not an `Error`, because capturing stack traces is slow. */
 class ExpectedFailure {
   readonly failure: object;
 
@@ -163,7 +163,10 @@ export class Write {
     return this.#put(id, kept === undefined ? this.#restarted(session) : session);
   }
 
-  /** The source is read as it was before the command, which may have renamed it. */
+  /**
+   * Stores the collection `source` with `changes` applied. Reads it from the old state, since the command may have
+   * renamed it.
+   */
   #storeTree(store: RequestOf<'store'>, kind: CollectionKind, source: string | null, changes: Iterable<MemberChange>) {
     const members = source === null ? [] : (this.#state.get(source)?.tree?.members ?? []);
     return this.#store(store, changeTree(kind, members, changes));
@@ -272,7 +275,7 @@ export class Write {
     return { ...session, expiresAt: endMs === never ? null : endMs };
   }
 
-  /** Stores `after`. The change counts as a touch unless `after` has this command's revision. */
+  /** Stores `after`. Unless it has this command's revision, only its expiry may change, and no event is emitted. */
   #revise(id: string, after: Session): object {
     if (after.revision === this.#revision && after !== this.#get(id) && this.#differs(id, after))
       return this.#put(id, after);

@@ -22,7 +22,7 @@ export function changeTree(
   return { tree: { kind, members }, data: nativeData(kind, kind === 'stream' ? entriesOf(members) : members) };
 }
 
-/** Copies the bytes of the changes. */
+/** Applies `changes` to `members` in place, copying their bytes. */
 export function changeMembers(
   kind: CollectionKind,
   members: CollectionMember[],

@@ -50,7 +50,7 @@ function startOfTarget(masked: string, end: number): number {
   }
 }
 
-/** Whether an expression that begins here is a statement, or the body of an arrow function; a field of a class is none. */
+/** Whether the expression at `from` is a statement or an arrow function's body. Class fields do not count. */
 function isStatement(masked: string, from: number): boolean {
   const before = masked.slice(0, from).trimEnd();
   if (/\b(else|do)$|=>$|\)$/.test(before)) return true;

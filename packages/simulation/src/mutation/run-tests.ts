@@ -12,7 +12,7 @@ export interface TestRun {
 const root = new URL('../../../../', import.meta.url);
 /** A test that is slow on a busy machine has not failed: only the whole run has a time limit. */
 const mochaArguments = ['--no-config', '--bail', '--reporter', 'json', '--timeout', '0'];
-/** A changed loop may ask for ever more memory. */
+/** Limits the test process's heap, because a mutated loop may allocate forever. */
 const HEAP_MIB_MAX = 1_024;
 
 /**

@@ -16,7 +16,7 @@ export function patchedEnvironment(
   patches: SourcePatch | readonly SourcePatch[],
   environment: Readonly<NodeJS.ProcessEnv> = process.env,
 ): NodeJS.ProcessEnv {
-  // NODE_OPTIONS come before the command line: the change is made before the file is compiled.
+  // Hooks in NODE_OPTIONS register before those on the command line, so files are patched before they are compiled.
   const hook = `--import=${new URL('./register.mjs', import.meta.url).href}`;
   return {
     ...environment,

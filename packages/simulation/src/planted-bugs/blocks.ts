@@ -1,7 +1,7 @@
 import type { PlantedBug } from './planted-bug.ts';
 import { wrongReplies } from './settings.ts';
 
-/** Which check first notices a lost, stale or misplaced record depends on the seed. */
+/** The invariants that a lost, stale or misplaced record can violate. The seed decides which fails first. */
 export const signsOfLoss = [
   ...wrongReplies,
   'a restore undoes no deletion',

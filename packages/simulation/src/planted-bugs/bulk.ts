@@ -3,7 +3,7 @@ import type { PlantedBug } from './planted-bug.ts';
 
 const merges = { ...quiet, workload: 'restores' } as const;
 
-/** Bugs in the transfer of blocks, and in merges that keep serving. */
+/** Bugs in snapshot transfers of storage blocks, and in merging a backup into a live cluster. */
 export const bulkBugs: readonly PlantedBug[] = [
   {
     name: 'transferred segment ignores its bitmap',

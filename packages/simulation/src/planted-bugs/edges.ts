@@ -13,7 +13,7 @@ const keepsLongNames: SourcePatch = {
   replace: '',
 };
 
-/** Lets effects apply at any position of the log, if the revision matches. */
+/** Removes the checks that a Redis command's effects are logged directly after the state that they were computed from. */
 export const noPositionChecks: readonly SourcePatch[] = [
   { file: sequencer, find: ' && raft.lastIndex === round.baseIndex', replace: '' },
   { file: sequencer, find: 'if (raft.lastIndex !== index)', replace: 'if (false)' },
@@ -107,7 +107,7 @@ export const edgeBugs: readonly PlantedBug[] = [
       },
       ...noPositionChecks,
     ],
-    // Every round pauses after its execution, and none before it.
+    // Makes the leader pause for heartbeats after executing each batch of commands, and never before.
     setting: [
       { file: sequencer, find: 'pauseFor(this.#heldBytes)', replace: 'pauseFor(0)' },
       { file: 'packages/replica/src/driver/heartbeat-pauses.ts', find: 'INTERVAL_MS = 50', replace: 'INTERVAL_MS = 1' },

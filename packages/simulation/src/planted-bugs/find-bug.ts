@@ -6,10 +6,10 @@ import type { SourcePatch } from '../patching/source-patch.ts';
 import type { HuntReport, HuntTask } from './hunter.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-/** A seed takes a second or two; one that takes this long will not end by itself. */
+/** A seed that runs this long is killed as stuck. A normal seed takes a second or two. */
 const SEED_TIMEOUT_MS = 180_000;
 const STUCK = 'a run ends';
-/** A search lasts seconds, which is too short to repay eager optimization. */
+/** V8 flags for processes that live only seconds, too briefly for aggressive JIT optimization to pay off. */
 const NODE_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--no-turbo-inlining'];
 
 /** The result of searching for one bug. */
@@ -17,7 +17,7 @@ export interface Hunt {
   readonly bug: PlantedBug;
   /** Undefined if no seed revealed the bug. */
   readonly found: Finding | undefined;
-  /** Violations that prove nothing: of another invariant than the bug breaks, or seen without the bug as well. */
+  /** Violations that do not count, because their invariant is not in `foundBy` or they also occur without the bug. */
   readonly unproven: readonly Finding[];
   /** CPU time used by the patched processes. */
   readonly cpuSeconds: number;
@@ -34,7 +34,7 @@ interface Search {
   readonly cpuSeconds: number;
 }
 
-/** Seeds in this process share its thresholds, so they run one after the other. */
+/** Serializes the seeds that run in this process, because thresholds are global. */
 let lastCheck = Promise.resolve(true);
 const checks = new Map<string, Promise<boolean>>();
 
@@ -55,7 +55,7 @@ export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?
     const { finding, cpuSeconds: used } = await hunt(name, [...setting, ...patches], task);
     cpuSeconds += used;
     if (finding === undefined || cpuSeconds > budget) break;
-    // A process on a busy machine may only seem stuck, and it has not reported its CPU time.
+    // Give up on a timeout: the machine may just be busy, and the killed process has not reported its CPU time.
     if (unaimedSeconds !== undefined && finding.invariant === STUCK)
       return { bug, found: undefined, unproven: [...unproven, finding], cpuSeconds };
     const isExpected = unaimedSeconds !== undefined || isFoundBy(bug, finding.invariant);
@@ -67,7 +67,7 @@ export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?
   return { bug, found: undefined, unproven, cpuSeconds };
 }
 
-/** The restart check also counts for bugs that would stop a node's next start, because it detects them earlier. */
+/** Whether this violation reveals the bug. A failed trial restart counts for bugs that are expected to stop a node. */
 export function isFoundBy({ foundBy }: PlantedBug, invariant: string): boolean {
   if (invariant === 'what is durable would start' && foundBy.includes('a node stops only for its disk')) return true;
   return foundBy.includes(invariant);

@@ -1,7 +1,7 @@
 import { quiet, signsOfLoss } from './blocks.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-/** Several entries are applied while one checkpoint is written. */
+/** Slows checkpoints, so that several entries are applied while one is written. */
 const slowCheckpoints = [
   {
     file: 'packages/simulation/src/cluster/platform.ts',

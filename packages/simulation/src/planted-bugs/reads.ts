@@ -27,7 +27,7 @@ export const readBugs: readonly PlantedBug[] = [
         replace: 'from !== core.id;',
       },
     ],
-    // A leader without a majority otherwise steps down about when the next one is elected.
+    // Delay check-quorum. Otherwise the old leader steps down at about the time when its successor is elected.
     setting: [
       {
         file: 'packages/raft/src/step.ts',

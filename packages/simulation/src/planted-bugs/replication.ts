@@ -2,7 +2,7 @@ import type { SourcePatch } from '../patching/source-patch.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { aimedAt } from './settings.ts';
 
-/** Otherwise a follower gets all missing entries at once, and never holds the leader's old entries without its newest. */
+/** Sends one entry per append, so that a follower can hold the leader's old entries without its newest. */
 const oneEntryPerMessage: SourcePatch = {
   file: 'packages/raft/src/config.ts',
   find: 'messageBytesMax: MIB,',
@@ -64,7 +64,7 @@ export const replicationBugs: readonly PlantedBug[] = [
     ],
     foundBy: ['a leader counts its own term only'],
     setting: [oneEntryPerMessage],
-    // Of two nodes, the one with uncommitted entries must be elected again.
+    // With only two nodes, the one that has uncommitted entries always wins the next election, as this bug requires.
     options: aimedAt(['split-vote', 'isolation'], 2),
   },
   {

@@ -41,7 +41,7 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     setting: [
-      // From version 5 on, members transfer blocks, so the upgrade is left to the end.
+      // Postpone the upgrade: from version 5 on, snapshots are sent as raw blocks, which bypasses the patched code.
       {
         file: 'packages/simulation/src/faults/operation-faults.ts',
         find: 'world.random.nemesis.chance(0.7)',
@@ -116,7 +116,7 @@ export const sessionBugs: readonly PlantedBug[] = [
         replace: '  nowMs(): number {\n    if (this.#term !== 0) return Math.floor(this.#clock.wallMs());\n',
       },
     ],
-    // The client table asserts that time does not go back.
+    // The node may also crash, because its deduplication table asserts that time never goes back.
     foundBy: ['sessions expire on time', ...wrongReplies, 'log time grows', 'a node stops only for its disk'],
   },
   {

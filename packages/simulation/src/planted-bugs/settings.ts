@@ -6,7 +6,7 @@ const file = 'packages/simulation/src/faults/profile.ts';
 const requests = 'packages/simulation/src/mix/session-requests.ts';
 const inputs = 'packages/simulation/src/mix/inputs.ts';
 
-/** The checks of the model. Which of them meets a wrong reply first depends on the seed. */
+/** The invariants that a wrong reply can violate. The seed decides which fails first. */
 export const wrongReplies = [
   'linearizability',
   'replies match the model',
@@ -35,10 +35,7 @@ export const longReplays: readonly SourcePatch[] = [
   { file, find: 'hasDiskEngine: random.chance(0.75)', replace: 'hasDiskEngine: false' },
 ];
 
-/**
- * Keeps the log too short to rebuild the sessions, and salvages the survivor repeatedly, losing a random block each
- * time.
- */
+/** Keeps the log too short to rebuild lost sessions, and repeats the offline repair with a random block lost each time. */
 export const manySalvages: readonly SourcePatch[] = [
   { file, find: 'random.pick([4, 4, 8, 32, 256])', replace: '4' },
   { file, find: 'hasDiskEngine: random.chance(0.75)', replace: 'hasDiskEngine: true' },
@@ -49,7 +46,7 @@ export const manySalvages: readonly SourcePatch[] = [
   },
 ];
 
-/** The mix sends only these requests. */
+/** Restricts the mixed workload. `shape` is source text that overrides fields of its `Shape`. */
 export function only(shape: string): SourcePatch {
   return {
     file: 'packages/simulation/src/mix/presets.ts',

@@ -12,9 +12,9 @@ const MOVES = 3;
 const FAILURES = 2;
 const DELIVERY_MS = 5_000;
 const POLL_MS = 20;
-/** A subscription may get the messages that reached a node up to a round trip before it. */
+/** The wait before a late subscription, which could otherwise validly get messages from up to a round trip earlier. */
 const EARLIER_MS = 1_500;
-/** A message waits for a new subscription for a second at most. */
+/** A proxy holds a PUBLISH for a pending SUBSCRIBE for up to a second, so delivery is required only if it returns sooner. */
 const SUBSCRIBING_MS = 900;
 const LOSSLESS = 'planned moves lose no message';
 
@@ -47,20 +47,23 @@ export async function moveMessages(target: Target): Promise<void> {
       await until(world, () => cluster.leader !== undefined && machines.every(({ serving }) => serving !== undefined));
     }
   };
-  // A lowered backlog cannot bridge a move.
+  // A lowered backlog may drop messages while a proxy changes nodes, so allow losses then.
   const hasShortBacklog = 'redis.messageBacklogBytes' in world.profile.thresholds;
   traffic.mayLose = hasShortBacklog;
   await traffic.during(rounds(MOVES, 100, move));
   traffic.mayLose = true;
   await traffic.during(rounds(FAILURES, 400, fail));
   await subscribeLate(target);
-  // Failures that have ended excuse no further loss.
+  // After the failures, planned moves must be lossless again.
   traffic.mayLose = hasShortBacklog;
   await traffic.during(rounds(1, 100, move));
   for (const proxy of proxies) await proxy.stop();
 }
 
-/** A new proxy subscribes at a restarted node, which knows no publisher, and moves to one that has the earlier messages. */
+/**
+ * Checks that a proxy delivers no old messages when it subscribes at a restarted node, and then moves to one with a
+ * backlog.
+ */
 async function subscribeLate(target: Target): Promise<void> {
   const { world, cluster } = target;
   const machine = world.random.nemesis.pick(installed(target));
@@ -115,7 +118,7 @@ async function until({ scheduler }: World, holds: () => boolean, withinMs = Numb
 interface Publisher {
   readonly proxy: ProxyMachine;
   sent: number;
-  /** The messages that got a reply other than an error, with the losses that each inbox had counted when they were sent. */
+  /** The successfully published messages, each with every subscriber's `countedLosses` at the time of sending. */
   readonly accepted: { readonly number: number; readonly losses: readonly number[] }[];
 }
 
@@ -186,7 +189,7 @@ class MessageTraffic {
     await until(world, () => isConfirmed);
   }
 
-  /** Subscribers come and go, and do not wait for the reply to SUBSCRIBE before they cause a message, as in Celery. */
+  /** Repeatedly subscribes and then publishes, without awaiting the reply to SUBSCRIBE, as Celery does. */
   async #subscribeBriefly(): Promise<void> {
     const { scheduler, random } = this.#world;
     for (; this.#isRunning; await scheduler.sleep(random.proxies.between(0, 400))) {

@@ -10,7 +10,7 @@ import { ProxyMachine } from './proxy-machine.ts';
 const HOUR_MS = 3_600_000;
 const RETRY_MS = 200;
 
-/** Starts the proxies of the profile, and one more that is compromised. */
+/** Starts the profile's proxies, plus a compromised one that treats every client as root. */
 export function startProxies(world: World, cluster: Cluster): void {
   const { profile, random } = world;
   if (profile.proxies === 0) return;

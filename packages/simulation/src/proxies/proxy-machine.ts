@@ -8,7 +8,7 @@ import { asViolation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
 import type { ProxyServer } from './proxy-routes.ts';
 
-/** How long the supervisor waits before it restarts a proxy that has crashed at an effect. */
+/** The delay before a proxy restarts after a crash that `crashAtEffect` scheduled. */
 const RESTART_MS = 200;
 
 /** An application's host, on which a supervisor runs the product's Redis proxy. */
@@ -41,7 +41,10 @@ export class ProxyMachine implements ProxyServer {
     return this.#proxy?.counters;
   }
 
-  /** @param acceptQueued makes the process inherit its listener, and opens the connections that have waited there */
+  /**
+   * @param acceptQueued if given, the proxy inherits its listening socket, and this callback opens the queued
+   *   connections
+   */
   start(acceptQueued?: () => void): void {
     if (this.incarnation !== undefined) return;
     const world = this.#world;
@@ -53,7 +56,7 @@ export class ProxyMachine implements ProxyServer {
     world.trace.line(this.name, () => 'starts');
     const log: Logger = (_level, message, fields) =>
       incarnation.isAlive && world.trace.line(this.name, () => `${message} ${JSON.stringify(fields ?? {})}`);
-    // Workloads use nodes and proxies alike, and local clients of a node need no password.
+    // `localToken` lets workloads connect without a password, as they can to a node.
     const settings = {
       nodes: this.#nodes,
       log,

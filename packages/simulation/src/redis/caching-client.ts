@@ -36,7 +36,7 @@ export class CachingClient {
     this.machine = machine;
     this.mode = random.pick(modes);
     this.#client = connectRedis(machine);
-    // Replies are handled in microtasks too, so both keep the order of the stream.
+    // Defer pushes to a microtask, like replies, so that both are handled in the order of arrival.
     this.#client.onPush = (message) => queueMicrotask(() => this.#invalidate(message));
   }
 
@@ -74,7 +74,7 @@ export class CachingClient {
     });
   }
 
-  /** With NOLOOP, the new value replaces a cached one. */
+  /** Sets a key. With NOLOOP no invalidation follows, so the client updates its own cache. */
   write(key: string, value: string): Promise<void> {
     this.#world.counts.operations += 1;
     return this.#client.send('SET', key, value).then((reply) => {
@@ -82,7 +82,7 @@ export class CachingClient {
     });
   }
 
-  /** Other clients may track the same keys and prefixes. */
+  /** Stops tracking or disconnects. That must not affect other clients that track the same keys or prefixes. */
   leave(): void {
     if (this.#random.chance(0.5)) void this.#client.send('CLIENT', 'TRACKING', 'OFF');
     else this.#client.end();

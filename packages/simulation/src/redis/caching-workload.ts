@@ -115,7 +115,7 @@ export class CachingWorkload implements Scenario {
     const redis = new ReconnectingClient(this.#world, this.#target);
     return this.#repeat(this.#target.pause, () => {
       const [key, value, ttlMs] = [this.#key(), `v${this.#values++}`, String(1 + random.below(1_000))];
-      // `RestoreOracle` would not know about this workload's flushes.
+      // Never flush during the `restores` workload, whose checker would not know of these deletions.
       if (random.chance(0.02) && this.#world.profile.workload !== 'restores') return redis.send(['FLUSHDB']);
       if (random.chance(0.35)) {
         const id = idOf(key);
@@ -159,14 +159,17 @@ export class CachingWorkload implements Scenario {
     for (const [key, entry, mode] of entries) {
       this.#world.counts.auditedCacheEntries += 1;
       const [then, now] = [history.at(entry.position), state].map((each) => each.get(idOf(key)));
-      // With NOLOOP, the client itself may have changed the TTL.
+      // A TTL change must invalidate too, except with NOLOOP, where the client itself may have made it.
       const hasNewTtl = then && now && then.expiresAt !== now.expiresAt && !mode.includes('NOLOOP');
       if (hasNewTtl || outcome.reply[keys.indexOf(key)] !== entry.value) entry.staleAtMs ??= this.#target.nowMs();
     }
     return true;
   }
 
-  /** A frozen node or proxy can send nothing, so the bound starts again when it resumes. */
+  /**
+   * Fails if an entry has been stale for too long. A paused server cannot invalidate, so the time restarts when it
+   * resumes.
+   */
   #check(): void {
     for (const client of this.#clients) {
       const { cache, mode, machine } = client;

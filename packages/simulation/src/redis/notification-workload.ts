@@ -15,7 +15,7 @@ const WRITERS = 2;
 const KEYSPACE = '__keyspace@0__:';
 /** The deadline for notifications, counted after the faults have ended. */
 const NOTIFIED_WITHIN_MS = 20_000;
-/** Longer than a proxy's request for changes, and shorter than its grace period for tokens. */
+/** How long proxies are cut off: enough for their polls for changes to time out, but not their cached tokens. */
 const OUTAGE_MS = 8_000;
 const INVARIANT = 'notifications match changes';
 
@@ -26,7 +26,7 @@ interface Subscription {
   from?: number;
   /** The notifications received, such as `del key`. */
   readonly notices: string[];
-  /** Messages, and the channels of expired keys. */
+  /** The Pub/Sub messages received. An `expired` notification is stored as its channel name. */
   readonly messages: Set<string>;
 }
 
@@ -88,7 +88,7 @@ export class NotificationWorkload implements Scenario {
     }
   }
 
-  /** A key changes while the proxies reach no node. Few partitions during the run outlast a request's retries. */
+  /** Changes a key during a long outage of all proxies. Random partitions seldom last until a proxy stops retrying. */
   async #cutOffProxies(): Promise<void> {
     const { network, proxies } = this.#world;
     for (const proxy of proxies.honest) {
@@ -111,7 +111,7 @@ export class NotificationWorkload implements Scenario {
       client.onPush = (push) => this.#onPush(subscription, push);
       if (Array.isArray(await client.send('HELLO', '3'))) {
         this.#subscriptions.push(subscription);
-        // The confirmation is a push, so only an error is a reply.
+        // In RESP3, success arrives as a push. A reply can only be an error, so it ends the connection.
         void client.send('PSUBSCRIBE', `${KEYSPACE}${this.#prefix}*`, this.#prefix).then(client.end);
       } else client.end();
     }

@@ -65,7 +65,10 @@ export class QueueWorkload implements Scenario {
     return this.#target.nowMs() >= this.#stoppedAtMs;
   }
 
-  /** Some clients of one node or proxy get one element each. They either wait without a timeout, or find the elements there. */
+  /**
+   * Delivers one element to each of several blocking pops on one server. The push comes either before or after they
+   * block.
+   */
   async #handOver(): Promise<void> {
     const random = this.#random;
     const key = `queue:${this.#target.nowMs()}:${this.#count++}`;
@@ -79,7 +82,7 @@ export class QueueWorkload implements Scenario {
     const clients: RespClient[] = [];
     const pops: Promise<Resp>[] = [];
     const waitMs = random.between(0, random.pick([5, 500, 3_000]));
-    // One more client times out or leaves at about the time of the push, and must not take the others' wake-up with it.
+    // An extra client times out or disconnects near the time of the push. The other clients must still be woken.
     const impatient = !isFilled && random.chance(0.4) ? random.below(count) : undefined;
     const total = impatient === undefined ? count : count + 1;
     while (clients.length < total) {
@@ -96,7 +99,7 @@ export class QueueWorkload implements Scenario {
     if (pushes.isGivenUp) for (const { end } of clients) end();
     const replies = await this.#untilWoken(Promise.all(pops), `${key} on ${machine.name}`);
     for (const { end } of clients) end();
-    // A client that has closed its sending half gets no reply to a pop that found nothing.
+    // A missing reply is an unknown outcome only on a broken connection. After a clean close, nothing was popped.
     const inDoubt = replies.filter((reply, at) =>
       reply instanceof Error ? isUnknownOutcome(reply) : reply === undefined && clients[at]?.isBroken,
     );
@@ -105,7 +108,7 @@ export class QueueWorkload implements Scenario {
     const received = replies.flatMap((reply) =>
       Array.isArray(reply) ? String(reply.flat(2)[1]) : typeof reply === 'string' ? reply : [],
     );
-    // A push with an unknown outcome may take effect late.
+    // Check the order only of acknowledged pushes, because the others may take effect late.
     const ordered = received.filter((element) => pushes.acknowledged.includes(element)).map(Number);
     if (ordered.some((element, at) => element < (ordered[at - 1] ?? 0))) {
       throw new Violation('blocked clients are served in order', `${key}: they received ${received.join(' ')}`);
@@ -113,7 +116,7 @@ export class QueueWorkload implements Scenario {
     await this.#checkDelivery(key, push.startsWith('Z') ? 'ZRANGE' : 'LRANGE', pushes, received, inDoubt.length);
   }
 
-  /** Each element was delivered once or is still in the list, except one for each client that was left in doubt. */
+  /** Checks that each element was delivered once or is still stored. Each pop with an unknown outcome may lose one. */
   async #checkDelivery(
     key: string,
     range: string,
@@ -124,7 +127,7 @@ export class QueueWorkload implements Scenario {
     const redis = new ReconnectingClient(this.#world, this.#target);
     let left: Resp;
     for (; !Array.isArray(left); await this.#target.sleep(50)) {
-      // Clients stop before healing only if the cluster loses data with its quorum.
+      // A stop before the faults end means that a quorum loss has destroyed data, so skip the check.
       if (this.#isOver && !this.#world.hasHealed) return;
       const outcome = await redis.send([range, key, '0', '-1']);
       if (typeof outcome !== 'string') left = outcome.reply;

@@ -43,7 +43,7 @@ export class RespClient {
     this.hasEnded = true;
   };
 
-  /** The commands of one turn leave in one write. Arguments have one character for each byte. */
+  /** Sends a command. Synchronous calls are pipelined in one write. Arguments have one character per byte. */
   send(...args: readonly string[]): Promise<Resp> {
     if (this.isClosed) return Promise.resolve(undefined);
     if (this.#unsent === '') {

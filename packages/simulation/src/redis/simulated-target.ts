@@ -9,7 +9,7 @@ import { connectRedis } from './simulated-socket.ts';
 
 /** All clients send at the start of a period, so that few commands make many races. */
 const PERIOD_MS_MIN = 400;
-/** Workloads that run together share this many periods. */
+/** If several workloads run together, the period grows so that the run has at most this many, which bounds its cost. */
 const SHARED_PERIODS = 8;
 const SPREAD_MS = 8;
 
@@ -18,7 +18,7 @@ export interface RedisTarget {
   sleep(durationMs: number): Promise<void>;
   /** Waits between two bursts of a client. */
   pause(): Promise<void>;
-  /** To any node or proxy. */
+  /** Connects to a random node or proxy. */
   connect(): RespClient;
 }
 
@@ -37,7 +37,7 @@ export function simulatedTarget(
       ),
     connect() {
       const client = connectRedis(proxies.route(random.pick(machines)));
-      // A local client needs no password.
+      // AUTH is optional for local clients, so test both ways.
       if (random.chance(0.3)) void client.send('AUTH', rootSecret.toString());
       return client;
     },

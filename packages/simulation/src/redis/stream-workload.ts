@@ -55,7 +55,7 @@ export class StreamWorkload implements Scenario {
 
   stop(): void {
     this.#stoppedAtMs = this.#target.nowMs();
-    // Clients stop before healing only if the cluster loses data with its quorum.
+    // A stop before the faults end means that a quorum loss has destroyed data.
     this.#isDataLost = !this.#world.hasHealed;
   }
 
@@ -66,10 +66,10 @@ export class StreamWorkload implements Scenario {
     const key = `stream:${this.#target.nowMs()}:${this.#count++}`;
     const count = random.pick([1, 2, 4]);
     const producer = new ReconnectingClient(this.#world, this.#target);
-    // Most clients wait on the same node, where they share reads.
+    // Favor one node, so that it coalesces the reads of several blocked clients.
     const machines = [...this.#machines, ...Array<Machine>(8).fill(random.pick(this.#machines))];
     const connect = () => new ReconnectingClient(this.#world, simulatedTarget(this.#world, machines, random));
-    // These wait before the stream exists, and so also across the switch to a version with streams.
+    // These readers start before the stream exists, so they may also wait through the upgrade that enables streams.
     const readers = [1, 100].map((limit) => this.#follow(connect(), key, limit, count));
     const groups = ['mail', 'audit'].slice(random.below(3));
     for (const group of groups) await this.#retry(producer, `XGROUP CREATE ${key} ${group} 0 MKSTREAM`);
@@ -80,7 +80,7 @@ export class StreamWorkload implements Scenario {
     const added: Entry[] = [];
     while (added.length < count) {
       added.push(await this.#add(producer, key));
-      // It begins while the others wait at a later ID.
+      // Add a reader that starts from the beginning while the others are blocked at a later ID.
       if (random.chance(0.4)) readers.push(this.#follow(connect(), key, 1, count));
       await this.#target.sleep(random.pick([0, 20]));
     }
@@ -119,7 +119,7 @@ export class StreamWorkload implements Scenario {
     return entries;
   }
 
-  /** Takes one entry. Some consumers time out first, and must not take an entry or a wake-up with them. */
+  /** Reads one entry as a group consumer. A consumer that times out must not swallow an entry or another's wake-up. */
   async #consume(redis: ReconnectingClient, key: string, group: string, name: number): Promise<Delivery> {
     for (; ; await this.#target.sleep(RETRY_MS)) {
       const timeoutMs = this.#random.pick([0, 0, 0, 2, 10]);
@@ -128,7 +128,7 @@ export class StreamWorkload implements Scenario {
       this.#waiting.delete(redis);
       if (outcome === 'info') return undefined;
       if (outcome !== 'fail') return outcome.reply === null && timeoutMs > 0 ? [] : entriesIn(outcome.reply);
-      // A lowered limit on changed members refuses every delivery.
+      // Give up eventually, because a lowered `redis.changedMembers` limit can refuse every attempt.
       if (this.#random.chance(0.2)) return [];
     }
   }
@@ -190,7 +190,7 @@ function checkEntries(key: string, stored: Entry[], added: Entry[], followed: En
   throw new Violation('entries arrive once and in order', show({ key, stored, added, followed }));
 }
 
-/** A prefix of the stream is pending, each entry after one delivery, for the consumer that got it or was left in doubt. */
+/** The pending entries must be a prefix of the stream, each delivered once, and owned by a consumer that may have got it. */
 function checkGroup(key: string, stored: Entry[], deliveries: Delivery[], pending: Resp[][]): void {
   const isPrefix = pending.every(([id, , , count], at) => id === idOf(stored[at] ?? '') && count === 1);
   const isOwned = deliveries.every((delivered, name) => {

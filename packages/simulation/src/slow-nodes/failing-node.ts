@@ -1,4 +1,4 @@
-/** While a majority is healthy and reachable, proxies and native clients hide whatever happens to another node. */
+/** Checks that no request of a proxy or native client fails when one node fails and the majority stays healthy. */
 import type { Machine } from '../cluster/machine.ts';
 import { installed, type Target } from '../faults/fault.ts';
 import { breakMachine, failureModes } from '../faults/lost-minority.ts';
@@ -12,7 +12,7 @@ const REQUEST_MS_MAX = 5_000;
 const FAST_MS = 50;
 const FOLLOW_MS = 1_200;
 const REQUESTS_PER_SECOND = 12;
-/** A process that runs for this long handles what has arrived, but hardly any response to what it then sends. */
+/** A CPU time slice in which a process can handle its queued input, but hardly complete a round trip. */
 const TURN_MS = 1;
 
 type Failure = (target: Target, machine: Machine) => () => void;
@@ -20,7 +20,7 @@ type Failure = (target: Target, machine: Machine) => () => void;
 const starve: Failure = ({ world }, machine) => {
   const { nemesis } = world.random;
   const periodMs = nemesis.between(250, nemesis.pick([500, 500, 1_000]));
-  // A leader that runs so little can send its heartbeats, but needs seconds for each write.
+  // Only followers get the tiny time slice. A leader would keep sending heartbeats, but need seconds for each write.
   const isSingleTurn = machine.node?.replica.raft.isLeader === false && nemesis.chance(0.7);
   const share = isSingleTurn ? 1 - nemesis.between(0.1, TURN_MS) / periodMs : nemesis.between(0.5, 0.97);
   return slowDown(world, machine, shortOfCpu(world, share, 'starved', periodMs));
@@ -61,7 +61,7 @@ export async function failNodes(target: Target): Promise<void> {
     return (nemesis.chance(leaderShare) && cluster.leader?.machine) || nemesis.pick(followers);
   };
   for (const failure of [degrade, starve, nemesis.pick([degrade, ...failures])]) {
-    // Clients gain nothing by leaving a leader that still serves.
+    // `degrade` always hits a follower, because clients gain nothing by leaving a slow leader that still serves.
     const first = someNode(failure === degrade ? 0 : 0.7);
     const clients = new TimedClients(world, first);
     await clients.run(300, REQUESTS_PER_SECOND);

@@ -22,7 +22,7 @@ const RECOVERY_MS = 10_000;
 const P99_MS = 100;
 const HAND_OVERS_MAX = 3;
 const HAND_OVER_WINDOW_MS = 300_000;
-/** Requests a second. Writes decide what a seed costs, so there are few where no latency is checked. */
+/** Requests per second while latency is checked, and otherwise. The second rate is low to save CPU time. */
 const rates = { checked: 16, unchecked: 4 };
 /** After this time, the nodes have forgotten a member's earlier, lower latency. */
 const SETTLED_MS = 70_000;
@@ -31,7 +31,7 @@ const POLL_MS = 100;
 export const slowPhases: Readonly<
   Record<Exclude<TimedFaultKind, 'message-moves' | 'failing-node'>, (target: Target) => Promise<void>>
 > = {
-  /** The node of the clients becomes slow. Often, the same clients go through that a second time. */
+  /** Slows the node that the clients use, and checks that their latency recovers. Often does so twice. */
   async 'slow-node'(target) {
     const { world } = target;
     const { nemesis } = world.random;
@@ -49,7 +49,7 @@ export const slowPhases: Readonly<
     await clients.close();
   },
 
-  /** Slowness that another leader would not cure must cost no term, neither when it begins nor when it ends. */
+  /** Checks that slowness which a new leader would not cure causes no election, either when it begins or when it ends. */
   async 'even-slowness'(target) {
     const { world } = target;
     const { nemesis } = world.random;
@@ -72,7 +72,7 @@ export const slowPhases: Readonly<
     await clients.close();
   },
 
-  /** Whichever node leads is slow. */
+  /** Slows each new leader in turn, and checks that leadership transfers stay limited. */
   async 'slow-leaders'(target) {
     const { world, cluster } = target;
     const { scheduler, random } = world;
@@ -122,7 +122,7 @@ async function checkRecovery(
   const early = clients.run(RECOVERY_MS, rates.checked / 2);
   await world.scheduler.sleep(RECOVERY_MS);
   const late = await clients.run(3_000, rates.checked);
-  // A node that has lost its clients must not seem cured, and get them back.
+  // Sometimes measure longer: once idle, the slow node must not appear healthy and attract its clients again.
   if (nemesis.chance(0.2)) late.push(...(await clients.run(nemesis.between(20_000, 70_000), rates.unchecked)));
   await early;
   checkLatency(late, healthy, fault);

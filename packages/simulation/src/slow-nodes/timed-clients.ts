@@ -26,12 +26,12 @@ export class TimedClients {
   readonly #world: World;
   readonly #native: ClientProcess;
   readonly #proxy: ProxyMachine;
-  /** A pool, so that no command waits behind another. */
+  /** Idle Redis connections. Each command takes its own, so that none waits behind another. */
   readonly #idle: RespClient[] = [];
   #increments = 0;
   #nativeWrites = 0;
 
-  /** @param first the only node that they know at first */
+  /** @param first the only node that the client and the proxy know initially */
   constructor(world: World, first: Machine) {
     this.#world = world;
     this.#native = new ClientProcess(world, [first], undefined, undefined, false);
@@ -78,7 +78,7 @@ export class TimedClients {
     await Promise.all([watcher.send('WATCH', key), scheduler.sleep(300)]);
     return async () => {
       await this.#send('RPUSH', key, 'element');
-      // The wake-up, the pop and its notification are one request each.
+      // Allow three timeouts, because the wake-up, the pop and its notification each take a request.
       const untilMs = scheduler.nowMs + 3 * TIMEOUT_MS;
       while ((popped === undefined || notices.length < 2) && scheduler.nowMs < untilMs) await scheduler.sleep(500);
       const [, , executed] = await Promise.all([watcher.send('MULTI'), watcher.send('DEL', key), watcher.send('EXEC')]);
@@ -89,7 +89,7 @@ export class TimedClients {
     };
   }
 
-  /** Also checks that no move has lost or repeated a write. */
+  /** Stops the clients, after checking that changing nodes has not lost or repeated an increment. */
   async close(): Promise<void> {
     const count = Number(await this.#send('GETDEL', REDIS_KEY));
     if (count !== this.#increments)
@@ -110,7 +110,7 @@ export class TimedClients {
   #request(kind: RequestKind): Promise<unknown> {
     switch (kind) {
       case 'native write':
-        // A client sends the writes on one session one after the other.
+        // Use a new key each time, because the client serializes writes to the same key.
         return this.#call(incrementCommand(`${NATIVE_KEY} ${this.#nativeWrites++}`, 'count', { create: true }));
       case 'native read':
         return this.#call({ type: 'meta', id: `${NATIVE_KEY} 0`, stale: false });

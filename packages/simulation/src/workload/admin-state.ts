@@ -32,7 +32,7 @@ export async function writeAdminState(world: World, cluster: Cluster): Promise<(
   ]);
   if (written.includes(false) || !(await send({ type: 'revoke-token', name: 'revoked' }))) return undefined;
   return async () => {
-    // Whether the cluster still knows this request or refuses it, it must not create the token again.
+    // Replay the creation under its old request ID. That must not bring the revoked token back.
     await send(revoked, requestId);
     for (const { machine, node } of cluster.running) {
       const { tokens, quotas } = node.replica.machine;

@@ -14,7 +14,7 @@ const DEFAULT_TIMEOUT_MS = 5_000;
 const never = new Promise<never>(() => {});
 
 export class BackupCommand {
-  /** Resolves when the process is killed. Its sequence then stands still forever. */
+  /** Resolves when the process is killed. The promise of its backup or restore then never settles. */
   readonly killed: Promise<'killed'>;
   readonly client: BackupClient;
   readonly #world: World;
@@ -76,7 +76,7 @@ export class BackupCommand {
   }
 
   readonly #execute = async (request: Request, options?: { readonly timeoutMs?: number }): Promise<object> => {
-    // Requests that are sent together must keep their order.
+    // Add no random delay before these pipelined requests, because it would reorder them.
     if (request.type === 'restore-chunk' || request.type === 'backup-read') this.#onStep();
     else await this.step();
     if (!this.#isAlive) return never;

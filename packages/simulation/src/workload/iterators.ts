@@ -41,7 +41,7 @@ export class Iterators implements Scenario {
       for (; !this.#isOver; await this.#target.pause()) await outcomeOf(step(process.client));
       process.close();
     };
-    // A node that admits only one or two watches would never get to the others.
+    // Open no long-lived watches if their limit is lowered, because they would starve all other watches.
     const hasWatches = !('replica.waitingWatchesMax' in this.#world.profile.thresholds);
     // Watches last until the final checks. A violation fails the run as an unhandled rejection.
     for (const filter of [{}, this.#random.pick([{ prefix: PREFIX }, { user: USER }, { user: 'ann' }])])
@@ -55,7 +55,7 @@ export class Iterators implements Scenario {
 
   stop(): void {
     this.#isOver = true;
-    // Clients stop before healing only if the cluster loses data with its quorum.
+    // A stop before the faults end means that a quorum loss has destroyed data, so end the watches.
     if (!this.#world.hasHealed) for (const watch of this.#watches) void watch.return();
   }
 
@@ -96,7 +96,7 @@ export class Iterators implements Scenario {
         this.#watches.add(watch);
       }
     } catch (error) {
-      // A watch retries only once it has had a response.
+      // A reopened watch may throw a retryable error, because watches retry only after their first response.
       if (!isRequestError(error) || (error.code !== 'COMPACTED' && !(isResumed && isRetryable(error.failure))))
         throw new Violation('events match changes', `a watch ends with ${error}`);
     }
@@ -116,7 +116,7 @@ export class Iterators implements Scenario {
     checkListing(this.#world.model, filter, items, endWindow());
   }
 
-  /** Another client keeps saving the sessions meanwhile, which must not keep them alive. */
+  /** Deletes sessions in bulk, and checks that none survives, although another client keeps updating them. */
   async #delete(client: NativeClient): Promise<void> {
     const filter = this.#random.pick([
       { prefix: PREFIX },
@@ -130,7 +130,7 @@ export class Iterators implements Scenario {
     this.#checkNoneOmitted(`a deletion of ${show(filter ?? USER)}`, [], endWindow());
   }
 
-  /** A cursor is often passed to another node or proxy. */
+  /** Checks that KEYS or SCAN omits no key, even if the cursor moves to another node or proxy. */
   async #scan(): Promise<void> {
     const endWindow = beginWindow(this.#world);
     const found: unknown[] = [];

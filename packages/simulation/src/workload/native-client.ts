@@ -104,7 +104,7 @@ export class ClientProcess {
     this.#openCalls -= 1;
     if (outcome.ok) this.#countMove();
     if (!this.#incarnation.isAlive && this.isIdle) this.close();
-    // A stall delays every process, because they share one virtual CPU.
+    // Skip this check if CPU stalls are injected, because they delay the client's timers too.
     if (profile.stallMsMax === 0 && scheduler.nowMs > deadlineMs + 1) {
       throw new Violation('calls end in time', `${request.type} ends ${scheduler.nowMs - deadlineMs} ms late`);
     }
@@ -117,7 +117,7 @@ export class ClientProcess {
     this.#node = node;
   }
 
-  /** Silences the process. Its open calls time out, which tells the model which requests may have been sent. */
+  /** Cuts the process off. Its pending calls still time out, so the model learns which requests may have been sent. */
   crash(): void {
     this.#incarnation.end();
     this.#world.network.leave(this.#incarnation, true);

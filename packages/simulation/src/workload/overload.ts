@@ -52,7 +52,7 @@ export class Overload implements Scenario {
     const random = this.#random;
     while (!this.#isOver) {
       const machines = [random.pick(this.#machines)];
-      // A small window keeps the queue in the client, and a large one moves it to the node.
+      // With a small `inFlightMax`, requests queue in the client. With a large one, they queue in the node.
       const native = (inFlightMax: number) =>
         this.#nativeWave(random.chance(0.5) ? machines : this.#machines, inFlightMax);
       const redis = (): Promise<void>[] => {
@@ -99,7 +99,7 @@ export class Overload implements Scenario {
     }
   }
 
-  /** Sends on a schedule, whatever the replies. */
+  /** Sends writes at a fixed rate, without waiting for replies. */
   async #wave(send: () => Promise<void>): Promise<void> {
     const { scheduler, counts } = this.#world;
     const intervalMs = this.#random.pick([1, 2, 4]);

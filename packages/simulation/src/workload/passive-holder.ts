@@ -26,7 +26,7 @@ export function holdPassively(
   ]);
   client.onPush = ([kind, ...rest]) => {
     const subjects = kind === 'invalidate' ? [rest[0] ?? []].flat() : /message$/.test(String(kind)) ? [rest] : [];
-    // A compromised proxy passes on what it has learned with the tokens of its other clients.
+    // Exempt the proxy that skips permission checks: it leaks events that it received with other clients' tokens.
     if (isProxy(server) && server.isCompromised) return;
     if (subjects.some((subject) => !String(subject).includes(prefix)))
       world.fail(new Violation('scopes hold', `${server.who} sends ${show(rest)} to a token for ${prefix}`));

@@ -17,15 +17,16 @@ import type { World } from '../world/world.ts';
 import type { Scenario } from './scenario.ts';
 import { WorkloadClient } from './workload-client.ts';
 
-/** No run is this long. */
+/** A TTL that never expires during a simulation. */
 const TTL_MS = 365 * 86_400_000;
 const KEYS = 12;
 const VISITORS = 4;
 const EVICTION_MS_MAX = 30_000;
 
 /**
- * Two scopes with quotas, which are set while clients write. In one, native and Redis clients change a few keys in every
- * way. In the other, bots cause evictions while visitors log in or come back just as their sessions become evictable.
+ * Sets quotas on two key prefixes while clients write. Under one, clients change a few keys with many kinds of write.
+ * Under the other, unused sessions ("bots") force evictions, which must spare sessions that were read, have a user or
+ * have no TTL ("visitors").
  */
 export class QuotaWorkload implements Scenario {
   readonly #world: World;
@@ -43,7 +44,7 @@ export class QuotaWorkload implements Scenario {
     this.#world = world;
     this.#machines = machines;
     this.#random = random;
-    // Quotas outlast a recovery that loses their sessions, and the next workload needs scopes of its own.
+    // Make prefixes unique, because a workload that restarts after data loss would still find the old quotas.
     const scope = (name: string) => ({ prefix: `${name}${Math.round(world.scheduler.nowMs)}/`, db: 0 });
     const sizeBytesMax = random.pick([null, 2_500, 4_000]);
     this.#plain = { ...scope('plain'), sessionsMax: random.pick([3, 6]), sizeBytesMax, evictAfterMs: null };
@@ -93,7 +94,7 @@ export class QuotaWorkload implements Scenario {
     for (const { node } of this.#machines) {
       const machine = node?.replica.machine;
       for (const { limits } of machine?.quotas.all ?? []) {
-        // The usage is read in the turn that opens the scan.
+        // Read the usage and start the count synchronously, so that both see the same state.
         const usage = machine?.quotas.list().find(({ prefix }) => prefix === limits.prefix);
         let sizeBytes = 0;
         const sessions = await machine?.count({ prefix: limits.prefix }, Number.NEGATIVE_INFINITY, (_, head) => {
@@ -115,7 +116,7 @@ export class QuotaWorkload implements Scenario {
     await scheduler.sleep(this.#random.pick([0, 1_000]));
     let before: readonly QuotaInfo[] = [];
     for (; !this.#isOver; await scheduler.sleep(150)) {
-      // Skip the check after a lost quorum: just after a recovery, a quota's usage counts only its growth.
+      // Skip the check with quorum loss: just after a recovery, the reported usage omits the existing sessions.
       if (!(await this.#setQuotas(client)) || profile.faults.has('lost-quorum')) continue;
       const quotas = await this.#listQuotas(client);
       if (quotas === undefined) continue;
@@ -189,7 +190,7 @@ export class QuotaWorkload implements Scenario {
     );
   }
 
-  /** Each visitor has one session at a time, so that protected sessions leave room for bots. */
+  /** Creates a session that must not be evicted, and later deletes it, so that those sessions never fill the quota. */
   async #visit(client: WorkloadClient, redis: ReconnectingClient): Promise<void> {
     const { scheduler } = this.#world;
     const random = this.#random;
@@ -239,7 +240,7 @@ function evicted(id: string, reason: string): Violation {
   return new Violation('protected sessions stay', `${id} ${reason}, and is gone`);
 }
 
-/** A scope that was above its bound before may stay there. */
+/** Checks that usage has not grown beyond the quota's bound. Usage that was already above it may stay there. */
 function checkBounds(before: QuotaInfo, quota: QuotaInfo): void {
   for (const [measure, max] of [
     ['sessions', quota.sessionsMax],

@@ -1,4 +1,4 @@
-/** An operator who takes backups and restores them with the product's own sequences, while the mix goes on. */
+/** Takes and restores backups with the product's own code, while the mixed workload runs. */
 import { linksOf, noProgress, type RestoreOptions, runRestore, takePart } from '@holdfast/backup/core';
 import { isRequestError, isRetryable, problemOf, type RequestError } from '@holdfast/protocol';
 import { BackupDirectory, type BackupPart, MemoryDisk, noCompression } from '@holdfast/storage';
@@ -14,13 +14,13 @@ import { chooseMachine } from './native-client.ts';
 import type { Scenario } from './scenario.ts';
 
 const DIRECTORY = '/backup';
-/** The chance of a flush at each step of a backup or restore. */
+/** The chance of a FLUSHALL or FLUSHDB before each request or file read of a backup or restore. */
 const FLUSH_CHANCE = 0.015;
 /** The chance that a user is logged out of one database while a restore reads its backup. */
 const LOGOUT_CHANCE = 0.5;
 const CHAINS_KEPT = 3;
 const PAUSE_MS_MAX = 150;
-/** A command that is still running this long after the faults have ended is killed. It may wait for an abandoned restore. */
+/** A command is killed this long after the faults end, because it may be stuck behind an abandoned restore. */
 const FINISH_MS = 10_000;
 /** If these thresholds are lowered, the cluster may abandon a backup or restore that is merely slow. */
 const impatient = ['sessions.restoreIdleMs', 'sessions.restoreAbandonedMs', 'replica.backupIdleMs'];
@@ -64,7 +64,7 @@ export class RestoreWorkload implements Scenario {
 
   stop(): void {
     this.#isOver = true;
-    // Clients stop before healing only if the cluster has lost data with its quorum.
+    // A stop before the faults end means that a quorum loss has destroyed data, so kill the command at once.
     this.#world.scheduler.after(this.#world.hasHealed ? FINISH_MS : 0, () => this.#command?.kill());
   }
 
@@ -111,7 +111,7 @@ export class RestoreWorkload implements Scenario {
     model.oracle.restores.set(restoreId, restore);
     trace.line('operator', () => `restores ${parts.length} links: ${JSON.stringify({ ...restore, ...point })}`);
 
-    // Otherwise an abandoned restore would block all others until the run ends.
+    // Kill the command only if restore timeouts are lowered. Otherwise its restore would block all later ones.
     const mayDie = impatient.slice(0, 2).some((name) => name in profile.thresholds);
     const command = this.#start(this.#machines, mayDie && random.chance(0.3));
     const onRegistered = (): void => {
@@ -146,7 +146,7 @@ export class RestoreWorkload implements Scenario {
       }),
     );
     if (ended === 'killed' || (isRequestError(ended) && ended.code === 'OUTCOME_UNKNOWN')) return;
-    // Reading the history completes a restore that some node has applied.
+    // The `history` getter is called for its side effect: it sets `restore.outcome` if a node has finished the restore.
     const isCommitted = model.history.position > 0 && restore.outcome !== undefined;
     if (ended instanceof Error) restore.failure = problemOf(ended);
     else if (ended.isInDoubt && RECORD_BOUND in profile.thresholds) restore.failure = 'a merge in doubt';
@@ -159,7 +159,7 @@ export class RestoreWorkload implements Scenario {
     if (parts.length > 1) counts.chainRestores += 1;
   }
 
-  /** The end of a chain, or a revision or time within it. */
+  /** Picks the point to restore: the last backup's end, or a revision or time within the incremental backups. */
   #choosePoint(full: BackupPart, last: BackupPart): { position: Position; point: RestoreOptions } {
     const { model } = this.#world;
     const within = model.points.filter(
@@ -176,7 +176,7 @@ export class RestoreWorkload implements Scenario {
     return { position, point: { toRevision: revision } };
   }
 
-  /** Clients send requests at some of the command's steps. */
+  /** Starts a backup or restore process, whose progress triggers client requests. If `isDoomed`, it may be killed midway. */
   #start(machines: readonly Machine[], isDoomed: boolean): BackupCommand {
     const random = this.#random;
     const wakeChance = random.pick([0.1, 0.3]);
@@ -204,12 +204,12 @@ export class RestoreWorkload implements Scenario {
 
   #mayFailWith({ failure, message }: RequestError): boolean {
     const { profile, counts, isTimeInDoubt } = this.#world;
-    // The nodes keep only as much of the log as fits their limit.
+    // BACKUP_GAP is legitimate, because nodes retain only a limited log for incremental backups.
     if (isRetryable(failure) || ['OUTCOME_UNKNOWN', 'BACKUP_GAP'].includes(failure.code)) return true;
     if (failure.code === 'CORRUPT' || failure.code === 'INTERNAL') return false;
     if (message.includes('cannot record them all')) return RECORD_BOUND in profile.thresholds;
     const isImpatient = impatient.some((name) => name in profile.thresholds) || isTimeInDoubt;
-    // A recovery skips past the revision that an unfinished restore has reserved.
+    // Recovery from quorum loss also cancels an unfinished restore, by skipping the revision that it reserved.
     if (/restore is not open|has dropped this restore/.test(message))
       return isImpatient || counts.losslessRecoveries > 0;
     return isImpatient || profile.faults.size > 0;

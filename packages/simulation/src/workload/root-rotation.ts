@@ -17,7 +17,7 @@ export async function rotateRootSecret({ scheduler }: World, machine: Machine, r
   const { serving, incarnation } = machine;
   if (serving === undefined || incarnation === undefined) return;
   const secret = Buffer.from(random.bytes(32)).toString('hex');
-  /** False if the process has ended. */
+  /** Runs `action` in the node's process. Resolves to false if that process has ended. */
   const inProcess = async (action: () => unknown): Promise<boolean> => {
     try {
       if (machine.incarnation === incarnation) await withRequester(machine, async () => action());

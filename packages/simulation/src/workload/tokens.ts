@@ -24,14 +24,14 @@ import { rotateRootSecret } from './root-rotation.ts';
 import type { Scenario } from './scenario.ts';
 import { WorkloadClient } from './workload-client.ts';
 
-/** The documented times within which a node refuses an ended token: once it knows, and in any case. */
+/** A node must refuse a token within `KNOWN_MS` of learning that it has ended, and within `LAGGING_MS` of its revocation. */
 const KNOWN_MS = 1_000;
 const LAGGING_MS = 10_250;
-/** A proxy accepts an unconfirmed token for this long. With a responsive cluster, `PROXY_KNOWN_MS` applies instead. */
+/** How long a proxy accepts a token that it cannot recheck. With a responsive cluster, `PROXY_KNOWN_MS` applies instead. */
 const PROXY_GRACE_MS = 10_000;
 const PROXY_KNOWN_MS = 2 * KNOWN_MS;
 const WRONG_PASSWORDS_MAX = 6;
-/** A drifting clock runs at least half as fast as virtual time. */
+/** Deadlines are multiplied by this factor, because a drifting clock may run at half speed. */
 const DRIFT_MAX = 2;
 const ADMINISTRATORS = 2;
 const USE_MS_MAX = 2_500;
@@ -42,7 +42,7 @@ const RETRY_MS = 200;
 interface Token {
   readonly text: string;
   readonly info: TokenInfo;
-  /** `ending`: it expires, or its revocation may have begun. */
+  /** `ending` means that refusals are allowed: the token has an expiry, or its revocation may have begun. */
   state: 'valid' | 'ending';
   /** When its revocation was acknowledged. */
   revokedAtMs: number;
@@ -65,7 +65,10 @@ export class TokenWorkload implements Scenario {
   readonly #revoked: Token[] = [];
   #names = 0;
   #isCutOff = false;
-  /** A node lags, but reaches a peer. It would stop trusting its table if that peer had a token that it lacks. */
+  /**
+   * Set while a node is cut off from only the leader. A new token would make it distrust its token table, masking
+   * revocation bugs.
+   */
   #isIssuingPaused = false;
   #isOver = false;
 
@@ -96,7 +99,7 @@ export class TokenWorkload implements Scenario {
     this.#isOver = true;
   }
 
-  /** Every node has applied the revocations, so none accepts a new connection. */
+  /** Checks that no node or proxy of the recovered cluster accepts a revoked token. */
   async readAll(): Promise<void> {
     const { proxies, scheduler } = this.#world;
     if (proxies.machines.length > 0) await scheduler.sleep(PROXY_KNOWN_MS);
@@ -142,7 +145,7 @@ export class TokenWorkload implements Scenario {
     this.#holders.push(...holders.map((holder) => holder.catch((error) => this.#world.fail(error))));
     await scheduler.sleep(random.between(0, USE_MS_MAX));
     if (validMs !== null) return false;
-    // A cut lasts for longer than most other workloads.
+    // Partition only if `tokens` is the main workload, because the partition would outlast most others.
     if (this.#world.profile.workload === 'tokens' && this.#world.profile.faults.size > 0 && random.chance(0.5))
       this.#cutOff(machine);
     token.state = 'ending';
@@ -181,13 +184,13 @@ export class TokenWorkload implements Scenario {
   }
 
   /**
-   * Uses a token until its end has been enforced for a while.
-   * @param readGraceMs how much longer a node that is cut off may serve its reads
+   * Uses a token repeatedly until it has been refused twice, and checks each response.
+   * @param readGraceMs how much longer a partitioned node may serve reads with the token
    */
   async #hold(token: Token, machine: Machine, use: Use, readGraceMs = 0): Promise<void> {
     const { scheduler, counts } = this.#world;
     const { name, prefix } = token.info;
-    // A failed write ends a connection, so only readers keep theirs on a node without a quorum.
+    // Most clients only read, because on a node without a quorum, a failed write would end the connection under test.
     const writeChance = this.#random.pick([0, 0, 0.5]);
     let known: { readonly node: RunningNode; readonly sinceMs: number } | undefined;
     for (
@@ -204,7 +207,7 @@ export class TokenWorkload implements Scenario {
       const response = await use(isInScope ? `${prefix}key` : 'tokens/forbidden', isWrite);
       if (response === 'closed') return;
       counts.operations += 1;
-      // A node that has just started estimates the time, until a leader corrects it.
+      // An expired token can become valid again, when a leader corrects the time estimate of a restarted node.
       if (known !== undefined && token.info.expiresAt !== null && !hasEnded(token, known.node)) known = undefined;
       if (response === 'refused') {
         if (token.state === 'valid') throw new Violation('valid tokens are accepted', `${machine.who} refuses ${name}`);
@@ -218,7 +221,7 @@ export class TokenWorkload implements Scenario {
     }
   }
 
-  /** A proxy has no token table, so a token ends for it once it is revoked, or has expired on every node. */
+  /** Like `#hold`, through a proxy. The deadline for refusal counts from the revocation, or from expiry on all nodes. */
   async #holdAtProxy(token: Token, proxy: ProxyServer, use: Use): Promise<void> {
     const { scheduler, counts, profile } = this.#world;
     const { name, prefix } = token.info;
@@ -249,7 +252,7 @@ export class TokenWorkload implements Scenario {
       }
       const lateMs = Math.round(sentAtMs - Math.min(token.revokedAtMs, expiredAtMs));
       const hasJustResumed = sentAtMs <= (proxy.incarnation?.resumedAtMs ?? sentAtMs) + PROXY_KNOWN_MS;
-      // A node that lags may confirm the token for as long as it accepts it from its own clients.
+      // The proxy may be checking the token with a lagging node, so allow for that node's deadline too.
       const mayLag = lateMs <= LAGGING_MS + PROXY_KNOWN_MS && sentAtMs <= unknownAtMs + PROXY_KNOWN_MS;
       if (response === 'served' && lateMs > boundMs && !hasJustResumed && !mayLag)
         throw new Violation('ended tokens are refused', `${proxy.who} accepts ${name} ${lateMs} ms after its end`);
@@ -277,7 +280,7 @@ export class TokenWorkload implements Scenario {
   ): void {
     const { faults, stallMsMax } = this.#world.profile;
     const scale = faults.has('clock-drift') ? DRIFT_MAX : 1;
-    // A process that was paused closes nothing until it has run again.
+    // A paused process cannot close connections, so its deadline counts from when it resumed.
     const after = (sinceMs: number, boundMs: number): number =>
       Math.max(sinceMs, machine.incarnation?.resumedAtMs ?? sentAtMs) + scale * boundMs + 4 * stallMsMax;
     if (sentAtMs <= Math.min(after(knownSinceMs, KNOWN_MS), after(token.revokedAtMs, LAGGING_MS + graceMs))) return;
@@ -288,7 +291,10 @@ export class TokenWorkload implements Scenario {
     );
   }
 
-  /** A stale read needs no quorum, so only the token check can stop it. */
+  /**
+   * Uses the token through a native client. Reads are stale ones, which need no quorum, so only the token check can
+   * stop them.
+   */
   #overNative(client: ClientProcess): Use {
     return async (id, isWrite) => {
       const request = isWrite
@@ -302,7 +308,7 @@ export class TokenWorkload implements Scenario {
     };
   }
 
-  /** ECHO needs no quorum either. */
+  /** Uses the token over Redis. ECHO serves as the read, because it needs no quorum. */
   #overRedis({ text }: Token, machine: RedisServer): Use {
     let client: RespClient | undefined;
     return async (id, isWrite) => {

@@ -16,7 +16,7 @@ const timeoutsMs = [10, 100, 300, 1_000, 1_000, 3_000];
 /** How often a write with an unknown outcome is repeated by its request ID. */
 const REPEATS_MAX = 2;
 const PAUSE_MS_MAX = 150;
-/** Before a call, the process is replaced with this probability. A native client stays with its node while that works. */
+/** The chance of restarting the client before a call. Without restarts, it would stay with one healthy node. */
 const RESTART_CHANCE = 0.25;
 /** Refusals that are results of the state machine. */
 const verdicts = ['CONFLICT', 'NOT_FOUND', 'USER_LIMIT', 'QUOTA_EXCEEDED'];
@@ -24,7 +24,10 @@ const verdicts = ['CONFLICT', 'NOT_FOUND', 'USER_LIMIT', 'QUOTA_EXCEEDED'];
 /** A write's outcome: a response, `fail` (certainly not applied) or `info` (unknown). */
 export type Submitted = Outcome | 'fail' | 'info';
 
-/** An application that uses the native client. It believes what the client reports, and repeats unknown writes. */
+/**
+ * An application that uses the native client. It trusts the reported outcomes, and retries writes whose outcome is
+ * unknown.
+ */
 export class WorkloadClient {
   readonly number: number;
   /** The last write failure that was not a result of the state machine. */
@@ -72,7 +75,7 @@ export class WorkloadClient {
       if (failure.code === 'NO_SPACE') counts.noSpace += 1;
       if (verdicts.includes(failure.code)) return { ok: false, failure };
       this.lastFailure = failure;
-      // The write was applied, but a history has no status for a write without a result.
+      // The write was applied, but its result is lost. The linearizability history can express that only as unknown.
       if (failure.code === 'RESULT_DROPPED') return 'info';
       if (failure.code !== 'OUTCOME_UNKNOWN') return requestId === undefined ? 'fail' : 'info';
       if (repeatsLeft === 0) return 'info';

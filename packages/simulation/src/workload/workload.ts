@@ -20,7 +20,7 @@ import type { Scenario } from './scenario.ts';
 import { TokenWorkload } from './tokens.ts';
 import { WorkloadClient } from './workload-client.ts';
 
-/** New clients in a row that a healthy, idle cluster may refuse as overloaded. */
+/** The run fails if a healthy, idle cluster refuses this many new clients in a row as overloaded. */
 const OVERLOADS_MAX = 10;
 
 /** All clients of a run. */
@@ -62,7 +62,7 @@ export class Workload {
     for (const scenario of this.#scenarios) scenario.stop();
   }
 
-  /** The callers of the mix send nothing for this long, but stay connected. */
+  /** The clients of the mixed workload send nothing for this long, but stay connected. */
   pause(durationMs: number): void {
     this.#mix.pause(durationMs);
   }
@@ -94,7 +94,7 @@ export class Workload {
   }
 }
 
-/** The workloads that check more than the model does. */
+/** Creates a specialized workload. Undefined for kinds that only configure the mixed workload. */
 function scenarioOf(kind: WorkloadKind, world: World, machines: readonly Machine[], mix: Mix): Scenario | undefined {
   const random = world.random.clients.stream(kind);
   switch (kind) {

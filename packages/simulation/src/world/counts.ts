@@ -11,7 +11,7 @@ export function newCounts() {
     /** Callers that gave up in the middle of a burst, and those of them that never returned. */
     abandonedBursts: 0,
     departedCallers: 0,
-    /** Periods without requests that were long enough for the cluster to forget its clients. */
+    /** Idle periods that were long enough to expire the clients' deduplication state. */
     longIdlePeriods: 0,
     repeatedRequests: 0,
     /** Requests that were refused as not executed, because of overload. */
@@ -19,7 +19,7 @@ export function newCounts() {
     /** How often a node began to use a peer for HTTP and Redis requests, and the requests and replies between them. */
     failovers: 0,
     forwardedFrames: 0,
-    /** Redis clients that were sent to a proxy, and to one that takes them for root. */
+    /** Redis clients of ordinary proxies, and of the proxy that treats everyone as root. */
     proxyClients: 0,
     compromisedProxyClients: 0,
     proxyCrashes: 0,
@@ -33,12 +33,12 @@ export function newCounts() {
     streamDeliveries: 0,
     tokensCreated: 0,
     tokenRefusals: 0,
-    /** Uses of a token, long after its revocation, that a node could neither refuse nor serve. */
+    /** Requests with a long-revoked token that failed because the node was unavailable. */
     tokensUnverified: 0,
     /** Stale reads that only `--stale-read-grace` has allowed. */
     readsInGrace: 0,
     faults: 0,
-    /** Faults that were aimed at a step of a recovery. */
+    /** Faults that were timed to interrupt the recovery from another fault. */
     secondFaults: 0,
     /** Failures of one node during which no request of a proxy or native client failed. */
     hiddenFailures: 0,
@@ -46,7 +46,7 @@ export function newCounts() {
     watchedEvents: 0,
     iterations: 0,
     entries: 0,
-    /** Computations that took virtual time. */
+    /** Injected CPU stalls. */
     stalls: 0,
     /** Requests whose response was withheld for longer than their timeout. */
     outages: 0,
@@ -62,7 +62,7 @@ export function newCounts() {
     /** Nodes that began with the cluster, and those that were added to it. */
     bootstraps: 0,
     joins: 0,
-    /** Disks that were emptied after they had promised to bootstrap. */
+    /** Disks that were wiped after their node had agreed to bootstrap the cluster. */
     wipesInBootstrap: 0,
     wipesAfterRemoval: 0,
     /** Crashes during a node's bootstrap or join, and during a later start. */
@@ -74,7 +74,7 @@ export function newCounts() {
     addressChanges: 0,
     gracefulStops: 0,
     copies: 0,
-    /** Starts of a copy that its own guard refused, and connections from one that a member refused. */
+    /** Nodes on a copied disk that refused to start, and connections from those nodes that a member refused. */
     copiesRefused: 0,
     copiesRefusedByPeers: 0,
     /** Streams of the join protocol that broke, and other streams. */
@@ -103,7 +103,7 @@ export function newCounts() {
     /** Nodes that found themselves slow, and leaders that handed over for that reason. */
     slowNodes: 0,
     slowHandOvers: 0,
-    /** Clients were fast again while their first node stayed slow. */
+    /** Times that client latency recovered although the clients' original node stayed slow. */
     latencyRecoveries: 0,
     membershipChanges: 0,
     concurrentRemovals: 0,
@@ -116,7 +116,7 @@ export function newCounts() {
     /** Trial starts from a copy of a disk after a simulated power cut. */
     checkedRestarts: 0,
     startsFromCheckpoint: 0,
-    /** Starts that found blocks newer than the root. */
+    /** Starts that found a half-written checkpoint: new blocks without their root record. */
     interruptedCheckpoints: 0,
     blocksWritten: 0,
     blocksRead: 0,
@@ -126,7 +126,7 @@ export function newCounts() {
     incrementalBackups: 0,
     chainRestores: 0,
     restoredSessions: 0,
-    /** Sessions that only a backup held, and that an acknowledged deletion kept a restore from bringing back. */
+    /** Sessions that existed only in a backup, and were not restored because a client had deleted them. */
     logoutsOfMissingSessions: 0,
     replacingRestores: 0,
     mergingRestores: 0,
@@ -137,7 +137,7 @@ export function newCounts() {
 
 export type Counts = ReturnType<typeof newCounts>;
 
-/** Events that only the node's log shows. */
+/** Maps a node's log messages to counters, for events that cannot be observed otherwise. */
 const logged = new Map<string, keyof Counts>([
   ['the local replica is unavailable; trying a peer for HTTP and Redis requests', 'failovers'],
   ['this node is much slower than its peers', 'slowNodes'],

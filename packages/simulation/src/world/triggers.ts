@@ -1,13 +1,13 @@
 import type { Scheduler } from './scheduler.ts';
 
-/** Steps with which the product recovers from a fault. In a `reconnect`, a native client or a proxy turns to another node. */
+/** Actions with which the product recovers from a fault. In a `reconnect`, a native client or a proxy changes nodes. */
 export const recoverySteps = ['start', 'election', 'failover', 'snapshot', 'repair', 'reconnect'] as const;
 
-/** Steps of a node that can trigger a fault. They last only milliseconds, so faults on timers would seldom hit them. */
+/** Node actions that can trigger a fault. They last only milliseconds, so faults on timers would seldom hit them. */
 export const triggerKinds = ['write', 'read', 'answer', 'sync', 'checkpoint', 'forward', ...recoverySteps] as const;
 export type TriggerKind = (typeof triggerKinds)[number];
 
-/** Lets faults and clients wait for a step of some node. */
+/** Lets faults and clients wait until any node performs one of `triggerKinds`. */
 export class Triggers {
   readonly #scheduler: Scheduler;
   readonly #waiting = new Map(triggerKinds.map((kind) => [kind, new Set<(machineName?: string) => void>()]));
@@ -16,7 +16,7 @@ export class Triggers {
     this.#scheduler = scheduler;
   }
 
-  /** Calls `run` within the next such step, or without a machine once the time is up. */
+  /** Calls `run` once: with the machine's name when `kind` next fires, or without a name after `withinMs`. */
   wait(kind: TriggerKind, withinMs: number, run: (machineName?: string) => void): void {
     const waiting = this.#waiting.get(kind);
     const once = (machineName?: string): void => {

@@ -28,7 +28,7 @@ export class World {
   /** Replaced after recovery from a lost quorum. */
   checker = new Checker();
   time = new TimeChecker();
-  /** Replaced by a recovery that loses data. */
+  /** The reference model. Replaced after a recovery that loses data. */
   model: Model;
   readonly triggers: Triggers;
   /** The node that won the latest election. */
@@ -48,7 +48,7 @@ export class World {
   /** The names of the machines that a fault is currently slowing down. */
   readonly slowMachines = new Set<string>();
   readonly counts: Counts = newCounts();
-  /** A cluster start depended on wall clocks, and one was wrong, so sessions may have expired at any time. */
+  /** The whole cluster restarted with a wrong wall clock, so sessions may have expired at any time. */
   isTimeInDoubt = false;
   /** All faults have ended: none may begin or go on. */
   hasHealed = false;
@@ -95,7 +95,7 @@ export class World {
     return this.network.createHost(endpoint, { peerId: `client-${ip}`, ip, address: undefined });
   }
 
-  /** Lets time pass. @throws {Violation} of liveness, or of any invariant meanwhile */
+  /** Runs the simulation until `isSo` holds. @throws {Violation} after `withinMs`, or if an invariant fails */
   async until(isSo: () => boolean, withinMs: number, what: string): Promise<void> {
     const { scheduler } = this;
     const untilMs = scheduler.nowMs + withinMs;
