@@ -1,4 +1,4 @@
-/** Turns credentials into a principal for every listener, and ends the grant when they stop being valid. */
+/** Turns credentials into a principal for every listener, and tells the listener when they stop being valid. */
 import {
   type Failure,
   isSameAuthCode,
@@ -22,7 +22,7 @@ export interface Caller {
   readonly address: string;
   /** The caller connected over loopback, and shows no sign of being a proxy. */
   readonly isLocal: boolean;
-  /** Every request of this caller passes `authorize`, so it can be given an unconfirmed principal. */
+  /** All its requests go through `authorize`, so without a quorum this caller may be admitted for stale reads only. */
   readonly acceptsUnconfirmed?: boolean;
 }
 
@@ -45,10 +45,10 @@ export interface Authentication extends Pick<Authenticator, 'clock' | 'anonymous
 
 export interface AuthenticatorOptions {
   readonly mode: AuthMode;
-  /** How long a token may still make stale reads by ID after it was dropped for lack of a quorum. Default 0. */
+  /** Without a quorum, tokens soon stop working. Stale reads by ID remain allowed for this much longer. Default 0. */
   readonly staleReadGraceMs?: number;
   readonly clock: { monotonicMs(): number; after(delayMs: number, run: () => void): { cancel(): void } };
-  /** `tokenName` is only what the caller claimed. */
+  /** Reports a failed authentication. `tokenName` is the name that the caller claimed, and is unverified. */
   readonly onRefusal: (refusal: { address: string; tokenName: string | null; problem: string }) => void;
 }
 
@@ -131,7 +131,7 @@ export class Authenticator {
     }
     if (grant !== undefined && caller.acceptsUnconfirmed && this.#allowsStaleReads(tokens))
       return { ...grant, principal: { ...grant.principal, isUnconfirmed: true } };
-    // This node may not have applied the token's creation, or its revocation, yet.
+    // This node may not have applied the token's creation or revocation yet, so catch up with the leader first.
     return tokens.confirm().then(
       () => this.#match(caller, credentials) ?? refuse(`the token ${tokenName} is invalid, expired or revoked`),
       (error: unknown) => {
@@ -180,8 +180,8 @@ export class Authenticator {
   }
 
   /**
-   * An idle node must confirm its tokens too: the grace period for stale reads counts from the last confirmation, and
-   * the first client may arrive during an outage.
+   * Whether to sync the token table with the leader even without clients. The grace period for stale reads counts from
+   * the last sync, and the first client may arrive during an outage.
    */
   get #confirmsWhileIdle(): boolean {
     return this.#staleReadGraceMs > 0 && this.#tokens !== undefined;
@@ -218,7 +218,8 @@ export class Authenticator {
       return { code: 'NOT_AUTHORISED', problem: `the token ${principal.name} has expired or was revoked`, hint: HINT };
     }
     this.#tokens.refresh();
-    // The rights of a connection never change. Closing it also ends the watches and writes that it has begun.
+    // A connection's rights never change, so it is closed when the quorum is lost or regained. That also ends its
+    // watches and writes.
     if (principal.isUnconfirmed) {
       if (this.#tokens.isRecent) return quorumRestored;
       return this.#allowsStaleReads(this.#tokens) ? undefined : cutOff;

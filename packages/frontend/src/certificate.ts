@@ -66,7 +66,7 @@ export class Certificate {
     return this.#chain[0].checkHost(name) !== undefined;
   }
 
-  /** The most urgent validity period among the chain and the client CAs. */
+  /** The validity period of a chain or client CA certificate that is not valid yet, or else of the first to expire. */
   validityAt(timeMs: number): Validity {
     const cas = this.#clientCas.map((ca): Validity => ({ ...validityOf(ca), isClientCa: true }));
     return mostUrgent([...this.#chain.map(validityOf), ...cas], timeMs);

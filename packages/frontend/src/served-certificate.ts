@@ -86,7 +86,8 @@ export class ServedCertificate {
       const found = await Certificate.read(this.#files);
       const isNew = !found.equals(this.current);
       const problem = found.problemAt(Date.now());
-      // Some clients ignore an expired intermediate, so a chain that already has one must still be renewable.
+      // Accept a problem that the current chain has too. Some clients ignore an expired intermediate, and need the
+      // renewal.
       const isRefused = problem !== undefined && problem !== this.current.problemAt(Date.now());
       this.reloadProblem = isRefused ? problem : undefined;
       if (isNew && !isRefused) {

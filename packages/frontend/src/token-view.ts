@@ -3,7 +3,7 @@ import { type TokenRecord, timeouts } from '@holdfast/protocol';
 /** This node's copy of the replicated token table. */
 export interface TokenSource {
   find(name: string): TokenRecord | undefined;
-  /** Log time, in which tokens expire. */
+  /** The cluster's current time, against which token expiry is checked. */
   nowMs(): number;
   /**
    * Resolves once the copy includes everything that was committed before the call.
@@ -55,7 +55,7 @@ export class TokenView {
     }
   }
 
-  /** Confirms in the background, if that is due. A failure shows in `isCutOff`. */
+  /** Syncs the token table with the leader in the background, if that is due. A failure shows in `isCutOff`. */
   refresh(): void {
     if (this.#pending === 0 && this.ageMs >= timeouts.tokenRefreshMs) this.confirm().catch(() => {});
   }

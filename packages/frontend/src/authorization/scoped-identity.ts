@@ -5,8 +5,9 @@ import { CLIENT_ID_BYTES, type RequestIdentity, type Scope } from '@holdfast/pro
 const derived = new WeakMap<Uint8Array, { readonly scope: Scope; readonly clientId: Uint8Array }>();
 
 /**
- * Gives each scope client ids of its own. Clients choose their ids, so one could otherwise read the replies cached for
- * another, or occupy its sequence numbers. The token's name is left out: a retry is recognized after a token is replaced.
+ * Derives separate client IDs for each scope. Clients choose their IDs, so one could otherwise read the replies cached
+ * for another, or occupy its sequence numbers. The hash omits the token's name, so that a retry is still recognized
+ * after the token is replaced.
  */
 export function scopedIdentity(scope: Scope, identity: RequestIdentity): RequestIdentity {
   let known = derived.get(identity.clientId);

@@ -15,7 +15,7 @@ import {
 } from '@holdfast/protocol';
 
 /**
- * Wraps a command for which `affectedUsers` is not empty.
+ * Wraps a command that affects a user's sessions, adding the scope and the IDs of that user's sessions within it.
  * @throws {RequestError} when the sessions cannot be listed; nothing was written
  */
 export async function scopedCommand(

@@ -1,4 +1,4 @@
-/** Limits the writes that a node has in progress, and divides that window fairly among its connections. */
+/** Limits the total cost of a node's writes in progress (the window), and divides it fairly among the connections. */
 import { type Clock, Threshold } from '@holdfast/base';
 import { MovingAverage, sampleMs } from '@holdfast/protocol';
 
@@ -14,7 +14,7 @@ export function writeCost(sizeBytes: number): number {
   return 1 + Math.floor(sizeBytes / COST_BYTES);
 }
 
-/** One connection's part of the window. */
+/** One connection's part of the window, the node's limit on writes in progress. */
 export interface Share {
   /** The cost of the connection's writes in progress. */
   inFlight: number;
@@ -30,7 +30,7 @@ export class Admission {
   /** The memory used by the write queues of all native connections. */
   waitingBytes = 0;
   waitingShares = 0;
-  /** The writes that followers have forwarded to this node since the last call. */
+  /** Returns how many writes followers have forwarded to this node since the last call. */
   takeForwardedCount = (): number => 0;
   readonly #clock: Clock;
   /** Write cost completed per millisecond; 0 unless measured under load. */
@@ -59,7 +59,8 @@ export class Admission {
    * of the unused window. One write may exceed the result.
    */
   capacityOf({ inFlight }: Share): number {
-    // The leader's own writes complete soonest, so its window would grow at the expense of the followers' clients.
+    // Subtract forwarded writes. The leader's own writes complete soonest, and would otherwise crowd out the
+    // followers'.
     const perMs = Math.max(this.#servedPerMs.value - this.#forwardedPerMs.value, this.#servedPerMs.value / 2);
     const window = Math.max(windowMin.value, perMs * sampleMs.value);
     const part = window / Math.max(this.waitingShares, this.#activeShares + (inFlight === 0 ? 1 : 0));
@@ -93,7 +94,7 @@ export class Admission {
     if (elapsedMs < sampleMs.value) return;
     this.#sampledAtMs = nowMs;
     this.#forwardedPerMs.add(this.takeForwardedCount() / elapsedMs, elapsedMs);
-    // Neither an outage nor a time of light load shows the capacity.
+    // Discard the throughput estimate after an outage or a period of light load, since neither shows the capacity.
     if (this.#served === 0 || elapsedMs > SAMPLE_LENGTH_MAX * sampleMs.value) this.#servedPerMs.reset();
     else this.#servedPerMs.add(this.#served / elapsedMs, elapsedMs);
     this.#served = 0;

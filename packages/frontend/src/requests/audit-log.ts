@@ -50,7 +50,7 @@ export class AuditLog {
     this.#log('info', `audit: ${action} by ${name} from ${address}: ${outcome}`, fields);
   }
 
-  /** An operation that needs admin access has completed. */
+  /** Logs the outcome of an operation that needs admin access. */
   operation(principal: Principal, request: Request, outcome: string): void {
     // NOT_READY sends the client to another node, which logs the action.
     if (steps.has(request.type) || outcome === 'NOT_READY') return;

@@ -2,9 +2,9 @@
 import { Threshold } from '@holdfast/base';
 import { type Answers, pooledCopy, type QueryView, type RequestOf, type ViewQuery } from '@holdfast/protocol';
 
-/** A value of this size is left to a request of its own, which the node paces by its size. */
+/** A batch stops before a value this large. That value needs a separate request, which the node throttles by size. */
 export const LARGE_READ_BYTES = 65_536;
-/** A response ends with the value that reaches this size. */
+/** A batch stops once its values total this many bytes. The proxy requests the remaining keys again. */
 export const getBatchBytes = new Threshold('redis.getBatchBytes', 524_288, [1, 256]);
 
 export function viewOfGets({ ids, isPipeline }: RequestOf<'redis-get'>): ViewQuery {

@@ -21,7 +21,10 @@ class PooledIdentity extends ClientIdentity {
   usedAtMs: number | undefined;
 }
 
-/** Each token has its own pool: a request id reveals its client id to the caller. */
+/**
+ * Pools the client IDs that deduplicate the writes of HTTP and Redis callers. Tokens share no client IDs, because a
+ * caller can read the client ID from a request ID, and could use it to reach another token's cached replies.
+ */
 export class IdentityPools {
   readonly #ports: PoolPorts;
   readonly #pools = new Map<string, { identities: PooledIdentity[]; usedAtMs: number }>();
@@ -30,7 +33,7 @@ export class IdentityPools {
     this.#ports = ports;
   }
 
-  /** Numbers a new write; undefined while all of the token's windows are full. */
+  /** Numbers a new write. Returns undefined if each of the token's client IDs has too many writes in flight. */
   begin(token: string, keptBytesMax: number | undefined, nowMs: number): Ticket | undefined {
     const pool = this.#pools.get(token) ?? this.#create(token, nowMs);
     pool.usedAtMs = nowMs;
@@ -48,7 +51,7 @@ export class IdentityPools {
   }
 
   /**
-   * The ticket of an earlier write, which any node may have issued.
+   * Rebuilds the ticket of an earlier write from its request ID, which any node may have issued.
    * @throws {RequestError} VALIDATION
    */
   resume(token: string, requestId: string): Ticket {
@@ -57,14 +60,15 @@ export class IdentityPools {
     return { identity: own ?? new EarlierIdentity(id), sequence: id.sequence };
   }
 
-  /** The creation time of a client id. A request id may omit it. */
+  /** When a client ID was created. Defaults to now for an identity parsed from a request ID that omits that time. */
   createdMs(identity: Identity): number {
     return identity.createdMs ?? this.#ports.birthTimeMs();
   }
 
   /**
-   * Stops using a client id for new writes.
-   * @param createdMs the cluster's time, if a refusal revealed it. Otherwise the successor is created when it is needed.
+   * Stops using a client ID for new writes.
+   * @param createdMs the cluster's time, if an error revealed it. If given, a replacement ID is created with it at
+   *   once.
    */
   retire(token: string, identity: Identity, createdMs: number | undefined): void {
     const identities: Identity[] = this.#pools.get(token)?.identities ?? [];

@@ -22,20 +22,20 @@ export const lateWrite: Failure = {
 };
 
 /**
- * A Redis or HTTP client. It cannot fence off a write that it has abandoned, as a native client does. So the sender travels
- * with each request, and is consulted whenever a write is proposed or forwarded.
+ * Tracks whether a Redis or HTTP client still waits for its writes. Unlike a native client, it cannot invalidate a
+ * write that it has abandoned, so this object is consulted whenever one of its writes is proposed or forwarded.
  *
- * The client's wait begins when its request arrives, and begins again whenever the node completes a step for the client.
+ * The client's waiting time counts from the arrival of its request, and restarts with each `onProgress`.
  */
 export class Sender implements WriteSender {
-  /** Set by a proxy, which must cancel the abandoned write before the client's next write arrives by another route. */
+  /** Lets a proxy cancel the abandoned write, before the client's next write arrives by another route. */
   onGiveUp: (() => void) | undefined;
   readonly #pauses: PauseWatch;
-  /** When the node saw the wait begin. */
+  /** When the node last saw a new request of this client, or progress on one. */
   #seenAtMs = 0;
   /** The earliest time at which the wait may have begun. A pause of this process puts it before `#seenAtMs`. */
   #sinceMs = Number.NEGATIVE_INFINITY;
-  /** The value of `PauseWatch.computedMs` at `#seenAtMs`. */
+  /** The node's total time in long computations (`PauseWatch.computedMs`), as of `#seenAtMs`. */
   #computedMs = 0;
   #state: 'open' | 'closed' | 'reset' | 'gave up' = 'open';
 
@@ -48,14 +48,14 @@ export class Sender implements WriteSender {
     return this.#state !== 'open';
   }
 
-  /** A request has arrived with none pending before it. */
+  /** Starts the client's waiting time. Call when a request arrives and no earlier one is pending. */
   onRequest(nowMs: number): void {
     this.#beginWait(nowMs, Math.max(this.#pauses.delayMs(nowMs), UNDETECTED_MS));
   }
 
   /**
-   * The node has completed a step for this client, or has exchanged more of a bulk load with it. The short pauses of a starved
-   * node do not add up while it makes such progress.
+   * Restarts the client's waiting time after a command has completed, or more bulk data was transferred. Only a long
+   * process pause still counts, so that the short pauses of a CPU-starved node do not add up.
    */
   onProgress(nowMs: number): void {
     const delayMs = this.#pauses.delayMs(nowMs);
@@ -69,7 +69,7 @@ export class Sender implements WriteSender {
     this.#computedMs = this.#pauses.computedMs;
   }
 
-  /** @param isReset the client cannot read replies, so completed steps no longer prolong its wait */
+  /** @param isReset the connection was reset. The client gets no replies, so `onProgress` no longer restarts its wait. */
   onClose(nowMs: number, isReset: boolean): void {
     if (this.#state === 'gave up') return;
     this.#pauses.delayMs(nowMs);
@@ -84,7 +84,7 @@ export class Sender implements WriteSender {
     return this.#state === 'gave up' || (this.#state !== 'open' && lateMs.isExceededBy(nowMs - this.#seenAtMs));
   }
 
-  /** The client may have given up during a pause, and the node may not have read the close yet. */
+  /** Whether a write must wait: the client may have given up during a process pause, with its close still unread. */
   awaitsCatchUp(nowMs: number): boolean {
     return this.#pauses.delayMs(nowMs) > 0 && nowMs - this.#sinceMs > gaveUpMs.value;
   }
@@ -94,15 +94,15 @@ export class Sender implements WriteSender {
     if (this.awaitsCatchUp(nowMs)) return 'later';
     const validity = proposalValidity(this.#seenAtMs, nowMs);
     if (validity === 'later' || nowMs - this.#seenAtMs < timeouts.shortClientMs) return validity;
-    // A new leader must commit an entry before it executes anything, which can take longer than a renewal lasts.
+    // Allow a new leader more time: it must commit an entry before it executes anything, which can exceed `renewalMs`.
     return Math.max(validity, leaderSinceMs + timeouts.firstValidityMs);
   }
 }
 
 /**
- * Returns the expiry of a proposal made now, or `later` if the write must wait. No proposal is valid at
- * `timeouts.shortClientMs`, when many clients give up. A client that stays longer may give up at any moment, so its
- * proposals expire soon. Their validity grows with the wait, so that one gets through even a slow network.
+ * Returns the expiry of a proposal made now, or `later` if the write must wait. Many clients give up after waiting
+ * `timeouts.shortClientMs`, so no proposal is valid at that moment. Afterwards a client may give up at any time, so
+ * proposals are short-lived. Their lifetime grows with the wait, so that one gets through even a slow network.
  */
 export function proposalValidity(sinceMs: number, nowMs: number): number | 'later' {
   const waitedMs = nowMs - sinceMs;
@@ -110,7 +110,8 @@ export function proposalValidity(sinceMs: number, nowMs: number): number | 'late
   if (waitedMs < timeouts.shortClientMs) return sinceMs + timeouts.firstValidityMs;
   const grownMs = waitedMs - timeouts.shortClientMs - renewalMs.value;
   const untilMs = waitedMs + (renewalMs.isExceededBy(grownMs) ? grownMs : renewalMs.value);
-  // Expire just after the next common client timeout. Just before it, the next proposal would race with the close.
+  // Expire just after the next common client timeout. With an expiry just before it, the write would be proposed again
+  // while the client is closing its connection.
   const usualMs = timeouts.usualClientMs.find((ms) => waitedMs < ms && untilMs > ms - timeouts.overrunMs);
   return sinceMs + (usualMs === undefined ? untilMs : usualMs + timeouts.overrunMs);
 }

@@ -33,7 +33,7 @@ export interface RequestRoute {
 
 const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
 
-/** A request of a Redis or HTTP listener, with the rules that hold on every route. */
+/** A request of a Redis or HTTP listener. Checks that its clients still wait, and resubmits it if the leader defers it. */
 export class OutgoingRequest implements WriteSender {
   /** May be replaced after the leader defers it: see `ExecuteCommand.fallbackInput`. */
   request: ListenerRequest;
@@ -64,7 +64,7 @@ export class OutgoingRequest implements WriteSender {
     return this.senders.some((sender) => sender.awaitsCatchUp(nowMs));
   }
 
-  /** The strictest validity among its clients. */
+  /** Until when the write may enter the log: the most restrictive result among the clients that share this request. */
   validity(nowMs: number, leaderSinceMs?: number): WriteValidity {
     let validity: WriteValidity = Number.POSITIVE_INFINITY;
     for (const sender of this.senders) {
@@ -76,8 +76,8 @@ export class OutgoingRequest implements WriteSender {
   }
 
   /**
-   * Calls `submit`, and again whenever the leader defers the write within `deferralsMs`. A deferral writes nothing, but is
-   * the recorded result of its request ID, so each call must use a new one.
+   * Calls `submit` now, and again each time the leader defers the write (outcome `retry`), for up to `deferralsMs`. A
+   * deferral writes nothing, but is cached as the result of its request ID, so each call must use a new ID.
    */
   start(deferralsMs: number, submit: (nowMs: number) => void): void {
     const nowMs = this.#clock.monotonicMs();
@@ -97,7 +97,7 @@ export class OutgoingRequest implements WriteSender {
       return;
     }
     this.onEnd?.();
-    // The leader may execute only some commands, or none. The caller decodes the output, and reports their progress.
+    // For `execute`, the caller calls `onProgress`, since only the decoded output shows whose commands were executed.
     if (this.request.type !== 'execute') for (const sender of this.senders) sender.onProgress(nowMs);
     if (response === undefined) this.#target.fail(0, { code: 'NOT_FOUND', id: '' });
     else this.#target.reply(0, operation, response);

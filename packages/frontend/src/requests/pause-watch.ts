@@ -4,14 +4,14 @@ import { timeouts } from '@holdfast/protocol';
 /** A gap this long between two ticks, not counting CPU time, means that the process was paused. */
 const pauseMs = new Threshold('frontend.pauseMs', 350, [150, 300]);
 const TICK_MS = 100;
-/** A tick is late after this time, not counting computation. The next one follows soon, once the waiting input is read. */
+/** A tick is late after this gap, not counting CPU time. The next tick then follows after only `AFTER_LATE_TICK_MS`. */
 const LATE_TICK_MS = 120;
 const AFTER_LATE_TICK_MS = 20;
-/** While the node catches up, a tick takes this share of the pause, because a longer pause leaves more data in transit. */
+/** Just after a pause, the tick interval is this share of its length, because a longer pause leaves more data in transit. */
 const CATCH_UP_TICK_SHARE = 0.01;
 /**
- * A catch-up ends after this many ticks without a backlog. The first tick precedes all input. Each later one takes at
- * least one turn of the event loop, and a connection needs a turn each to be resumed, read, and found closed.
+ * A catch-up (reading the input that piled up in a pause) ends after this many ticks without a backlog. The first tick
+ * precedes all input, and a connection needs one event loop iteration each to be resumed, read, and found closed.
  */
 const CATCH_UP_TICKS = 5;
 /** Ends a catch-up even during a steady flood of connections. A busy host needs seconds to drain a full listen queue. */
@@ -61,7 +61,7 @@ export class PauseWatch {
   #timer: Timer | undefined;
   #tickAtMs = 0;
   #tickCpuMs = 0;
-  /** When the timer was set, and the gap before that tick if it was late. */
+  /** When the tick timer was last set. `gapMs` is the idle time before that moment if the last tick was late, or else 0. */
   #armed = { atMs: 0, cpuMs: 0, gapMs: 0 };
   #catchUp: CatchUp | undefined;
   #held: HeldWrite[] = [];
@@ -79,13 +79,13 @@ export class PauseWatch {
     return this.#catchUp?.isLong === true;
   }
 
-  /** The writes that arrive now will be refused once the node has caught up. */
+  /** Whether the writes held back after a pause will be refused: one client has given up, so others may fail over too. */
   get isRefusing(): boolean {
     const nowMs = this.#clock.monotonicMs();
     return this.#held.some((write) => write.isLate(nowMs)) && this.hasPeers();
   }
 
-  /** Starts with a catch-up, for a process that inherits its listener: queued requests may have waited for any time. */
+  /** Starts as if after a pause. A process that inherits its listening socket cannot know how long requests have waited. */
   startAfterPause(): void {
     const nowMs = this.#clock.monotonicMs();
     this.#mark(nowMs - timeouts.shortClientMs);
@@ -113,7 +113,7 @@ export class PauseWatch {
     this.#backlogs.push(hasBacklog);
   }
 
-  /** Heavy proxy input prolongs a catch-up: a write's cancellation may be queued behind the proxy's other writes. */
+  /** Counts a proxy's input. Much of it keeps writes on hold after a pause, as their cancellations may still be unread. */
   onProxyInput(sizeBytes: number): void {
     if (this.#catchUp !== undefined) this.#catchUp.proxyBytes += sizeBytes;
   }
@@ -125,7 +125,7 @@ export class PauseWatch {
     return this.#catchUp === undefined ? 0 : nowMs - this.#catchUp.sinceMs;
   }
 
-  /** How long the input that is read now may have waited in the latest pause, even one too short for a catch-up. */
+  /** Like `delayMs`, but covers only the latest pause, and does so even if that was shorter than `pauseMs`. */
   unreadMs(nowMs: number): number {
     return this.#armed.gapMs + this.#lateGapMs(nowMs);
   }
@@ -137,7 +137,7 @@ export class PauseWatch {
     return idleMs < LATE_TICK_MS ? 0 : idleMs;
   }
 
-  /** Call only while `delayMs` is positive. */
+  /** Holds a write back until the input that piled up in a pause has been read. Call only while `delayMs` is positive. */
   afterCatchUp(write: HeldWrite): void {
     this.#held.push(write);
   }
@@ -153,11 +153,12 @@ export class PauseWatch {
     const pausedMs = gapMs - computedMs;
     this.computedMs += computedMs;
     const isLong = pausedMs >= timeouts.shortClientMs - NEAR_TIMEOUT_MS;
-    // A starved node pauses briefly in every turn. If each of those pauses began a new catch-up, none would end.
+    // Only a long pause restarts a running catch-up. A CPU-starved node pauses constantly, and would never finish one.
     if (pauseMs.isReachedBy(pausedMs) && (this.#catchUp === undefined || isLong)) {
       this.#catchUp = {
         sinceMs: this.#catchUp?.sinceMs ?? this.#tickAtMs,
-        // Extend the deadline by a second pause, to leave time for reading the input that arrived during it.
+        // A further pause extends the deadline by its length, to leave time for reading the input that arrived during
+        // it.
         untilMs: this.#catchUp === undefined ? nowMs + CATCH_UP_MS_MAX : this.#catchUp.untilMs + pausedMs,
         tickMs: Math.min(TICK_MS, pausedMs * CATCH_UP_TICK_SHARE),
         isLong,

@@ -16,7 +16,7 @@ import type { RequestDescription } from './recorder.ts';
 /** The internal commands of the Redis front end. */
 export type RedisCommand = ExecuteCommand | EffectsCommand | RefreshCommand | FlushCommand;
 
-/** The request service answers `redis-get` itself. */
+/** The proxy queries that go to `ProxyHandler`: all but `redis-get`, which the request service answers itself. */
 export type HandledQuery = Exclude<ProxyQuery, { type: 'redis-get' }>;
 
 /** One native connection, with the principal that its handshake has authenticated. */
@@ -24,23 +24,26 @@ export interface ProxyConnection {
   readonly principal: Principal;
 }
 
-/** Predicts the leader's execution time for a run of commands: its first command's name and first script's SHA-1. */
+/**
+ * Classifies a batch of Redis commands by its first command's name and first script's SHA-1, so that its execution time
+ * can be predicted from the last batch of the same kind.
+ */
 interface RunKind {
   readonly name: string;
   readonly script: string | undefined;
-  /** The size of the run's result, if the leader has reported it. */
+  /** The size of the batch's result, if the leader has reported it. */
   readonly resultBytes?: number | undefined;
 }
 
 export type ProxiedCommand = RedisCommand & { readonly runKind?: RunKind | undefined };
 
-/** An authorized write of a proxy, or one of a native client that rewrites stored sessions. */
+/** An authorized write to be scheduled. It comes from a proxy, or from a native client if it copies stored sessions. */
 export interface ProxiedWrite {
   readonly operation: string;
   readonly runKind: RunKind | undefined;
   readonly sequence: number;
   readonly sizeBytes: number;
-  /** See `RequestService.rewrittenBytes`. */
+  /** The size of the stored sessions that applying the write will copy. */
   readonly rewrittenBytes?: number;
   readonly isNative?: boolean;
   readonly timeoutMs: number;
@@ -54,7 +57,7 @@ export interface ProxiedWrite {
 export interface ProxyHandler {
   /** The command to propose in place of a write. @throws {RequestError} VALIDATION, FORBIDDEN */
   commandOf(principal: Principal, write: ProxyWrite): ProxiedCommand | Promise<ProxiedCommand>;
-  /** Starts a write when it has its turn, or hands it back. */
+  /** Starts a write once the queue of slow and large writes admits it, or refuses it through `handBack`. */
   schedule(connection: ProxyConnection, write: ProxiedWrite): void;
   respond(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object>;
   /** The first key and script of a batch, for the slow log. Undefined if decoding it again would stall the node. */

@@ -4,8 +4,8 @@ import { proposalValidity, renewalMs, Sender } from './late-writes.ts';
 import type { PauseWatch } from './pause-watch.ts';
 
 /**
- * The clients behind one connection of a proxy. Their writes follow the rules for the node's own Redis clients, except that
- * the proxy reports who has given up: it cancels the write, declares it finished in a later write, or disconnects.
+ * Tracks which writes the clients behind one proxy connection still wait for, as `Sender` does for a direct client. The
+ * proxy reports an abandoned write by canceling it, by sending a higher `lowestUnanswered`, or by disconnecting.
  */
 export class ProxySenders {
   readonly #pauses: PauseWatch;
@@ -28,7 +28,8 @@ export class ProxySenders {
       validity: (atMs, leaderSinceMs = nowMs) => {
         if (this.#awaited.get(number) !== sender || sequence < this.#lowestUnanswered) return 'never';
         if (sender.awaitsCatchUp(atMs)) return 'later';
-        // A new leader gets the write at once, as it would if the proxy sent it there.
+        // Restart the waiting time at a leader change, so that the new leader gets the write at once, as if it were
+        // resent.
         const validity = proposalValidity(Math.max(nowMs, leaderSinceMs), atMs);
         if (validity !== nowMs + timeouts.firstValidityMs || unreadMs > timeouts.gaveUpMs) return validity;
         // The client's timeout kept running while this node was paused, so shorten the first proposal's validity, but

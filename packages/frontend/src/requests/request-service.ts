@@ -63,11 +63,11 @@ export interface RequestServicePorts extends RecorderPorts {
 
 /** Takes the requests of HTTP and Redis callers, and forwards them to a peer while the local replica is unavailable. */
 export interface FailoverSink extends RequestSink, Pick<LocalState, 'submitView'> {
-  /** The local replica is unavailable. Everything but views is forwarded to a peer. */
+  /** The local replica is unavailable. All requests except those of `submitView` are forwarded to a peer. */
   readonly isForwarding: boolean;
 }
 
-/** The member that serves the requests. */
+/** The running cluster member (this node's replica and its routers) to which requests are passed. */
 interface AttachedMember {
   /** Takes the requests of native clients, which fail over by themselves. */
   readonly local: RequestSink;
@@ -131,7 +131,7 @@ export class RequestService {
   readonly resources: Resources;
   readonly admission: Admission;
   readonly pauses: PauseWatch;
-  /** Retry identities for callers whose protocol has none. */
+  /** The client IDs that deduplicate retried HTTP and Redis writes, since those protocols have no request IDs. */
   readonly identities: IdentityPools;
   readonly recorder: Recorder;
   /** Serves the requests of proxies. Only nodes set it. */
@@ -187,12 +187,12 @@ export class RequestService {
     this.#member = member;
   }
 
-  /** Replaces `attach` in a proxy, which has no member and can provide only these parts of the state. */
+  /** Used instead of `attach` in a proxy, which has no replica and can provide only these parts of the state. */
   attachState(state: Pick<LocalState, 'causeOf' | 'committed'>): void {
     this.#member = { ...detached, state: { ...noState, ...state } };
   }
 
-  /** Releases a member that has stopped. */
+  /** Call when the local replica has stopped. Requests then fail with NOT_READY until the next `attach`. */
   detach(): void {
     this.#member = detached;
   }
@@ -240,7 +240,8 @@ export class RequestService {
         else this.#member.local.submitQuery(query, timeoutMs, submission, number);
       } else if (definition?.kind === 'write') {
         const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
-        // A native client lists the matching sessions itself, so this is all that a node sees of its deletion.
+        // A native client deletes by filter by listing the sessions and sending `delete-unchanged`, so audit that
+        // command.
         if (command.type === 'delete-unchanged') this.audit.deletionByFilter(client.principal);
         if (sequence < 1 || lowestUnanswered < 1) {
           throw invalid(
@@ -249,8 +250,8 @@ export class RequestService {
           );
         }
         if (this.pauses.delayMs(submission.startedAtMs) >= timeoutMs) throw new RequestError(paused);
-        // A native client waits for `timeoutMs` plus a margin. Time spent unread in the socket beyond that margin is
-        // deducted.
+        // A native client waits for `timeoutMs` plus a margin. If the write sat unread in the socket for longer than
+        // that margin, shorten its timeout by the excess.
         const marginMs = Math.min(timeouts.replyMarginMs, timeoutMs / 4);
         const lostMs = sender ? 0 : Math.max(0, this.pauses.unreadMs(submission.startedAtMs) - marginMs);
         const identity = { clientId: client.clientId, createdMs: client.createdMs, sequence, lowestUnanswered };
@@ -307,7 +308,7 @@ export class RequestService {
   }
 
   #serveProxy(client: NativeClient, query: HandledQuery, timeoutMs: number, to: Submission, number: number): void {
-    // The reads that the handler makes are counted instead.
+    // Leave this request out of the command metrics, which count the handler's own reads instead.
     to.commands = 0;
     this.#proxies.respond(client, query, timeoutMs).then(
       (response) => to.reply(number, query.type, response),
@@ -325,7 +326,7 @@ export class RequestService {
     new Submission(this, principal, operationCode, target).native(body).fail(number, failure);
   }
 
-  /** Makes one attempt. A `Requester` adds retries. The commands that read from a view authorize their own keys. */
+  /** Makes one attempt; a `Requester` adds retries. A `view` query is not authorized here: its commands check their keys. */
   submitQuery(principal: Principal, query: Query | ViewQuery, timeoutMs: number, target: ReplyTarget): void {
     const { failover } = this.#member;
     if (query.type === 'view') {

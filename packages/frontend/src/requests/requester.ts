@@ -30,9 +30,9 @@ import { payloadBytes } from './retried-request.ts';
 export class Requester extends Operations {
   readonly service: RequestService;
   readonly principal: Principal;
-  /** Undefined for the node's own work. */
+  /** Tracks whether the client still waits. Undefined for the node's own requests. */
   readonly sender: Sender | undefined;
-  /** See `ViewQuery.history`. */
+  /** The size of this caller's last read, from which the node predicts the size of the next. */
   readonly history: { readBytes: number | undefined } = { readBytes: undefined };
   readonly #timeoutMs: number | undefined;
 
@@ -74,8 +74,8 @@ export class Requester extends Operations {
   }
 
   /**
-   * Like `execute`, without a promise or a copy: bytes in the response are valid until the end of the turn.
-   * @param others further clients whose commands the request carries. It is late if any of them has given up.
+   * Sends a request without copying its response, whose bytes are valid only in this event loop iteration.
+   * @param others further clients whose commands the request carries. A write is dropped if any of them has given up.
    */
   send(request: ListenerRequest, target: ReplyTarget, others?: readonly Requester[]): void {
     const timeoutMs = this.defaultTimeoutMs + transferMs(payloadBytes(request));
@@ -120,7 +120,7 @@ export class Requester extends Operations {
     return isQuick(request.type) ? response : this.#within(response, timeoutMs, signal);
   }
 
-  /** The replica enforces the deadline of writes and lookups, but does not interrupt a scan or a watch. */
+  /** Adds a timeout and an abort signal. The replica times out writes and lookups itself, but not scans or watches. */
   #within(response: Promise<unknown>, timeoutMs: number, signal: AbortSignal | undefined): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const release = (): void => {

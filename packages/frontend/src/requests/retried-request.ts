@@ -39,10 +39,10 @@ export function retryingRoute(service: RequestService): RequestRoute {
 }
 
 /**
- * A request that the node retries on its caller's behalf until the deadline, by the same rules as the native client. One
- * attempt is open at a time. All attempts of a write have one identity, so it is applied at most once.
+ * A request that the node retries on its caller's behalf until the deadline, by the same rules as the native client.
+ * One attempt is open at a time. All attempts of a write have one identity, so it is applied at most once.
  *
- * Every attempt of a write first checks that it is not late. The replica asks `sender` again before each proposal.
+ * Each attempt of a write first checks that its client still waits. The replica checks again before each proposal.
  */
 class RetriedRequest implements ReplyTarget {
   inDoubt = false;
@@ -103,9 +103,9 @@ class RetriedRequest implements ReplyTarget {
   #resume(mustRefuse: boolean): void {
     const nowMs = this.#service.clock.monotonicMs();
     const hasStarted = this.#ticket !== undefined;
-    // Catching up does not use up the timeout of a write that has yet to start.
+    // Time spent on hold after a process pause does not count against the timeout of a write that has yet to start.
     if (!hasStarted) this.#deadlineMs += nowMs - this.sinceMs;
-    // A write that has started may have been applied, so a refusal would leave its outcome unknown.
+    // Refuse only a write that has not started. Any other may have been applied, so its outcome would be unknown.
     if (mustRefuse && !hasStarted && !this.#outgoing.isLate(nowMs)) this.#finish(resumed);
     else this.attempt(nowMs);
   }
@@ -148,7 +148,7 @@ class RetriedRequest implements ReplyTarget {
     } else this.#finish(failure);
   }
 
-  /** @param aheadMs how far the client id was ahead of the cluster's time, if a refusal revealed it */
+  /** @param aheadMs how far the client ID's creation time was ahead of the cluster's time, if an error revealed that */
   #retireIdentity(aheadMs?: number): void {
     if (this.#ticket === undefined) return;
     const { identities } = this.#service;
@@ -165,7 +165,7 @@ class RetriedRequest implements ReplyTarget {
       return;
     }
     const { identity, sequence } = this.#ticket;
-    // The cluster keeps an abandoned write's reply while it has space, for a repeat by the caller.
+    // After `abandon`, the cluster keeps the write's reply while it has space, in case the caller repeats the request.
     if (isUnknown || this.isRepeat) identity.abandon(sequence);
     else identity.complete(sequence, 0);
     const { clientId, createdMs } = identity;

@@ -75,7 +75,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
     return isErrorCode(this.#failure?.code);
   }
 
-  /** Records this attempt as a whole request, as the native protocol needs. Other listeners record their own requests. */
+  /** Includes this attempt in the traffic statistics and the slow log. HTTP and Redis listeners record those themselves. */
   native(body: Uint8Array): this {
     this.caller = this.principal;
     this.#body = body;
@@ -85,8 +85,8 @@ export class Submission implements ReplyTarget, MeteredRequest {
   }
 
   /**
-   * The target for the view of a `redis-get`. The GETs of separate connections are recorded like native reads, and a
-   * pipeline like a `redis-read`. Keys without a value in the response count when the proxy sends them again.
+   * Returns a reply target that records the metrics of a proxy's batch of GETs: as one request if they are one client's
+   * pipeline, or else as one `get` each. Keys that the response omits are counted when the proxy sends them again.
    */
   ofGets({ ids, isPipeline }: RequestOf<'redis-get'>, number: number): ReplyTarget {
     const record = (id: string, sentBytes: number, failure: Failure | undefined): void => {
@@ -134,7 +134,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
     const code = this.#failure?.code;
     if (this.reads > 0) meter.count(operationCodes.get, code, durationMs, this.reads);
     if (this.commands > this.reads) meter.count(this.#operationCode, code, durationMs, this.commands - this.reads);
-    // Only requests on sessions have `start`. The others are the proxy's own, and the proxy repeats failed requests.
+    // Skip the proxy's housekeeping requests, which have no `start`, and failed requests, which the proxy repeats.
     if (this.isProxied && this.start !== undefined && !this.isError) meter.proxiedCommands += this.commands;
     if (this.commands > 0) meter.countForToken(this.principal.name, code, this.commands);
   }

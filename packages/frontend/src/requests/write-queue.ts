@@ -15,11 +15,14 @@ import type { Admission, Share } from './admission.ts';
 
 /** Limits the queued writes of all connections together. Further writes are refused, and their clients retry them. */
 const waitingBytesMax = new Threshold('frontend.waitingBytes', 16 * 1_048_576, [1_024, 16_384]);
-/** Beyond this share of `waitingBytesMax`, a crowded node queues only one sample interval of writes per connection. */
+/** Above this share of `waitingBytesMax`, competing connections may each queue only `sampleMs` worth of writes. */
 const CROWDED_SHARE = 1 / 16;
 /** The approximate memory overhead of a queued write. */
 const OVERHEAD_BYTES = 512;
-/** A queued write starts only with this many sample intervals or half its timeout left, as latency varies under load. */
+/**
+ * A queued write is refused when it has only this many `sampleMs` left, or half its timeout if that is less. The margin
+ * allows for latency that varies under load.
+ */
 const MARGIN_SAMPLES = 5;
 /** The least timeout assumed for load shedding. Clients send their remaining time, which understates their timeout. */
 const defaultTimeoutMs = new Threshold('frontend.defaultTimeoutMs', timeouts.requestMs, [20, 200]);
@@ -49,7 +52,7 @@ export interface WriteQueuePorts {
   readonly soon: (run: () => void) => void;
 }
 
-/** The writes of one native connection. Those beyond its share of the node's window wait here, where they can be refused. */
+/** Queues a native connection's writes that exceed its share of the writes in progress, and sheds them under overload. */
 export class WriteQueue implements Share {
   inFlight = 0;
   isWaiting = false;
@@ -88,8 +91,9 @@ export class WriteQueue implements Share {
   }
 
   /**
-   * Many clients together can leave seconds of writes here before any of them has a queue of its own, so none would notice
-   * the overload. A refusal makes a client send fewer writes at once. Proxies slow their own clients down instead.
+   * Whether to refuse a write. The limit is lower for a lagging connection that competes with others: many clients
+   * could otherwise queue seconds of writes here without noticing the overload, whereas a refusal makes them send fewer
+   * at once. The lower limit spares deletions, and proxies, which slow their own clients down.
    */
   #isFull({ operation, sender }: QueuedWrite): boolean {
     const { admission, clock } = this.#ports;
@@ -117,7 +121,7 @@ export class WriteQueue implements Share {
     this.#ports.soon(this.#advance);
   }
 
-  /** Any reply may close the connection, so the writes leave the queue before they are started or refused. */
+  /** Starts or refuses queued writes. They are dequeued first, because any reply may close the connection and this queue. */
   readonly #advance = (): void => {
     const { admission, clock } = this.#ports;
     this.#isScheduled = false;

@@ -7,7 +7,7 @@ import type { ConnectionMeter, ListenerCounts, ListenerName } from '@holdfast/mo
 
 /** LevelDB keeps table files open with up to a fifth of the descriptors. */
 const TABLE_SHARE = 1 / 5;
-/** The share of descriptors for unfinished handshakes on the port of members and native clients. */
+/** The share of descriptors for unfinished handshakes on the port that peers and native clients connect to. */
 const HANDSHAKE_SHARE = 1 / 16;
 const CONNECTION_SHARE = 0.6;
 /** Descriptors set aside for the runtime, the log, snapshots, backups and peers. */
@@ -38,7 +38,7 @@ export interface ConnectionLimitsPorts {
 
 export interface ConnectionSlot {
   readonly isReserved: boolean;
-  /** An administrator uses this reserved slot, so others are displaced first. */
+  /** Marks a reserved slot as used by an administrator, so that other connections are closed first to free a slot. */
   keep(): void;
   /** Call when the connection ends. Further calls do nothing. */
   release(): void;
@@ -51,9 +51,9 @@ interface Bound {
 }
 
 export class ConnectionLimits {
-  /** Connections to the port of members and native clients that have not finished their handshake. */
+  /** Limits unfinished handshakes on the port that peers and native clients connect to. */
   readonly handshakesMax: number;
-  /** Limits established connections to that port, clients or not. It exceeds the native listener's limit. */
+  /** Limits the established connections of peers and native clients together. It exceeds the limit for clients alone. */
   readonly connectionsMax: number;
   readonly #ports: ConnectionLimitsPorts;
   /** Descriptors that the listeners share. */

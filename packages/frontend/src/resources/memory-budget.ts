@@ -14,9 +14,9 @@ const SHRINK_AT = 0.75;
 const DISCONNECT_AT = 0.8;
 const REFUSE_AT = 0.85;
 const ACCEPT_BELOW = 0.8;
-/** Beyond this share, large reads get no memory, and clients keep only a quarter of `CLIENT_SHARE_MIN`. */
+/** Above this share of the limit, large reads get no memory, and `CLIENT_SHARE_MIN` drops to a quarter. */
 const CRITICAL_AT = 0.88;
-/** Clients may always hold this share together, so that reads go on when data has taken the rest. */
+/** No client is disconnected while all client buffers fit in this share, so that reads continue on a node full of data. */
 const CLIENT_SHARE_MIN = 1 / 16;
 /** Caps `CLIENT_SHARE_MIN`, in bytes. */
 const clientBytesMin = new Threshold('frontend.clientBytesMin', 256 * 1_048_576, [1, 2_048]);
@@ -155,7 +155,10 @@ export class MemoryBudget implements MemoryPressure {
     }
   }
 
-  /** Buffers count twice, because they are about to be copied: requests into the log, replies into sockets. */
+  /**
+   * Expected memory use as a share of the limit. Client buffers count twice: they will be copied to the log or to
+   * sockets.
+   */
   get #expectedShare(): number {
     const { usedBytes, clientBytes } = this.#ports.meter;
     return (usedBytes + clientBytes) / (this.limitBytes - this.#reservedBytes);
@@ -226,7 +229,8 @@ export class MemoryBudget implements MemoryPressure {
     } else if (meter.usedBytes >= REFUSE_AT * limitBytes) {
       if (this.#retained?.mayContinue(meter.usedBytes, allocatedBytes()) === true) return;
       this.#measureWithoutGarbage(gauge);
-      // Use the lower threshold, or every check near `REFUSE_AT` would collect garbage.
+      // Unless the collection got below `ACCEPT_BELOW`, go on to refuse writes. Otherwise every check near `REFUSE_AT`
+      // would collect garbage again.
       if (meter.usedBytes < ACCEPT_BELOW * limitBytes) return;
       if (this.#retained?.mayResume(meter.usedBytes, allocatedBytes(), nowMs) === true) return;
       this.#retained ??= new RetainedMemory(limitBytes, nowMs);

@@ -1,7 +1,10 @@
-/** Shares of the limit that live objects may take. The rest is for overhead that shows only in the resident size. */
+/**
+ * Writes resume when live objects take less than the first share of the memory limit, and stop at the second. The rest
+ * of the limit is for overhead that shows only in the resident size.
+ */
 const ACCEPT_BELOW = 0.6;
 const REFUSE_AT = 0.7;
-/** The process may reach this share in any case, since work needs some memory that is not reused. */
+/** The resident size may reach this share of the limit even if its peak was lower, since work needs some fresh memory. */
 const CEILING_MIN = 0.9;
 const CEILING_MARGIN = 0.01;
 /** How long the allocator gets to return freed memory to the system. */
@@ -24,7 +27,7 @@ export class RetainedMemory {
     this.#ceilingBytes = CEILING_MIN * limitBytes;
   }
 
-  /** Call at every check while writes are refused. */
+  /** Whether writes may be accepted again. Call at every memory check while they are refused. */
   mayResume(usedBytes: number, allocatedBytes: number, nowMs: number): boolean {
     if (!this.#isReused) this.#ceilingBytes = Math.max(this.#ceilingBytes, usedBytes);
     const isFree = allocatedBytes < ACCEPT_BELOW * this.#limitBytes && usedBytes <= this.#ceilingBytes;
