@@ -40,13 +40,13 @@ export class PeerError extends Error {
 }
 
 export interface PeerFrameHeader {
-  /** Raised by `recover`: members of an older epoch are refused. */
+  /** Raised by each disaster recovery (`holdfast recover`). Members of an older epoch are refused. */
   readonly epoch: number;
-  /** The sender's log time. */
+  /** The sender's log time: the cluster-wide clock that timestamps entries and decides expiry. */
   readonly logTimeMs: number;
   /** The term of the last leader that `logTimeMs` was synchronized with. Default 0: it may come from wall clocks alone. */
   readonly timeTerm?: Term;
-  /** The sender's wall clock, for the median that slews log time. */
+  /** The sender's wall clock. The leader gradually adjusts log time toward the median of the voters' wall clocks. */
   readonly wallMs: number;
   /** The term and log index that the sender has durably acknowledged, if it reports them. */
   readonly promised?: Promised;
@@ -67,7 +67,7 @@ const ENTRY_BYTES = 21;
 const SNAPSHOT_BYTES = 25;
 const FLAG_REJECT = 1;
 const FLAG_SNAPSHOT = 2;
-/** Limits of one frame; far above what a driver sends in one turn. */
+/** Limits of one frame, far above what a node sends in one event loop iteration. */
 export const MESSAGES_PER_FRAME_MAX = 4_096;
 const ENTRIES_PER_MESSAGE_MAX = 65_535;
 const CONF_IDS_MAX = 4_096;

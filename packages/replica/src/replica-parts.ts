@@ -74,7 +74,7 @@ export interface ReplicaParts {
   /** The opened log, engine and state machine. */
   readonly stored: Stored;
   readonly peers: ReplicaPeers;
-  /** Executes the requests of all nodes while this one leads. */
+  /** Executes the Redis commands of all nodes while this node is the leader. */
   readonly executor?: Executor;
   readonly settings: ReplicaSettings;
 }

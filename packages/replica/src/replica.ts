@@ -129,7 +129,7 @@ export class Replica {
     return this.#members.membership;
   }
 
-  /** Must admit each peer when it connects. */
+  /** The check that each peer must pass when it connects. */
   get trust(): PeerTrust {
     return this.#members.trust;
   }
@@ -191,7 +191,7 @@ export class Replica {
     return this.#driver.stalls.isActive;
   }
 
-  /** The writes that followers have forwarded since the last call. */
+  /** Returns how many writes followers have forwarded since the last call. */
   takeForwardedCount(): number {
     const count = this.#writes.sequencer.forwardedCount;
     this.#writes.sequencer.forwardedCount = 0;
@@ -250,17 +250,20 @@ export class Replica {
     return this.#members.transfers.transfer(to, timeoutMs);
   }
 
-  /** Proposes postponed writes without waiting for a tick, by which time a CPU-throttled process would be paused again. */
+  /**
+   * Proposes the writes postponed during a process pause. By the next tick, a CPU-throttled process would be paused
+   * again.
+   */
   resumeWrites(): void {
     this.#writes.proposals.onTick();
   }
 
-  /** See `VersionSwitch.settle`. */
+  /** Waits until this node's state machine version is registered, and any resulting upgrade is applied. */
   settleVersion(): Promise<void> {
     return this.#maintenance.versions.settle();
   }
 
-  /** Replicates the reads counted so far and hands leadership to `target`; for an orderly stop. */
+  /** Prepares an orderly stop: replicates the sessions' pending read counts, and transfers leadership to `target`. */
   async drain(target: NodeId | undefined, signal: AbortSignal): Promise<void> {
     if (this.raft.lead !== NONE) await this.#maintenance.accesses.stop();
     if (target !== undefined && this.raft.isLeader && !signal.aborted) await this.transferLeadership(target);

@@ -33,7 +33,7 @@ export class CommitNotifier {
     const leaving: Message[] = [];
     for (const message of messages) {
       if (message.type !== 'MsgApp') {
-        // The response to a read names an index that the peer must reach.
+        // A peer can serve its read only once it has applied the read index, so send it the delayed commit index now.
         if (message.type === 'MsgReadIndexResp') this.#release(message.to, leaving);
         leaving.push(message);
       } else if (this.#endsWait(message) || message.entries.length > 0) {

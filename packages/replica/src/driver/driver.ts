@@ -29,7 +29,7 @@ import { StallNotices } from './stall-notices.ts';
 
 /** The default length of a Raft tick, the unit of election and heartbeat timeouts. */
 export const TICK_MS = 50;
-/** How often the log records where its durable part ends. Two intervals and an fsync fit into a second. */
+/** How often the log records where its synced part ends. Chosen so that the record lags by less than a second. */
 const DURABLE_END_MS = 400;
 
 /** The driver's callbacks into the rest of the replica. */
@@ -149,7 +149,8 @@ export class Driver {
         const endsSilence = message.type === 'MsgApp' || message.type === 'MsgHeartbeat';
         if (endsSilence && from === raft.lead) this.#silence.onHeard(raft.term);
       }
-      // A leader that has restarted may still count as the leader here, but its time then comes from wall clocks.
+      // Require a message that only leaders send: a restarted node may still be `raft.lead` here, but only guesses the
+      // time.
       if (from === raft.lead && messages.some(isSentByLeader)) clusterClock.observeLeader(times.logTimeMs, raft.term);
     });
   }
@@ -262,7 +263,7 @@ export class Driver {
     log.recordDurableEnd();
   }
 
-  /** Passes an input to Raft. An exception, as over a lost log, must stop the node and not just fail the caller. */
+  /** Passes an input to Raft. If Raft throws, as it does on finding lost entries, the whole node must stop. */
   #input(give: (ports: DriverPorts) => void): void {
     if (this.#stopped) return;
     try {

@@ -2,14 +2,14 @@ import { Threshold } from '@holdfast/base';
 import type { RawNode } from '@holdfast/raft';
 import type { Environment } from '../environment.ts';
 
-/** Batches of this size, which can hold over 10,000 keys, get pauses. */
+/** The leader pauses for heartbeats while it processes a batch of at least this size, which can hold over 10,000 keys. */
 const pauseBytes = new Threshold('replica.heartbeatPauseBytes', 131_072, [1, 4_096]);
 /** The minimum time between pauses. Each takes about a millisecond, so this bounds their cost to large writes. */
 const INTERVAL_MS = 50;
 
 /**
- * Lets a leader send heartbeats between the steps of a large write. Ticks are not enough: a stall of any length counts as
- * one tick, and messages leave only at the end of a turn, so consecutive steps would add up to one silence.
+ * Lets a leader send heartbeats between executing, appending and applying a large write. Otherwise followers would hear
+ * nothing throughout: a stall of any length counts as one tick, and messages are sent only when the event loop is free.
  */
 export class HeartbeatPauses {
   readonly #environment: Pick<Environment, 'clock' | 'soon'>;
@@ -29,7 +29,7 @@ export class HeartbeatPauses {
     return this.#environment.clock.monotonicMs() - this.#pausedAtMs < INTERVAL_MS ? undefined : this.pause();
   }
 
-  /** Resolves after the turn in which the heartbeats leave. */
+  /** Sends heartbeats, and resolves after the event loop iteration in which they go out. */
   pause(): Promise<void> {
     const { clock, soon } = this.#environment;
     this.#raft.heartbeat();

@@ -1,9 +1,12 @@
 import { type Message, NONE, type RawNode } from '@holdfast/raft';
 import type { HeartbeatPauses } from './heartbeat-pauses.ts';
 
-/** Added to the election timeout of a follower that has received a notice. */
+/** Added to a follower's election timeout when its leader warns that it is about to block. */
 const GRACE_TICKS = 40;
-/** A leader repeats its notice for this many ticks, enough to execute, append and apply a write. Any stall is one tick. */
+/**
+ * A leader repeats its warning for this many ticks. That is enough to execute, append and apply a write, because a
+ * stall of any length counts as one tick.
+ */
 const NOTICE_TICKS = 10;
 
 /**
@@ -28,7 +31,7 @@ export class StallNotices {
     return this.#ticksLeft > 0 && this.#term === this.#raft.term && this.#raft.lead !== NONE;
   }
 
-  /** See `LeaderView.requestStall`. */
+  /** Whether this leader may block now. A promise means that followers are being warned: call again once it resolves. */
   request(): boolean | Promise<void> {
     if (!this.#raft.isLeader) return false;
     const wasActive = this.isActive;
@@ -37,7 +40,7 @@ export class StallNotices {
     return wasActive || this.#heartbeats.pause();
   }
 
-  /** Call on any node before a long read. Resolves after the turn in which a leader's notice has been sent. */
+  /** Call on any node before a long read. Resolves once a leader's warning to its followers has been sent. */
   announce(): Promise<void> {
     const sent = this.request();
     return sent instanceof Promise ? sent : this.#heartbeats.pause();
@@ -47,14 +50,14 @@ export class StallNotices {
     return message.type === 'MsgHeartbeat' && this.isActive ? { ...message, rejectHint: GRACE_TICKS } : message;
   }
 
-  /** Called after Raft has processed the message. */
+  /** Reads the leader's stall warning from a heartbeat. Call after Raft has processed the message. */
   receive({ type, term, rejectHint }: Message): void {
     if (type !== 'MsgHeartbeat' || term !== this.#raft.term) return;
     this.#term = term;
     this.#ticksLeft = Math.min(rejectHint, GRACE_TICKS);
   }
 
-  /** Returns whether a notice was in effect during this tick. */
+  /** Returns whether the leader's stall warning was in effect during this tick. */
   tick(): boolean {
     if (!this.isActive) return false;
     this.#ticksLeft -= 1;

@@ -4,15 +4,18 @@ import type { SystemCommands } from '../writes/system-commands.ts';
 import { type CountedSession, ReadCounts } from './read-counts.ts';
 
 const FLUSH_INTERVAL_MS = 1_000;
-/** Limits the sessions with unreplicated reads. Reaching it flushes early; until then, other sessions are not counted. */
+/**
+ * Limits the sessions with unreplicated read counts. At the limit, a flush starts early and further sessions go
+ * uncounted.
+ */
 const SESSIONS_MAX = 131_072;
-/** Likewise limits the total size of those sessions' IDs. */
+/** Limits the total size of the counted sessions' IDs, with the same effect as `SESSIONS_MAX`. */
 const BYTES_MAX = 32 * 1_048_576;
 const COMMAND_TIMEOUT_MS = 10_000;
 /** Limits the final flush, which cannot commit if all nodes stop at once. Read counts do not justify a longer wait. */
 const STOP_MAX_MS = 2_000;
 
-/** Reads of one session that are not in its record yet. */
+/** A session's access statistics that this node has collected, but not yet replicated. */
 export interface UncountedReads {
   readonly count: number;
   readonly lastAccessedAt: number;
@@ -29,9 +32,9 @@ export interface AccessCounterPorts {
 }
 
 /**
- * Counts reads without a log entry per read: a `get` after a quiet second is replicated at once, later ones together
- * once a second. Each count names the session's creation revision, so that it never counts on a later session of the
- * same id.
+ * Counts the reads of each session without a log entry per read. The first count after an idle second is replicated at
+ * once, and later ones together once a second. Each count carries the session's creation revision, so that it is never
+ * added to a later session with the same ID.
  */
 export class AccessCounter {
   readonly #ports: AccessCounterPorts;
@@ -53,7 +56,7 @@ export class AccessCounter {
     this.#ports = ports;
   }
 
-  /** No read waits to be replicated. */
+  /** No read counts are waiting to be replicated. */
   get isEmpty(): boolean {
     return this.#counts.size === 0 && this.#flushing.size === 0;
   }
@@ -67,7 +70,7 @@ export class AccessCounter {
     this.#note(session, nowMs, 0);
   }
 
-  /** Reads of this session that were served here and are not in its record yet. */
+  /** The read count and last access time that this node has collected for a session, but not yet replicated. */
   pending(session: CountedSession): UncountedReads {
     const row = this.#counts.find(session);
     const found = this.#flushing.find(session);

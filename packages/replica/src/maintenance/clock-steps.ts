@@ -5,17 +5,18 @@ import { type MaintenancePorts, PeriodicTask } from './periodic-task.ts';
 
 const POLL_EVERY_MS = 500;
 const COMMAND_TIMEOUT_MS = 5_000;
-/** Delayed frames make clocks look slow, so a step must be seen in this many consecutive polls. */
+/** A wall clock jump is recorded only after this many consecutive polls show it, as network delays make clocks look slow. */
 const pollsMin = new Threshold('replica.clockStepPolls', 6, [1, 3]);
 /**
- * After a backward clock step, a cluster restart discounts time since the last entry as that step's correction. An idle
- * leader then logs its time this often, so that idle time is not discounted too.
+ * After the wall clocks were set back, a cluster restart takes the time since the last entry for their correction
+ * instead of downtime. An idle leader then logs an empty entry this often, so that idle time is not mistaken for that
+ * correction.
  */
 const idleMs = new Threshold('replica.clockIdleMs', 10_000, [500, 2_000]);
 /** A cluster restart is reported if its downtime is this long, or expires this many sessions. */
 const REPORTED_DOWNTIME_MS = 60_000;
 const REPORTED_SESSIONS = 100;
-/** `doctor` repeats the warning about ended sessions for this long. */
+/** For this long, `holdfast doctor` warns that sessions expired during the cluster's downtime. */
 const REPEATED_MS = 3_600_000;
 
 interface ClockStepsPorts extends MaintenancePorts {
@@ -23,7 +24,7 @@ interface ClockStepsPorts extends MaintenancePorts {
   readonly report: Logger;
 }
 
-/** On the leader, records a step of a majority of the wall clocks as a new wall offset, and reports cluster downtime. */
+/** On the leader, logs a new offset between wall time and log time when most wall clocks jump. Also reports downtime. */
 export class ClockSteps extends PeriodicTask {
   readonly #ports: ClockStepsPorts;
   #polls = 0;
@@ -41,7 +42,7 @@ export class ClockSteps extends PeriodicTask {
       : {};
   }
 
-  /** To be called when an entry of the current term is applied: the log is replayed then, and nothing is swept yet. */
+  /** Reports a cluster restart. Call on applying an entry of the current term: after the replay, before any expiry sweep. */
   reportStart(): void {
     const start = this.#ports.clusterClock.takeStart();
     if (start === undefined) return;
@@ -53,8 +54,7 @@ export class ClockSteps extends PeriodicTask {
 
   protected async run(): Promise<void> {
     const { clusterClock, commands, isLeader, machine } = this.#ports;
-    // Followers make this call too: it tracks clock steps, and at version 5 a node knows only the steps that it has
-    // seen.
+    // Call this on followers too. It tracks wall clock jumps, of which state machine version 5 stores only the sum.
     const awaitsCorrection = clusterClock.awaitsCorrection();
     const wallOffsetMs = this.#steppedWallOffsetMs();
     this.#polls = wallOffsetMs === undefined ? 0 : this.#polls + 1;
@@ -63,7 +63,7 @@ export class ClockSteps extends PeriodicTask {
       await commands.passTime(COMMAND_TIMEOUT_MS);
   }
 
-  /** Absolute times are wrong until the correction is recorded, so this does not wait for the polls. */
+  /** Logs the new wall clock offset right after a restart, skipping `pollsMin`: absolute times are wrong until then. */
   async #recordCorrection({ correctionMs }: ClusterStart): Promise<void> {
     if (correctionMs === 0) return;
     const message = `the members' clocks recently went back, so ${rounded(correctionMs)} of the apparent downtime counts as the correction of that step and shortens no TTL`;
@@ -97,7 +97,7 @@ export class ClockSteps extends PeriodicTask {
     const machine = this.#ports.machine();
     const downtimeMs = startedAtMs - stoppedAtMs;
     const isLong = downtimeMs >= REPORTED_DOWNTIME_MS;
-    // The count reads every session, which an ordinary restart must not pay for.
+    // Return early after an ordinary restart, because the exact count below scans every session.
     if (!isLong && (await machine.dueIds(startedAtMs, REPORTED_SESSIONS)).length < REPORTED_SESSIONS) return;
     const { revision } = machine;
     const sessions = machine.stats().totalSessions;

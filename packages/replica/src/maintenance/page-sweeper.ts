@@ -14,7 +14,7 @@ export class PageSweeper extends PeriodicTask {
     this.#ports = ports;
   }
 
-  /** The queue is replicated, so after a failure the next sweep or the next leader continues. */
+  /** The queue of pages to free is replicated, so after a failure the next sweep or the next leader continues with it. */
   protected async run(): Promise<void> {
     const { machine, commands, isLeader } = this.#ports;
     while (!this.isStopped && isLeader() && machine().hasGarbage) {

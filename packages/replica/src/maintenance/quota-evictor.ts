@@ -6,9 +6,9 @@ import type { SystemCommands } from '../writes/system-commands.ts';
 const COMMAND_TIMEOUT_MS = 5_000;
 /** Clients have many writes in flight, so one command at a time would fall behind. */
 const COMMANDS_IN_FLIGHT = 4;
-/** A search keeps at most this many candidates, or a tenth of a larger scope. */
+/** A search keeps at most this many eviction candidates, or a tenth of the quota's sessions if that is more. */
 const candidatesMax = new Threshold('replica.evictionCandidatesMax', 100_000, [1, 4]);
-/** A longer ID counts as several candidates. */
+/** To bound memory, an ID counts toward `candidatesMax` once per this many characters. */
 const CANDIDATE_ID_LENGTH = 64;
 
 export interface EvictorPorts {
@@ -26,7 +26,7 @@ export class QuotaEvictor {
   readonly #machine: SessionMachine;
   readonly #quota: Readonly<Quota>;
   readonly #ports: EvictorPorts;
-  /** IDs, the oldest last. */
+  /** The IDs of the sessions to evict, with the least recently used last. */
   #candidates: string[] = [];
   #found = 0;
 

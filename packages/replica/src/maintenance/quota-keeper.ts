@@ -13,7 +13,7 @@ const SWEEP_INTERVAL_MS = 1_000;
 const FAILURE_PAUSE_MS = 1_000;
 const REPORT_INTERVAL_MS = 60_000;
 const COMMAND_TIMEOUT_MS = 5_000;
-/** A search that finds few candidates is followed by a pause of this multiple of its duration. */
+/** After a scan that finds few sessions to evict, the next waits for this multiple of the scan's duration. */
 const PAUSE_FACTOR = 4;
 /** Replaces `PAUSE_FACTOR` while nothing has to be evicted yet. The pause is then at least `IDLE_PAUSE_MS`. */
 const IDLE_PAUSE_FACTOR = 100;

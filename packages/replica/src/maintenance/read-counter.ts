@@ -2,8 +2,8 @@ import type { SessionMachine, SessionRecord } from '@holdfast/sessions';
 import { AccessCounter, type AccessCounterPorts, type UncountedReads } from './access-counter.ts';
 
 /**
- * Counts the reads of this node. Most are replicated in batches. That would be too late for the first read of a session
- * that a quota may evict, so those have a counter of their own, which replicates them at once.
+ * Counts this node's reads of each session, and replicates most counts in batches. A quota may evict sessions that were
+ * never read, so the first read of such a session goes to a separate counter, which replicates it at once.
  */
 export class ReadCounter {
   readonly #machine: () => SessionMachine;

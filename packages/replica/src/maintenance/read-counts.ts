@@ -5,7 +5,10 @@ import type { SessionRecord } from '@holdfast/sessions';
 /** Identifies a session, and distinguishes it from earlier sessions with the same ID. */
 export type CountedSession = Pick<SessionRecord, 'id' | 'idHash' | 'createdRevision' | 'sizeBytes'>;
 
-/** Before version 4, counting a read rewrites its session on every node, so one command covers about this much data at most. */
+/**
+ * Limits the total size of the sessions in one `access` command. Before state machine version 4, updating a read count
+ * rewrites the whole session on every node.
+ */
 const commandBytes = new Threshold('replica.accessCommandBytes', 8 * 1_048_576, [256, 8_192]);
 
 /**
@@ -16,7 +19,7 @@ export class ReadCounts {
   readonly rows = AccessRows.of([]);
   /** An open-addressing hash table of (hash, row + 1) pairs, at most half full. */
   #slots = new Int32Array(64);
-  /** The rows at which the second and later commands begin. */
+  /** The rows are replicated in several `access` commands. These are the first rows of all commands but the first. */
   #starts: AccessRow[] = [];
   /** The number of rows in the last command, and the total size of their sessions. */
   #lastLength = 0;

@@ -6,8 +6,8 @@ const COMMAND_TIMEOUT_MS = 5_000;
 const BATCH_SIZE = 100;
 const BATCHES_PER_SEARCH = 10;
 /**
- * A sweep that has removed the square of the batch size and finds more is a mass expiry. It then trades a few
- * milliseconds of latency for fewer commit rounds.
+ * In a mass expiry (over `batchSize` squared sessions in one sweep), batches grow by this factor. That trades a few
+ * milliseconds of latency for fewer commits.
  */
 const MASS_BATCH_FACTOR = 2.5;
 const MASS_IN_FLIGHT = 2;
@@ -108,7 +108,7 @@ export class Sweeper extends PeriodicTask {
       const removed = await this.#expire(ids);
       removedInAll += removed;
       if (removed > 0) continue;
-      // Either another node's sweep was faster, or log time has not reached `nowMs`.
+      // Nothing was removed: either another node's sweep was faster, or log time has not reached `nowMs`.
       if ((machine().get(first)?.expiresAt ?? Number.POSITIVE_INFINITY) > nowMs) continue;
       if (isTimePassed) return removedInAll;
       await commands.passTime(COMMAND_TIMEOUT_MS);

@@ -5,7 +5,10 @@ import { type MaintenancePorts, PeriodicTask } from './periodic-task.ts';
 const POLL_EVERY_MS = 1_000;
 const COMMAND_TIMEOUT_MS = 5_000;
 const SETTLE_POLL_MS = 20;
-/** After this long a node starts anyway, and the periodic poll does the rest. */
+/**
+ * A starting node waits at most this long in `settle`. It then serves anyway, and the periodic poll finishes the
+ * upgrade.
+ */
 const SETTLE_TIMEOUT_MS = 5_000;
 
 export interface VersionSwitchPorts extends MaintenancePorts {
@@ -16,13 +19,16 @@ export interface VersionSwitchPorts extends MaintenancePorts {
 }
 
 /**
- * Registers in the log the newest state machine version that this node can run and, on the leader, switches to the newest
- * that all members can run. A node that holds the upgrade registers the cluster's current version instead, which
- * binds leaders of every release, also while the node is down.
+ * Registers in the log the newest state machine version that this node can run and, on the leader, switches to the
+ * newest that all members can run. With `holdUpgrade`, a node registers the cluster's current version instead, so that
+ * no leader of any release can switch, even while the node is down.
  */
 export class VersionSwitch extends PeriodicTask {
   readonly #ports: VersionSwitchPorts;
-  /** Undefined until this node is up to date or registers a version: a switch that it only replays is not reported. */
+  /**
+   * The version last seen, to log upgrades. Unset until this node catches up or registers, so replayed ones are not
+   * logged.
+   */
   #seenVersion: number | undefined;
   #reportedWait = '';
 
@@ -45,8 +51,8 @@ export class VersionSwitch extends PeriodicTask {
   }
 
   /**
-   * For a node that has caught up and is about to serve. Waits until its version is registered and any switch that this
-   * permits is applied here, so that no client finds a new or fully upgraded cluster at an older version.
+   * Call when this node has caught up and is about to serve. Waits until its version is registered and any resulting
+   * upgrade is applied here, so that no client finds a new or fully upgraded cluster at an older version.
    */
   async settle(): Promise<void> {
     const { clock, machine } = this.#ports;
@@ -65,7 +71,8 @@ export class VersionSwitch extends PeriodicTask {
     try {
       const update = this.#update();
       if (update !== undefined) {
-        // Note the version first, because a node that is catching up may apply its update and the switch in one step.
+        // Remember the current version first. A lagging node may apply `update` together with the upgrade that it
+        // enables, and would otherwise see no version change to warn about.
         this.#noteVersion();
         await commands.run(update, { timeoutMs });
         this.#noteVersion();
@@ -79,7 +86,7 @@ export class VersionSwitch extends PeriodicTask {
     if (this.#seenVersion !== undefined) this.#noteVersion();
   }
 
-  /** Undefined if the right version is registered already. */
+  /** The command that registers this node's supported version; undefined if the member table already has it. */
   #update() {
     const { nodeId, isHeld, machine } = this.#ports;
     const { version, versions } = machine();
@@ -91,7 +98,7 @@ export class VersionSwitch extends PeriodicTask {
 
   #noteVersion(): void {
     const { version, revision, commonVersion } = this.#ports.machine();
-    // The log of every cluster begins at the first version. Leaving it before any write is no upgrade.
+    // Every new cluster begins at `FIRST_VERSION`, so a switch before the first write is not reported as an upgrade.
     const isBootstrap = version === FIRST_VERSION && revision === 0;
     if (this.#seenVersion !== undefined && version > this.#seenVersion) {
       const message = `the cluster switched to state machine version ${version}, which cannot be undone`;

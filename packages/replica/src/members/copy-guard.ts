@@ -22,8 +22,8 @@ export class CopiedDirectoryError extends RequestError {
 
 /**
  * Keeps a copied data directory from taking over the member that it was copied from. While the original is down, a copy
- * is indistinguishable from a move. So a copy that finds its original once records that durably: otherwise a supervisor
- * would restart it until the original's next restart let it in.
+ * is indistinguishable from a move. So a copy that has once found its original running writes a marker file. Otherwise
+ * a supervisor would keep restarting the copy, which would get in as soon as the original was down.
  */
 export class CopyGuard {
   readonly #ports: CopyGuardPorts;

@@ -46,7 +46,7 @@ export class FastElection {
   start(): void {
     const { raft, clock, random, forgetLeader } = this.#ports;
     forgetLeader();
-    // The leader may be alive and hold a lease.
+    // The leader may be alive and hold a read lease, so wait until this follower is allowed to vote again.
     const { promiseRemainingMs } = raft;
     this.#untilMs = clock.monotonicMs() + promiseRemainingMs + GIVE_UP_AFTER_MS;
     this.#after(promiseRemainingMs + random() * FIRST_DELAY_MS);

@@ -21,7 +21,7 @@ export class KnownChanges {
   /** The newest membership change applied on this node is at or before this index. */
   #inForce: LogIndex;
   #noted: LogIndex;
-  /** The highest index that is noted or being noted. */
+  /** The highest commit index that is durable or being made durable. */
   #requested: LogIndex;
   readonly #heard = new Map<NodeId, LogIndex>();
 
@@ -52,14 +52,17 @@ export class KnownChanges {
     this.#note(appliedIndex);
   }
 
-  /** Records the noted index from a peer's frame. */
+  /** Records the index up to which a peer durably knows the membership changes. */
   heard(from: NodeId, noted: LogIndex): void {
     if (noted > (this.#heard.get(from) ?? 0)) this.#heard.set(from, noted);
-    // The peer may wait for a majority to reach its index, even without a change. Its report can precede the entries.
+    // Make the peer's index durable here too, once it is applied: the peer may be waiting for a majority to report it.
     if (noted > this.#requested && noted <= this.#ports.machine().appliedIndex) this.#note(noted);
   }
 
-  /** Notes exactly `index`, even if more is applied. Otherwise, nodes would keep raising each other's index forever. */
+  /**
+   * Makes `index` durable and reports exactly it. If nodes reported a later index, they would raise each other's
+   * forever.
+   */
   #note(index: LogIndex): void {
     const { noteCommit, onFatal } = this.#ports;
     this.#requested = index;

@@ -2,11 +2,14 @@ import type { Term } from '@holdfast/raft';
 
 /** The first tick at which a whole election timeout of 10 ticks has certainly passed. */
 const SILENT_TICKS = 11;
-/** The limit after a near miss. By then, Raft's randomized timer has usually expired on some follower. */
+/**
+ * Replaces `SILENT_TICKS` for a leader that recently almost timed out. By then, some follower's Raft timer has usually
+ * fired.
+ */
 const SILENT_TICKS_MAX = 15;
-/** A leader that returns after a silence in this range is short of CPU time. A longer silence was an outage. */
+/** A leader that returns after this many silent ticks almost timed out, for lack of CPU. A longer silence was an outage. */
 const nearMissTicks = [8, 20] as const;
-/** A near miss is remembered for half a minute, at the default tick. */
+/** How long `SILENT_TICKS_MAX` stays in effect: half a minute, at the default tick. */
 const MEMORY_TICKS = 600;
 
 /**
@@ -30,7 +33,7 @@ export class LeaderSilence {
   tick(term: Term): boolean {
     // In a later term, an election has already begun.
     if (term !== this.#term) return false;
-    // The limit stays the same during one silence.
+    // Count down only while heartbeats arrive, so that the limit below cannot change in the middle of a silence.
     if (this.#silentTicks < 2 && this.#memoryTicks > 0) this.#memoryTicks -= 1;
     this.#silentTicks += 1;
     return this.#silentTicks === (this.#memoryTicks > 0 ? SILENT_TICKS_MAX : SILENT_TICKS);

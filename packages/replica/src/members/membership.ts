@@ -99,7 +99,7 @@ export class Membership {
     const check = () => {
       this.#checkCandidate(newId);
       this.#checkLeaving(oldId, newId);
-      // With the arguments swapped, this would remove the successor and keep the lost member.
+      // Catch an operator who swapped the arguments, which would remove the new member and keep the lost one.
       if (conf().voters.includes(newId) && !this.#isReachable(newId)) {
         throw invalid(
           `node ${newId} is down and cannot replace a member`,
@@ -138,7 +138,7 @@ export class Membership {
       if (!raft.isLeader)
         throw new RequestError({ code: 'NOT_READY', problem: 'only the leader can change the membership' });
       if (isLate) throw new RequestError({ code: 'NO_QUORUM', problem: `${what} could not start before the timeout` });
-      // A pending change, this one or another, would make the check stale.
+      // Wait for any pending membership change, because it could invalidate the result of `check`.
       const isSettled = !raft.hasPendingConfChange && !isJoint(conf());
       if (!isDone() && isSettled && nowMs - submittedAtMs >= PROPOSE_AGAIN_MS) {
         check?.();
@@ -207,7 +207,7 @@ export class Membership {
     return peer?.isHeard === true && peer.state === 'StateReplicate' && peer.match + CATCH_UP_ENTRIES >= commit;
   }
 
-  /** The members that are earlier IDs of `nodeId`. */
+  /** The older Raft IDs of the same peer that are still in the configuration. */
   #obsoleteIdsOf(nodeId: NodeId): NodeId[] {
     const { conf, member } = this.#ports;
     const peerId = member(nodeId)?.peerId;
@@ -216,8 +216,8 @@ export class Membership {
   }
 
   /**
-   * A learner with the name of an unreachable voter is probably its replacement, and an extra voter would only enlarge
-   * the quorum. Their peer IDs differ, so the operator must decide: see `replace`.
+   * Whether a learner has the name of an unreachable voter, but another peer ID. It is probably a replacement, and
+   * promoting it would only enlarge the quorum, so the operator must decide: see `replace`.
    */
   #replacesUnreachableVoter(nodeId: NodeId): boolean {
     const { conf, member } = this.#ports;

@@ -8,7 +8,7 @@ import type { LogIndex, Message, NodeId, Term } from '@holdfast/raft';
 export interface PeerClaim {
   /** Raised durably at every start. */
   readonly bootCounter: number;
-  /** Random for each start. Two incarnations with the same boot counter reveal a copied directory. */
+  /** Random for each start. Two different values with the same boot counter reveal a copied directory. */
   readonly life: number;
   /** The term and last log index on the node's disk at startup. */
   readonly term: Term;
@@ -57,7 +57,7 @@ export class PeerMemory {
     return [...this.#peers.values()].map((peer) => ({ ...peer }));
   }
 
-  /** Whether the claim is that of the process that was admitted last. */
+  /** Whether `claim` comes from the same process as the last admitted connection of this peer. */
   isCurrent(nodeId: NodeId, { bootCounter, life }: PeerClaim): boolean {
     const known = this.#peers.get(nodeId);
     return known?.bootCounter === bootCounter && known.life === life;

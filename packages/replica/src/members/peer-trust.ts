@@ -66,7 +66,7 @@ export class PeerTrust {
    */
   admit(nodeId: NodeId, claim: PeerClaim, isConnectedElsewhere = false): PeerObjection | undefined {
     if (this.isRemoved(nodeId)) return this.#ports.areMembersKnown() ? 'REMOVED' : 'LEAVING';
-    // Check this before recording the claim: the higher boot counter of a copy would lock the original out.
+    // Check this first: recording the higher boot counter of a copied data directory would lock the original node out.
     if (isConnectedElsewhere && !this.#ports.file.memory.isCurrent(nodeId, claim)) return 'DUPLICATE';
     const refusal = this.#ports.file.memory.admit(nodeId, claim);
     if (refusal !== undefined) {

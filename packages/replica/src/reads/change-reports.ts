@@ -12,7 +12,7 @@ export class ChangeReports {
     this.#machine = machine;
   }
 
-  /** See `LocalState.observe`. */
+  /** Replaces the observer, which gets every change after the returned revision. */
   observe(observer: ChangeObserver | undefined): number {
     const { recent, revision } = this.#machine();
     this.#observer = observer;

@@ -23,7 +23,7 @@ import type { ReadCounter } from '../maintenance/read-counter.ts';
 import { asFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';
 
-/** Thrown when pacing postpones a query's first value to a later turn of the event loop. No read has been counted. */
+/** Thrown when `ReadPacer` postpones a query's first value to a later event loop iteration. Read counts are unchanged. */
 export class ValueTooLargeNow {
   readonly sizeBytes: number;
 
@@ -37,13 +37,13 @@ export class MachineView implements QueryView {
   readonly nowMs: number;
   leader?: LeaderView;
   isStallAnnounced?: boolean;
-  /** A session was reported absent that has expired by `nowMs`, but not yet by log time. */
+  /** The query treated a session as expired at `nowMs`, although no applied entry's timestamp has reached its expiry. */
   isAheadOfLog = false;
   /** The total size of the values and pages read so far. */
   readBytes = 0;
-  /** See `ReadCounter.isFirstRead`. */
+  /** The query read a session that a quota may evict as unread until this read's count is replicated. */
   hasFirstRead = false;
-  /** The query is being rerun, and its reads are already counted, except for sessions created since the first run. */
+  /** The query is being rerun, so it must not raise read counts again, except for sessions created since its first run. */
   isCounted = false;
   /** If set, called instead of counting a session's first read. */
   onFirstRead: ((record: SessionRecord) => void) | undefined;

@@ -26,10 +26,11 @@ export function memberPage(
   record: SessionRecord,
   { offset, limit, entriesOnly }: RequestOf<'read-members'>,
 ): Answers['read-members'] {
-  // Reading a page invalidates the record.
+  // Copy the revision now, because `machine.readPage` invalidates `record`.
   const { revision } = record;
   const tree = record.collectionBytes > 0 ? openCollection(record.data, machine.readPage) : undefined;
-  // An older export would take the reply for a malformed value, and delete the key of that name in Redis.
+  // Releases before 0.7.0 omit `entriesOnly`. Their export would take a stream for malformed, and delete its key in
+  // Redis.
   if (tree?.kind === 'stream' && entriesOnly === undefined) {
     const problem = 'the key is a stream, which needs the holdfast command of release 0.7.0 or later';
     throw new RequestError({ code: 'NOT_SUPPORTED', problem });

@@ -35,7 +35,7 @@ import type { Watches } from './watches.ts';
 const COMMAND_TIMEOUT_MS = 5_000;
 const emptyMap = Uint8Array.of(0x80);
 const notReplicated: Failure = { code: 'NOT_READY', problem: 'the first read of a session could not be replicated' };
-/** Limits the reads that wait for log time to pass an expiry. Further reads are refused. */
+/** Limits the reads of just-expired sessions that wait for a log entry to confirm the expiry. Further reads are refused. */
 const awaitingTimeMax = new Threshold('replica.readsAwaitingTimeMax', 16_384, [1, 2]);
 
 export interface QueriesPorts {
@@ -58,7 +58,7 @@ export interface QueriesPorts {
 /** Answers queries from the applied state. The caller has made sure that the state is recent enough. */
 export class Queries {
   readonly #ports: QueriesPorts;
-  /** Reads of sessions that are past their expiry by the leader's clock but not yet by log time. */
+  /** Reads of sessions that have expired by the leader's clock, but not yet by the last applied entry's timestamp. */
   #awaitingTime: WaitingRead[] = [];
   #isTimeRequested = false;
   readonly #viewWaits: ViewWaits = {
@@ -105,7 +105,7 @@ export class Queries {
     else this.#respondWithSession(read, query, record, nowMs);
   }
 
-  /** See `LocalState.totals`. */
+  /** Session totals for each group of IDs. With `sweepUntilMs`, first removes the sessions that have expired by then. */
   async totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>> {
     const { sweeper, machine } = this.#ports;
     try {
@@ -163,7 +163,10 @@ export class Queries {
     } else this.#respondWithSession(read, query, record, nowMs);
   }
 
-  /** A session that a client has seen must not be evicted afterwards. So the read is logged first, and then runs again. */
+  /**
+   * Replicates a session's first read count and then reruns the read, so that no quota evicts a session that a client
+   * saw.
+   */
   #awaitCounts(read: WaitingRead, nowMs: number): void {
     const { accesses, notReady } = this.#ports;
     void accesses.replicateFirstReads().then((isApplied) => {
@@ -185,11 +188,14 @@ export class Queries {
     this.#awaitingTime.push(read);
     if (this.#isTimeRequested) return;
     this.#isTimeRequested = true;
-    // In a microtask, so that all reads of this turn share one entry.
+    // Propose in a microtask, so that all reads served together share one log entry.
     queueMicrotask(() => void this.#passTime());
   }
 
-  /** Advances log time, one entry at a time. Reads that arrive meanwhile may be later than that entry, and need the next. */
+  /**
+   * Logs empty entries to advance log time, and serves the waiting reads. Reads that arrive meanwhile need the next
+   * entry.
+   */
   async #passTime(): Promise<void> {
     while (this.#awaitingTime.length > 0) {
       const reads = this.#awaitingTime;
@@ -222,7 +228,8 @@ export class Queries {
       read.target.reply(read.number, 'meta', metadataWith(record, accesses.pending(record)));
       return;
     }
-    // A new session may have taken the ID while the read waited.
+    // Count a rerun read again only if the session is still unread, as when a new one took the ID while the read
+    // waited.
     const mustCount = readsValue(query) && (read.isCounted !== true || accesses.isFirstRead(record));
     if (query.type === 'read-members') {
       if (mustCount) accesses.count(record, nowMs);
@@ -278,7 +285,7 @@ export class Queries {
       case 'list':
         return this.#list(query, nowMs);
       case 'count': {
-        // Any condition forces a scan, which skips the expired sessions that the counters still include.
+        // The counters include expired sessions. If any remain, add an empty prefix to force a scan, which skips them.
         const isSwept = await sweeper.catchUp(nowMs);
         return {
           count: await machine().count(isSwept ? query.filter : { ...query.filter, prefix: query.filter.prefix ?? '' }),
@@ -291,7 +298,7 @@ export class Queries {
     }
   }
 
-  /** As for a single session, an expiry becomes visible only after log time has passed it. */
+  /** If a listed session has expired by `nowMs`, logs an entry that makes the expiry final, and lists again. */
   async #list(query: RequestOf<'list'>, nowMs: number): Promise<Answers['list']> {
     const { machine, commands } = this.#ports;
     const page = await machine().list(query);
@@ -334,7 +341,7 @@ function isTouchDue(record: SessionRecord, { ttlMs, skipBelow }: RequestOf<'touc
   return expiresAt - record.expiresAt >= skipBelow * sliding;
 }
 
-/** The stored metadata, plus the reads that this node has served but not yet replicated. */
+/** The stored metadata, plus the access statistics that this node has not yet replicated. */
 function metadataWith(record: SessionRecord, uncounted: UncountedReads): SessionMetadata {
   const metadata = metadataOf(record);
   metadata.lastAccessedAt = Math.max(metadata.lastAccessedAt, uncounted.lastAccessedAt);

@@ -7,12 +7,14 @@ import type { WaitingRead } from './read-rounds.ts';
 const sliceBytes = new Threshold('replica.readSliceBytes', 4 * 1_048_576, [1, 2_048]);
 /** Reads below this share of `sliceBytes` never wait for large ones, and do not count toward the slice. */
 const SMALL_SHARE = 1 / 1_024;
-/** The size of a session is known only once it is loaded. After this long of loading, further reads wait for a turn. */
+/**
+ * A session's size is known only once it is loaded. After this much loading, reads wait for the next event loop
+ * iteration.
+ */
 const loadSliceMs = new Threshold('replica.loadSliceMs', 20, [0, 1]);
 /**
- * A turn slower than this, as when values come from disk, is followed by an equally long pause of large reads, up to
- * `PAUSE_MS_MAX`. Heartbeats, handshakes and small requests need several turns each, and get fast ones during the
- * pause.
+ * An event loop iteration slower than this, as when values come from disk, pauses large reads for equally long, up to
+ * `PAUSE_MS_MAX`. That speeds up heartbeats, handshakes and small requests, which need several iterations each.
  */
 const slowTurnMs = new Threshold('replica.slowReadTurnMs', 50, [0, 1]);
 const PAUSE_MS_MAX = 250;
@@ -27,15 +29,15 @@ interface PostponedRead {
 }
 
 /**
- * Bounds the data that reads load and copy in one turn of the event loop. Between turns, replies reach their
- * connections, where the memory budget sees them. Any state at or after a read's index will do, so a read may be
- * postponed.
+ * Bounds the data that reads load and copy in one event loop iteration, so that replies reach their connections and
+ * count toward the memory budget before more is read. Postponing a read is safe, because any state at or after its read
+ * index is linearizable.
  */
 export class ReadPacer {
   readonly #clock: Clock;
   readonly #notReady: () => Failure | undefined;
   readonly #postponed: PostponedRead[] = [];
-  /** The sizes of the sessions whose reads were postponed in this turn, so that a small cache need not load them again. */
+  /** The session sizes of postponed reads, so that further reads of those sessions can be postponed without loading them. */
   readonly #sizesById = new Map<string, number>();
   #spentBytes = 0;
   #loadedMs = 0;
@@ -65,11 +67,11 @@ export class ReadPacer {
   spend(sizeBytes: number): void {
     if (sizeBytes < SMALL_SHARE * sliceBytes.value) return;
     this.#spentBytes += sizeBytes;
-    // Schedule the reset at half the slice, so that steady traffic never has to wait for the timer.
+    // Schedule the reset of `#spentBytes` at half the limit, so that steady traffic never has to wait for the timer.
     if (2 * this.#spentBytes >= sliceBytes.value) this.#schedule();
   }
 
-  /** Call only if `mustWait`. Smaller reads resume first, so that a backlog of huge values does not hold up sessions. */
+  /** Call only if `mustWait`. Smaller reads resume first, so that a backlog of huge values does not delay them. */
   postpone(read: WaitingRead, sizeBytes: number, serve: () => void, id?: string): void {
     if (id !== undefined) this.#sizesById.set(id, sizeBytes);
     this.#postponed.push({ read, sizeBytes, serve });

@@ -6,8 +6,8 @@ const readsMax = new Threshold('replica.pendingReadsMax', 16_384, [2, 8]);
 /** Limits the unconfirmed ReadIndex rounds. Reads that arrive meanwhile share the next round. */
 const ROUNDS_IN_FLIGHT_MAX = 2;
 /**
- * With distant voters, that limit would make even occasional reads wait for an earlier round. So while rounds are small,
- * more may start, up to a second limit, if the oldest has been in flight for this long per round.
+ * With distant voters, `ROUNDS_IN_FLIGHT_MAX` would delay even occasional reads. So while rounds have few reads, up to
+ * `SMALL_ROUNDS_IN_FLIGHT_MAX` may run, if the oldest one's age is at least this value times the rounds in flight.
  */
 const extraRoundMs = new Threshold('replica.extraReadRoundMs', 2, [0, 2]);
 const SMALL_ROUNDS_IN_FLIGHT_MAX = 8;

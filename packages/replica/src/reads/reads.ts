@@ -44,7 +44,8 @@ export class Reads {
     const notReady = () => state.notReady;
     const pacer = new ReadPacer(clock, notReady);
     const announceStall = (durationMs: number): Promise<void> => {
-      // Stall notices tell clients to keep waiting. A node without a leader may be cut off, so it must let them leave.
+      // `onStall` tells clients to keep waiting. Skip it without a leader: this node may be cut off, and they should
+      // fail over.
       if (raft.lead !== NONE) peers.onStall(durationMs);
       return driver.stalls.announce();
     };

@@ -9,7 +9,7 @@ import type { WaitingRead } from './read-rounds.ts';
 
 /** View queries can run scripts. After this long they yield to the event loop, so that heartbeats are sent. */
 const SLICE_MS = 20;
-/** A query is paced by the size of its connection's previous one. This size is assumed for the first. */
+/** For throttling, a query is assumed to read as much as its connection's previous one, or this much if it is the first. */
 const ASSUMED_BYTES = 65_536;
 
 interface ViewReadsPorts {
@@ -24,13 +24,13 @@ interface ViewReadsPorts {
 
 /** Callbacks that take over a read whose response must wait. */
 export interface ViewWaits {
-  /** The response depends on an expiry that log time has not reached. */
+  /** The query found a session expired, but no applied entry's timestamp has reached that expiry yet. */
   readonly forTime?: (read: WaitingRead) => void;
-  /** The query read a session that can be evicted until that read is replicated. */
+  /** The query read a session that a quota may evict as unread until its read count is replicated. */
   readonly forCounts?: (read: WaitingRead, nowMs: number) => void;
 }
 
-/** Serves view queries. Any state at or after a query's read index will do, so they may be postponed. */
+/** Serves queries that read several keys from one state. Any state from the read index on is valid, so they may wait. */
 export class ViewReads {
   readonly #ports: ViewReadsPorts;
   #postponed: (() => void)[] = [];
@@ -53,7 +53,7 @@ export class ViewReads {
     const { clock, machine, pacer } = this.#ports;
     const again = (): void => this.serve(read, query, nowMs, waits);
     const id = query.ids?.length === 1 ? query.ids[0] : undefined;
-    // One value is paced by its own size, like a native read.
+    // A single-key query is throttled by the actual size of its value, and needs no estimate.
     if (id !== undefined) {
       pacer.lookUp(read, id, () => this.#run(read, query, nowMs, waits), again);
       return;
@@ -103,7 +103,7 @@ export class ViewReads {
     else read.target.reply(read.number, 'get', response);
   }
 
-  /** Runs long reads one at a time, because a stall notice covers only one of them. */
+  /** Runs long reads one at a time, each after its own warning to clients and followers that this node will block. */
   #afterNotice(durationMs: number, run: () => void): void {
     this.#longReads = this.#longReads.then(() => this.#ports.announceStall(durationMs)).then(run);
   }

@@ -46,7 +46,7 @@ export class Watches {
   #revision = 0;
   #isNotifying = false;
   #sentBytes = 0;
-  /** Set once `sliceBytes` is used up: the watches to serve in the next turn. */
+  /** Set once `sliceBytes` is used up: the watches to serve in the next event loop iteration. */
   #postponed: Watch[] | undefined;
   #timer: Timer | undefined;
   #stopped = false;
@@ -55,7 +55,7 @@ export class Watches {
     this.#ports = ports;
   }
 
-  /** The local state must include everything that was committed before the request arrived. */
+  /** Starts a watch. The caller must first apply everything that was committed before the request arrived. */
   submit(query: RequestOf<'watch'>, target: ReplyTarget, number: number): void {
     const { machine, clock } = this.#ports;
     const { revision } = machine();
@@ -131,8 +131,8 @@ export class Watches {
       watch.from = page.next;
       if (page.events.length === 0) return false;
       target.reply(number, 'watch', page);
-      // Count the memory here: a connection counts only bytes that it sends, and a closed one may have hundreds of
-      // watchers.
+      // Report the memory here. A connection reports only the bytes that it sends, so the events copied for a closed
+      // one, which may have hundreds of watchers, would go uncounted.
       this.#spend(page.events.reduce((sum, { data }) => sum + EVENT_BYTES + (data?.length ?? 0), 0));
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;

@@ -21,17 +21,17 @@ export interface Losses {
   readonly ranges: readonly UnreadableRange[];
   /** Writes that were not replayed, because their outcome is unknown. Their sessions are dropped. */
   readonly uncertainWrites: readonly LoggedWrite[];
-  /** Lost records of recent deletions, which keep a restore or a late save from undoing a logout. */
+  /** The number of lost tombstones. They keep a restore or a delayed save from undoing a recent logout. */
   readonly tombstones: number;
   /** Lost records of retryable requests, events and read counts. */
   readonly systemRecords: number;
-  /** A restore must be run again. */
+  /** A restore was unfinished or is lost, so the operator must run it again. */
   readonly unfinishedRestore: boolean;
   /** A restore was committed, but could not be replayed. Its sessions are missing, and are not counted above. */
   readonly lostRestore: boolean;
   /**
-   * `restore --merge` may decline even the newest backup. Also true if the log is compacted and no recent backup is
-   * known.
+   * Whether `restore --merge` may decline even the newest backup, because its copies of lost sessions may be outdated.
+   * Also true if the log is compacted and no recent backup is known.
    */
   readonly backupsInDoubt: boolean;
 }
@@ -52,7 +52,7 @@ export const noLosses: Losses = {
 
 export const IN_DOUBT = 'the outcome of a logged write to it is unknown';
 
-/** Combines the salvages before and after a replay. @param loggedIds lost sessions that the log names */
+/** Sums up the records dropped before, during and after a log replay. @param loggedIds lost sessions named in the log */
 export function lossesOf(
   before: Salvage | undefined,
   replay: LossyReplay | undefined,

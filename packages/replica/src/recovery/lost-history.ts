@@ -1,4 +1,4 @@
-/** Finds out which lost sessions a later merge may bring back from a backup. */
+/** Finds out which sessions lost to disk damage a later `restore --merge` may safely bring back from a backup. */
 
 import { affectedUsers, type ClientCommand } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
@@ -23,7 +23,7 @@ export interface LostHistory {
   readonly firstKnownIndex: LogIndex | 'all';
 }
 
-/** 0 if the machine knows of no backup. */
+/** The log index at which the newest backup ends; 0 if the state machine knows of none. */
 export function newestBackupIndex(machine: SessionMachine): LogIndex {
   return Math.min(machine.heldIndices.at(-1) ?? 0, machine.appliedIndex);
 }

@@ -1,4 +1,4 @@
-/** Turns one survivor into a cluster with a single voter. */
+/** Disaster recovery: turns one surviving node into a cluster with a single voter. */
 import { invalid } from '@holdfast/protocol';
 import { type MemberRecord, recoveredSnapshot } from '@holdfast/sessions';
 import {
@@ -44,7 +44,8 @@ export function planRecovery(
 }
 
 /**
- * Carries out a plan, and closes the survivor. After a crash, `settleRecovery` leaves the old node or the recovered one.
+ * Carries out a plan, and closes `survivor`. After a crash, `settleRecovery` leaves either the old or the recovered
+ * data.
  * @throws {StorageError | RequestError}
  */
 export async function recover(ports: StorageBootPorts, survivor: Survivor, plan: RecoveryPlan): Promise<void> {

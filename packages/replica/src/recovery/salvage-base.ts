@@ -1,4 +1,4 @@
-/** Chooses the state on which a salvage replays the log. */
+/** Chooses the starting state on which `recover --salvage` replays the log of a damaged data directory. */
 import { corrupt, invalid } from '@holdfast/protocol';
 import type { SnapshotMeta } from '@holdfast/raft';
 import {
@@ -28,15 +28,18 @@ export interface SalvageSources {
 }
 
 export interface SalvageBase {
-  /** A work engine that holds the state. */
+  /** A temporary storage engine that holds the state. */
   readonly engine: Engine;
   /** Set if records had to be dropped before the replay. */
   readonly salvage?: Salvage;
 }
 
 /**
- * Prefers, in this order: an intact checkpoint that the log continues; an intact snapshot or the log alone; what is
- * readable of that checkpoint, or of a snapshot; the newest state that the log does not continue.
+ * Opens the best starting state for a log replay, in this order of preference:
+ * 1. An intact checkpoint that the log continues from.
+ * 2. An intact snapshot that the log continues from, or the empty state if the log is complete.
+ * 3. The readable part of such a checkpoint or snapshot.
+ * 4. The newest state that the log does not continue from.
  * @throws {RequestError} CORRUPT if there is none
  */
 export async function openSalvageBase(sources: SalvageSources): Promise<SalvageBase> {

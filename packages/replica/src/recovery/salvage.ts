@@ -42,7 +42,7 @@ export async function salvageSurvivor(
     return {
       record,
       machine,
-      // Only the replay can have applied uncommitted entries.
+      // Checkpoints and snapshots hold only committed entries, so a state beyond the end of the log is committed.
       commitIndex: commit === 0 || machine.appliedIndex > lastIndex ? machine.appliedIndex : commit,
       term: Math.max(term, machine.appliedTerm),
       losses,
@@ -64,7 +64,8 @@ async function salvageUntilFailure(
   try {
     return await salvage(ports, sources, until);
   } catch (error) {
-    // More memory may get past a failed allocation, so only `--until` drops that entry.
+    // Rethrow a failed allocation: the entry may apply with more memory, so it is dropped only by an explicit
+    // `--until`.
     if (!(error instanceof ApplyFailure) || /allocation failed/i.test(error.message)) throw error;
     await sources.engines.release();
     return salvage(ports, sources, error.index, error.message);
@@ -98,7 +99,7 @@ async function salvage(
   }
   const { appliedIndex } = machine;
   const entries = (log && entriesAfter(log, appliedIndex)) ?? null;
-  // No node gets past an entry that an intact state cannot apply, so nothing after it was acknowledged.
+  // Stopping at an entry that even an intact state cannot apply loses no acknowledged write, since no node got past it.
   const hasLostWrites = !continues || (isLossy && failure !== undefined);
   const lostWrites = hasLostWrites ? (entries?.writes ?? []) : [];
   const lostIds = new Set(lostWrites.flatMap(({ ids }) => ids));

@@ -1,7 +1,7 @@
 /**
- * Chooses the epoch, revision and term of a recovered cluster. They must exceed those of two histories that the
- * surviving node cannot see. Fixed gaps cover the progress that the lost members made without it. The wall clock covers
- * an earlier recovery from another survivor.
+ * Chooses the epoch, revision and term of a recovered cluster. They must exceed values that the surviving node cannot
+ * see. Adding fixed gaps outruns any progress that the lost members made without it. Adding wall clock time outruns any
+ * earlier recovery from another node.
  */
 import { invalid, RECOVERY_REVISION_GAP } from '@holdfast/protocol';
 

@@ -9,7 +9,7 @@ import {
 } from '@holdfast/storage';
 import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
 
-/** The temporary engines of a salvage, in `recovery.replay`. They are encrypted if the node is. */
+/** The temporary storage engines of `recover --salvage`, kept in `recovery.replay`. They are encrypted if the node is. */
 export class WorkEngines {
   readonly #ports: StorageBootPorts;
   readonly #backend: string;

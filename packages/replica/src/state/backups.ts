@@ -15,7 +15,7 @@ interface OpenBackup {
   readonly release: () => Promise<void>;
   /** The number of chunks requested from the iterator. */
   count: number;
-  /** The newest chunks by number, because retries repeat and reorder requests. Null is the end. */
+  /** The newest chunks by number, kept because retries repeat and reorder requests. Null marks the end of the backup. */
   readonly recent: Map<number, Promise<Uint8Array | null>>;
   timer: Timer;
 }
@@ -44,7 +44,7 @@ export interface BackupsPorts {
 export class Backups {
   readonly #ports: BackupsPorts;
   readonly #open = new Map<string, OpenBackup>();
-  /** Backups that are beginning or ending. They hold a view too, and count against the limit. */
+  /** The number of backups that are opening or closing. They pin engine data too, so they count toward `openMax`. */
   #changing = 0;
   #isStopped = false;
   /** Public because it also serves the incremental backups of other members. */

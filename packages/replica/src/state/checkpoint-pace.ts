@@ -3,29 +3,35 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
 
 const MEBIBYTE = 1_048_576;
-/** About 190,000 changed sessions of 512 bytes. A wider interval coalesces more changes, but lengthens recovery. */
+/** This many changed bytes (190,000 sessions of 512 bytes) trigger a checkpoint. More saves writes, but slows recovery. */
 const CHECKPOINT_BYTES = 128 * MEBIBYTE;
-/** The floor for a small session cache. Unwritten changes can reach `STOP` times this, which a 256 MiB node must hold. */
+/**
+ * A small session cache lowers that trigger, but not below this. A 256 MiB node must be able to hold `STOP` times as
+ * much.
+ */
 const CHECKPOINT_BYTES_MIN = 8 * MEBIBYTE;
-/** Replaying a repeated change is cheaper than the first, which reads its session from the engine. */
+/** Log bytes count toward the trigger with this weight: in a replay, only a session's first change reads the engine. */
 const REPLAY_WEIGHT = 0.5;
-/** Read counts reach a checkpoint this much sooner: they cannot reuse the memory that changed sessions have left. */
+/** Changed read counts weigh this much more toward the trigger, since they cannot reuse memory freed by changed sessions. */
 const ACCESS_WEIGHT = 4;
 /** The fixed cost of replaying a command, expressed in log bytes. */
 const COMMAND_BYTES = 256;
 const INTERVAL_MS = 60_000;
 /** Checkpoints by size start up to this much earlier, at random, so that the nodes do not all slow down together. */
 const SPREAD = 0.15;
-/** A slice of background work takes about 0.5 ms between rests, so this leaves nine tenths of the time to requests. */
+/** The pause after each slice (about 0.5 ms) of background work, which leaves nine tenths of the time to requests. */
 const REST_MS = 4;
-/** Only a large record makes a slice this large. Such slices in a row starve a large entry, which arrives over many turns. */
+/**
+ * After a slice this large, background work pauses for as long as the slice took. Otherwise it would starve the receipt
+ * of a large log entry, which needs many event loop iterations.
+ */
 const LARGE_SLICE_BYTES = 3 * MEBIBYTE;
 const LARGE_REST_MS_MAX = 750;
-/** Above this multiple of the checkpoint size, background work runs at full speed. */
+/** Once unwritten changes reach this multiple of the checkpoint trigger, background work runs at full speed. */
 const HURRY = 1.1;
 /** Background work also runs at full speed once nothing has been applied for this long. */
 const IDLE_MS = 1_000;
-/** Applying slows down gradually between these multiples of the checkpoint size, and stops at the second. */
+/** Applying entries slows down as unwritten changes grow from `SLOWDOWN` to `STOP` times the trigger, where it stops. */
 const SLOWDOWN = 1.5;
 const STOP = 2.5;
 const THROTTLE_WINDOW_MS = 40;
@@ -44,7 +50,7 @@ export class CheckpointPace {
   readonly #ports: CheckpointPacePorts;
   #replayBytes = 0;
   #finishedAtMs: number;
-  /** The time from the end of a periodic checkpoint to this node's next time slot. Undefined after other checkpoints. */
+  /** The delay from the last checkpoint to this node's next scheduled one. Undefined if the last was not a scheduled one. */
   #untilSlotMs: number | undefined;
   #share: number;
   #appliedAtMs = Number.NEGATIVE_INFINITY;
@@ -74,7 +80,7 @@ export class CheckpointPace {
     return this.#backlog() > 0 && this.#ports.clock.monotonicMs() - this.#finishedAtMs >= waitMs;
   }
 
-  /** True for a share of the time that grows with the backlog. */
+  /** Whether applying entries must pause now. The paused share of the time grows with the checkpoint backlog. */
   get isThrottled(): boolean {
     const share = (this.#backlog() - SLOWDOWN) / (STOP - SLOWDOWN);
     return share > 0 && this.#ports.clock.monotonicMs() % THROTTLE_WINDOW_MS < share * THROTTLE_WINDOW_MS;
@@ -97,7 +103,7 @@ export class CheckpointPace {
     });
   }
 
-  /** A clock that stands still during rests. */
+  /** Monotonic time, excluding the pauses made by `rest`. */
   get workMs(): number {
     return this.#ports.clock.monotonicMs() - this.#restedMs;
   }

@@ -18,7 +18,7 @@ import type { StorageBootPorts } from './storage-boot-ports.ts';
 
 const SESSIONS_PER_REPORT = 100_000;
 
-/** Completes or undoes a conversion that a crash interrupted. */
+/** Completes or undoes an engine's conversion from the format of version 0.1.0, if a crash interrupted it. */
 export function settleConversion(ports: StorageBootPorts, options: EngineOptions): Promise<void> {
   return settleStagedEngine(options.directory, async () => {
     let engine: Engine | undefined;
@@ -54,7 +54,7 @@ export async function convertEngine(
     try {
       const machine = await SessionMachine.install(target, chunks, options, await readEventRows(source));
       await machine.close();
-      // An engine without checkpoints relies on the snapshot files and the log, which stay as they are.
+      // The result is ignored: an engine that cannot checkpoint is rebuilt from the unchanged snapshot files and log.
       await target.checkpoint();
     } finally {
       await target.close();

@@ -12,7 +12,7 @@ import {
 import type { Clock } from '../time/clock.ts';
 import type { StateKeeper } from './state-keeper.ts';
 
-/** The first delay of the exponential backoff while old log files remain. They go once a checkpoint covers them. */
+/** The first delay between checkpoints, which are repeated with backoff until no log file with an old key remains. */
 const RETRY_AFTER_MS = 500;
 /** Caps the backoff. Retries continue while there is no quorum, and each checkpoint may write the whole state. */
 const RETRY_AFTER_MS_MAX = 60_000;

@@ -14,7 +14,7 @@ const LATER_MS = 600_000;
  */
 const FOLLOWER_FACTOR = 3;
 const FOLLOWER_BYTES_MAX = 2_048 * 1_048_576;
-/** Enough segments to last from one checkpoint to the next without allocating. */
+/** The spare log segments kept under load: enough to last from one checkpoint to the next without allocating. */
 const SPARES_BUSY = 20;
 const SPARES_IDLE = 2;
 const SPARES_IDLE_MS = 60_000;
@@ -65,7 +65,7 @@ export class LogRetention {
     this.#leftBytes = this.#ports.log.sizeBytes();
   }
 
-  /** @param isForced disregards backups and followers */
+  /** @param isForced also discards entries that incremental backups or lagging followers still need */
   async compact(checkpointIndex: LogIndex, isForced: boolean): Promise<void> {
     const { log, machine, backupLogBytesMax, report } = this.#ports;
     const held = machine().heldIndices.filter((index) => index >= log.firstIndex() - 1);

@@ -23,7 +23,7 @@ export interface RestoreRequestsPorts {
   readonly nowMs: () => number;
 }
 
-/** Proposes the commands of a restore once `ProposalCheck` has passed them. */
+/** Validates the commands of a restore with `ProposalCheck`, and then proposes them. */
 export class RestoreRequests {
   readonly #ports: RestoreRequestsPorts;
 
@@ -76,7 +76,10 @@ export class RestoreRequests {
     }
   }
 
-  /** Finishes rechecking the staged sessions against recent deletions. The node does so itself, so any client can commit. */
+  /**
+   * Finishes checking the uploaded sessions against recent deletions, so that the client need not do so before it
+   * commits.
+   */
   async #finishRecheck(restoreId: string, deadlineMs: number): Promise<void> {
     const { proposals, machine, nowMs } = this.#ports;
     const body = encodeCommandBody({ type: 'restore-copy', restoreId });
@@ -88,7 +91,7 @@ export class RestoreRequests {
     }
   }
 
-  /** Another node may have acknowledged the last chunk, so a linearizable read comes first. */
+  /** Validates a restore's commit. A linearizable read comes first, as this node may not have applied the last chunk yet. */
   async #checkCommit(command: RestoreCommitCommand, deadlineMs: number): Promise<RestoreCommitCommand> {
     const { reads, machine } = this.#ports;
     const { restoreId } = command;

@@ -3,7 +3,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
 
 const STEP_MS = 5;
-/** Emptying gives up after this many steps without progress, since a backup or snapshot pins the sessions that it reads. */
+/** Emptying the cache ends after this many attempts that free nothing, since a backup or snapshot may pin sessions. */
 const IDLE_STEPS_MAX = 20;
 
 export interface SessionCachePorts {
@@ -76,7 +76,8 @@ export class SessionCache implements Cache {
       this.applyLimit();
       return;
     }
-    // Start a new checkpoint, because one that was already running does not cover all changes.
+    // Changed sessions can be evicted only once written. Start a new checkpoint, as a running one may miss some of
+    // them.
     const begins = !hasCheckpoint && !isCheckpointing();
     if (begins) checkpoint();
     const idle = leftBytes < beforeBytes || isCheckpointing() ? 0 : idleSteps + 1;

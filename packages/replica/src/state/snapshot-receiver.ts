@@ -125,7 +125,7 @@ export class SnapshotReceiver {
     return SessionMachine.stage(engine, chunks, machineOptions).finally(() => void engine.failed.then(onFatal));
   }
 
-  /** Passes the snapshot to Raft under the latest announcement, because Raft ignores messages of an older term. */
+  /** Passes the snapshot to Raft inside the latest `MsgSnap`, because Raft ignores messages of an older term. */
   #step(held: SnapshotMeta): void {
     if (this.#announced === undefined) return;
     this.#stepped = held.index;

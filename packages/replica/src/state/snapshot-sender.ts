@@ -24,7 +24,7 @@ export interface SnapshotSenderPorts {
   readonly reportSnapshot: (to: NodeId, delivered: boolean) => void;
 }
 
-/** Serves snapshots to members that lag too far for the log. As the leader, it also repeats the announcements to them. */
+/** Serves snapshots to members that lag too far for the log. On the leader, also makes Raft resend `MsgSnap` to them. */
 export class SnapshotSender {
   readonly #ports: SnapshotSenderPorts;
   readonly #announcements = new Map<NodeId, Timer>();

@@ -22,7 +22,7 @@ export interface StateKeeperPorts extends CheckpointPacePorts, LogRetentionPorts
   readonly hasSpaceFor: (sizeBytes: number) => boolean;
   /** Whether writes are being refused for lack of disk space. */
   readonly isDiskLow: () => boolean;
-  /** Whether memory waits to be freed by a checkpoint. */
+  /** Whether the session cache is waiting for a checkpoint in order to free memory. */
   readonly isMemoryWanted?: () => boolean;
   readonly meters: Pick<Meters, 'engineWrites'>;
   readonly onFatal: (error: unknown) => void;
@@ -54,7 +54,7 @@ export class StateKeeper {
     this.watch(ports.machine());
   }
 
-  /** Call with every machine that replaces the first, so that it writes only what fits on the disk. */
+  /** Makes a state machine flush only if its changes fit on the disk. Call whenever the state machine is replaced. */
   watch(machine: SessionMachine): void {
     machine.flushOnlyIf((extraBytes) => this.#hasSpaceFor(extraBytes));
   }
@@ -84,7 +84,10 @@ export class StateKeeper {
     return engine.kind === 'memory' ? 0 : machine().dirtyBytes * ENGINE_WRITE_FACTOR;
   }
 
-  /** An engine that runs out of space must be reopened, so no write begins that might not fit. */
+  /**
+   * Whether the next checkpoint fits on the disk. Checked first, because an engine that runs out of space must be
+   * reopened.
+   */
   get hasSpace(): boolean {
     return this.#hasSpaceFor(0);
   }
@@ -180,7 +183,7 @@ export class StateKeeper {
     });
   }
 
-  /** Only background work that nobody waits for may rest, and only while the disk has space. */
+  /** Pauses between slices of background work, unless something is waiting for that work or disk space is low. */
   readonly #rest = (sliceBytes: number): Promise<void> | undefined => {
     const isAwaited = !this.#isBusy || this.#jobs > 1 || this.#isStopped || this.#ports.isMemoryWanted?.() === true;
     return isAwaited || this.#ports.isDiskLow() ? undefined : this.#pace.rest(sliceBytes, this.#retention.isDue);
@@ -194,7 +197,8 @@ export class StateKeeper {
     const at = { index: appliedIndex, term: appliedTerm, conf };
     await this.#pace.during(() => this.#flush());
     const isDurable = await engine.checkpoint();
-    // A log without space would make the checkpoint record, and a stop, wait indefinitely.
+    // Skip the checkpoint record if the log is out of space: writing it would block indefinitely, and so would a
+    // shutdown.
     if (urgency === 'routine' && (!isDurable || log.noSpace !== undefined)) return false;
     try {
       const checkpoint = isDurable ? at : await this.#writeSnapshotFile();
@@ -248,7 +252,7 @@ export class StateKeeper {
   }
 }
 
-/** Such a failure is harmless: the write left nothing behind, and the log still has the changes. */
+/** Running out of space in a checkpoint is not fatal: the write left nothing behind, and the log still has the changes. */
 function isNoSpace(error: unknown): boolean {
   return (error instanceof StorageError || error instanceof RequestError) && error.code === 'NO_SPACE';
 }

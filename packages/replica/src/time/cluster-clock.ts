@@ -6,7 +6,7 @@ import type { RecordedSteps } from './recorded-steps.ts';
 
 /** Log time runs at most this fraction faster or slower than monotonic time. */
 const SLEW_MAX = 0.1;
-/** Caps the interval that one slew covers. A longer gap means a pause or a sleep, after which peer readings are stale. */
+/** Caps the elapsed time that one gradual adjustment covers. After a longer gap, readings of peers' clocks are stale. */
 const SLEW_SPAN_MAX_MS = 10_000;
 /** The longest time that a leader's frame is assumed to be in transit. */
 const FRAME_LATE_MAX_MS = 30_000;
@@ -27,22 +27,23 @@ interface ClockMembers {
 export interface ClusterStart {
   readonly stoppedAtMs: number;
   readonly startedAtMs: number;
-  /** Apparent downtime that log time leaves out, because it was taken to correct an earlier backward step of the clocks. */
+  /** The part of the apparent downtime that is not counted, because it is assumed to undo an earlier backward clock jump. */
   readonly correctionMs: number;
   /** By how much the clocks differed if no majority of them agreed, or else 0. */
   readonly undecidedMs: number;
 }
 
 /**
- * Log time: the one clock that decides when sessions expire. The leader stamps it into entries, and the other nodes take
- * it from frames.
+ * Log time: the one clock that decides when sessions expire. The leader stamps it into entries, and the other nodes
+ * take it from frames.
  *
- * Wall clocks move log time in a jump only once: in `lead`, if no node has told this one the time since it started. The
+ * Wall clocks make log time jump only in `lead`, and only if no node has told this one the time since it started. The
  * whole cluster was stopped then, and only wall clocks can tell for how long. Afterwards, log time advances with
- * monotonic time, and slews by at most 10 % toward a majority of the voters' wall clocks. It does not follow a step of
- * those clocks: the leader records that as the wall offset, through which all wall clocks are read here.
+ * monotonic time, and slews by at most 10 % toward a majority of the voters' wall clocks. If those clocks jump (a
+ * step), the leader records the difference in `wallOffsetMs`, which is subtracted from every wall clock reading.
  *
- * A machine's clocks can show a sleep that never was, so a sleep counts only as far as a quorum of wall clocks confirms it.
+ * A host's clocks can falsely indicate a suspension (a sleep), so one counts only as far as a quorum of clocks confirms
+ * it.
  */
 export class ClusterClock {
   readonly #clock: Clock;
@@ -97,20 +98,23 @@ export class ClusterClock {
     return this.#members.steps.uncorrectedMs() > AGREEMENT_MS;
   }
 
-  /** Whether the machine has slept since `lead`. A leader then steps down: an election shows the clocks of a quorum. */
+  /**
+   * Whether the host was suspended since `lead`. A leader then steps down, so that an election collects a quorum's
+   * clocks.
+   */
   hasSlept(): boolean {
     this.#monotonicMs();
     return this.#sleep !== undefined;
   }
 
-  /** If this node was the first leader after a full cluster stop, returns that start, but only once. */
+  /** If this node was the first leader after a full cluster stop, returns how it counted the downtime, but only once. */
   takeStart(): ClusterStart | undefined {
     const start = this.#unreportedStart;
     this.#unreportedStart = undefined;
     return start;
   }
 
-  /** Whether this starting or waking node should stay out of elections, because another clock may yet decide the time. */
+  /** Whether to delay elections after a start or suspension: the known wall clocks disagree, and some are still unknown. */
   awaitsClocks(): boolean {
     if (this.#term !== 0 && !this.hasSlept()) return false;
     const monotonicMs = this.#monotonicMs();
@@ -172,8 +176,8 @@ export class ClusterClock {
   }
 
   /**
-   * The log time that a peer has from the leader of `term`. A restarted node takes it. A follower that has read only late
-   * frames catches up with it, as far as its own wall clock confirms that the time has passed.
+   * Takes the log time that a peer learned from the leader of `term`. A restarted node adopts it. A follower whose time
+   * lags, because the leader's frames were delayed, advances to it, but not beyond its own wall clock.
    */
   observePeer(logTimeMs: number, term: Term): void {
     if (this.#term === 0) this.observeLeader(logTimeMs, term);
@@ -203,7 +207,10 @@ export class ClusterClock {
     this.#peerClocks.get(nodeId)?.expire();
   }
 
-  /** Reads monotonic time, and moves the offset so that log time includes only the confirmed part of a sleep. */
+  /**
+   * Reads monotonic time. After a host suspension, lets log time advance only as far as a quorum of wall clocks
+   * confirms.
+   */
   #monotonicMs(): number {
     const nowMs = this.#clock.monotonicMs();
     const sleptMs = (this.#clock.sleptMs?.() ?? 0) - this.#sleptMs;
@@ -228,7 +235,8 @@ export class ClusterClock {
     const { steps } = this.#members;
     const { stoppedAtMs } = steps;
     const current = this.#readingsMs(monotonicMs);
-    // A vote still counts after its voter has gone, and so must that voter's clock.
+    // Without a quorum of fresh readings, use expired ones too: a voter may have elected this node and then
+    // disconnected.
     const readings = current.length >= this.#quorum ? current : this.#readingsMs(monotonicMs, Number.POSITIVE_INFINITY);
     const candidates = readings.slice((readings.length - 1) >> 1, (readings.length >> 1) + 1);
     const chosenMs = candidates.find((offsetMs) => monotonicMs + offsetMs >= stoppedAtMs - AGREEMENT_MS);

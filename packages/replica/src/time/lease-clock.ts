@@ -1,17 +1,17 @@
 import type { Clock } from './clock.ts';
 
-/** The wall clock counts whole milliseconds, so smaller steps between the two clocks mean nothing. */
+/** The wall clock counts whole milliseconds, so a smaller jump relative to the monotonic clock is ignored as rounding. */
 const STEP_MS_MIN = 2;
 
 /**
- * Measures leases. The monotonic clock notices a short suspension of the machine late or not at all, and the wall clock
- * can be set. Where the two disagree about an interval, a leader counts the longer one and a follower the shorter one.
- * So either kind of step can only shorten a lease or lengthen a promise.
+ * Times read leases. The monotonic clock may miss a short suspension of the host, and the wall clock can be set. Where
+ * the two disagree about an interval, a leader counts the longer one and a follower the shorter one. A clock error is
+ * therefore safe: it can only end the leader's lease early, or make a follower refuse votes for longer.
  */
 export class LeaseClock {
   readonly #clock: Omit<Clock, 'after'>;
   #monotonicMs: number;
-  /** Wall time minus monotonic time, as of the last step. */
+  /** Wall time minus monotonic time, as of the last jump between the two. */
   #offsetMs: number;
   #leaderMs = 0;
   #followerMs = 0;

@@ -27,7 +27,7 @@ export class PeerWallClock {
     return Math.max(this.#offsetMs, this.#offsetBeforeMs);
   }
 
-  /** The peer has gone, and may return with another clock. */
+  /** Marks the estimate as outdated, because the peer has disconnected and may return with another clock. */
   expire(): void {
     this.#heardAtMs = Number.NEGATIVE_INFINITY;
     this.#windowStartMs = Number.NEGATIVE_INFINITY;

@@ -14,15 +14,15 @@ const SLICE_BYTES = 1_048_576;
 const readOperations: readonly number[] = [operationCodes['set-wall-offset'], operationCodes['set-version']];
 
 /**
- * The steps of the wall clocks that the cluster has recorded, as far as this node knows them. The log counts as well as
- * the state, because a node may become the first leader before it has replayed its log. With an outdated record, that
- * leader would count a step of the clocks as downtime.
+ * The wall clock jumps (steps) that the cluster has recorded. They are read from unapplied log entries as well as from
+ * the state, because after a cluster restart a node may become leader before it has replayed its log. It would
+ * otherwise count a jump as downtime.
  */
 export class RecordedSteps {
   readonly #machine: () => SessionMachine;
   /** The latest log time in the state or the log when this node started. */
   #stoppedAtMs: number;
-  /** The index of the last step in the log when this node started. */
+  /** The index of the last `set-wall-offset` entry in the log when this node started. */
   #loggedIndex: LogIndex = 0;
   /** The state machine version at the end of the log when this node started. */
   #loggedVersion: number;
@@ -33,7 +33,8 @@ export class RecordedSteps {
     const { version, appliedIndex, logTimeMs, wallOffsetMs, stepBack } = machine();
     this.#stoppedAtMs = logTimeMs;
     this.#loggedVersion = version;
-    // A state of version 5 holds only the sum of the steps, but the entries that it has applied may still be in the log.
+    // State machine version 5 stores only the sum of the clock jumps, so look for the individual ones in applied
+    // entries.
     if (version === sinceVersion.wallOffset) this.#read(log, log.firstIndex(), Math.min(appliedIndex, log.lastIndex()));
     this.#known = { wallOffsetMs, stepBack: version < sinceVersion.stepBack ? this.#known.stepBack : stepBack };
     this.#read(log, appliedIndex + 1, log.lastIndex());
@@ -74,7 +75,7 @@ export class RecordedSteps {
 
   #readBatch(index: LogIndex, data: Uint8Array): void {
     const version = versionOfBatch(data);
-    // The replay reports an entry that this release cannot apply.
+    // Skip an entry that is too new for this release. The error is reported when the entry is applied.
     if (version > this.#machine().versions.max) return;
     const { timeMs } = decodeBatchHeader(data);
     this.#stoppedAtMs = Math.max(this.#stoppedAtMs, timeMs);

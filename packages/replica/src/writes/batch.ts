@@ -21,7 +21,7 @@ export interface Batch {
   /** When the first command was added. */
   readonly openedAtMs: number;
   earliestDeadlineMs: number;
-  /** The positions of the commands that later copies leave out, in the order in which they were first left out. */
+  /** The positions of the commands left out when the batch is proposed again, in the order in which they were dropped. */
   readonly omitted: number[];
   /** When the batch was last passed to Raft. If undefined, it never was, and cannot be in any log. */
   proposedAtMs: number | undefined;
@@ -40,8 +40,9 @@ export interface Postponed {
 }
 
 /**
- * Fails the commands that must never be proposed again, and returns the expiry of a copy with the others. A command that must
- * wait moves to `postponed` if the batch is new. A batch that was proposed before waits as a whole.
+ * Checks whether each command's client still waits, and fails the expired and abandoned commands. Returns when a
+ * proposal of the rest expires. A command that cannot be judged yet moves to `postponed`, unless the batch was proposed
+ * before: then the whole batch waits, and the result is `later`.
  */
 export function consultSenders(
   batch: Batch,
@@ -70,8 +71,8 @@ export function consultSenders(
 }
 
 /**
- * Aligns an applied entry's replies with `batch.commands`. Later copies only ever omit more commands, so the number of
- * logged commands identifies the omitted ones.
+ * Aligns an applied entry's replies with `batch.commands`. Each new proposal of a batch can only omit more commands, so
+ * the number of logged commands identifies the omitted ones.
  * @param logged the commands of the applied entry
  */
 export function alignReplies<Reply>(
@@ -80,7 +81,7 @@ export function alignReplies<Reply>(
   logged: readonly BatchCommand[],
 ): readonly (Reply | undefined)[] {
   if (batch.omitted.length === 0) return replies;
-  // The leader may append commands of its own to the effects of `execute` requests. Only those lack an identity.
+  // Ignore the commands that the leader has added to an `execute` batch. They are the only ones without an identity.
   const isExecution = batch.commands[0]?.operationCode === operationCodes.execute;
   const proposed = isExecution ? logged.filter(({ identity }) => identity !== undefined) : logged;
   const absent = new Set(batch.omitted.slice(0, batch.commands.length - proposed.length));
@@ -88,7 +89,7 @@ export function alignReplies<Reply>(
   return batch.commands.map((_, position) => (absent.has(position) ? undefined : replies[next++]));
 }
 
-/** The commands of the next copy: those that still have a waiter. */
+/** The commands to include when the batch is next proposed: those whose callers still wait. */
 export function awaitedCommands(batch: Batch): readonly BatchCommand[] {
   const { commands, waiters, omitted } = batch;
   if (!waiters.includes(undefined)) return commands;
@@ -98,7 +99,7 @@ export function awaitedCommands(batch: Batch): readonly BatchCommand[] {
   return commands.filter((_, position) => waiters[position] !== undefined);
 }
 
-/** The failure of a write that its sender withdrew. Unlike `lateFailure`, it does not mark the replica unavailable. */
+/** The failure of a write that its client abandoned. Unlike `lateFailure`, it does not mark the replica unavailable. */
 function withdrawnFailure(batch: Batch): Failure {
   return batch.proposedAtMs === undefined
     ? { code: 'UNREACHABLE', addresses: [], problem: 'the write waited too long for a leader; nothing was written' }

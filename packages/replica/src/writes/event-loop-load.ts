@@ -3,9 +3,9 @@ import type { Clock } from '../time/clock.ts';
 
 /** The event loop counts as busy from this utilization. At 0 it always does. */
 const busyPercent = new Threshold('replica.busyPercent', 40, [0, 1]);
-/** At a lower rate, a batch would wait for milliseconds to gain a single write. */
+/** Below this write rate the node does not count as busy, as a batch would wait for milliseconds to gain a single write. */
 const WRITES_PER_SECOND_MIN = 500;
-/** A sample of this length replaces the averages entirely. */
+/** The window of the moving averages: a sample's weight is its duration divided by this, up to 1. */
 const WINDOW_MS = 150;
 
 /** Tells whether holding batches back saves scarce CPU time, from moving averages of utilization and of the write rate. */

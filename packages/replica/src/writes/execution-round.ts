@@ -28,16 +28,16 @@ import type { Clock } from '../time/clock.ts';
 import type { PendingWrites } from './pending-writes.ts';
 import { PipelinedView, WHOLE_LOG } from './pipelined-view.ts';
 
-/** A round starts no further batch after this long, or with this many bytes of effects. */
+/** An `ExecutionRound` starts no further batch after this long, or once its results reach `roundBytes`. */
 const roundMs = new Threshold('replica.roundMs', 50, [0, 5]);
 const roundBytes = new Threshold('replica.roundBytes', 4 * 1_048_576, [64, 2_048]);
-/** Results up to this share of `roundBytes` still join a batch that has filled its round. */
+/** Once `roundBytes` is reached, only results up to this share of it are still logged. Larger ones are deferred. */
 const SMALL_SHARE = 1 / 64;
-/** Covers a command's header and identity, plus the body of a deferral. */
+/** The entry space reserved for each command: its header and identity, plus the `deferral` body below. */
 const COMMAND_OVERHEAD_BYTES = 96;
 const LIST_PAGE = 5_000;
 
-/** Logged instead of a deferred request. These effects match no revision, so the proposer sends the request again. */
+/** Logged in place of a request that must be retried. Its revision check always fails, so the proposer sends it again. */
 const deferral = encodeCommandBody({
   type: 'effects',
   revision: Number.MAX_SAFE_INTEGER,
@@ -54,12 +54,12 @@ export interface RoundPorts extends Core {
 }
 
 /**
- * Executes requests one after the other, at one log time, each on top of the effects of those before it. Its batches must
- * directly follow `baseIndex` in the log, in order.
+ * Executes Redis requests one after the other, at one log time, each on an overlay that holds the effects of those
+ * before it. The resulting batches must directly follow `baseIndex` in the log, in order.
  *
- * An exclusive round starts from a fully applied log, and its effects are guarded by the state's revision. A pipelined round
- * starts while entries are unapplied, and its effects are guarded by what they read. It never waits, because applying an
- * entry would invalidate its overlay.
+ * An exclusive round starts from a fully applied log, and its effects apply only if the state's revision is unchanged.
+ * A pipelined round starts while entries are unapplied, and its effects apply only if the keys read are unchanged. It
+ * must run synchronously, because applying an entry would invalidate its overlay.
  */
 export class ExecutionRound {
   readonly baseIndex: number;
@@ -74,9 +74,12 @@ export class ExecutionRound {
   /** The number of requests whose effects are in the overlay or in `#lastEffects`. */
   #position = 0;
   #isSpoiled = false;
-  /** In a pipelined round, callbacks that count the current batch's reads once it has completed without a conflict. */
+  /** Callbacks that raise sessions' read counts. A pipelined round runs them only if the batch ends without a conflict. */
   #counts: (() => void)[] = [];
-  /** The current batch's first reads of evictable sessions, each with a function that counts it like other reads. */
+  /**
+   * This batch's reads of sessions that a quota may evict as unread. `count` is the fallback if `access` cannot be
+   * logged.
+   */
   #firstReads: { readonly access: Access; readonly count: () => void }[] = [];
   #sizeBytes = 0;
   /** The duration of the slowest request, and the time at which the last request ended. */
@@ -120,7 +123,7 @@ export class ExecutionRound {
     this.#pipelined = pending && new PipelinedView(this.#view, leader, this.#overlay, pending);
   }
 
-  /** The overlay differs from what the log will hold, as after a batch was given up. No other batch may follow. */
+  /** The round must end, because its overlay of changes differs from what the log will hold, as after an aborted batch. */
   get isSpoiled(): boolean {
     return this.#isSpoiled;
   }
@@ -131,7 +134,10 @@ export class ExecutionRound {
     );
   }
 
-  /** Deferred requests must queue again, so the time limit ignores the slowest request: it alone does not defer the rest. */
+  /**
+   * Whether time is up, so the remaining requests must be resent. The slowest is ignored, so that it alone cannot cause
+   * that.
+   */
   get #mustDefer(): boolean {
     return this.#hasUsed(this.#executedAtMs - this.#startedAtMs - this.#longestMs);
   }
@@ -141,8 +147,8 @@ export class ExecutionRound {
   }
 
   /**
-   * Returns the same batch with effects in place of its requests or, after a conflict in a pipelined round, the index that it
-   * must wait for. An exclusive round yields whatever it has to wait for.
+   * Executes a batch, and returns it with effects in place of its requests. If it conflicts with an unapplied entry,
+   * returns the index to wait for instead. An exclusive round may yield promises, which the caller must await.
    */
   *execute(payload: Uint8Array): Generator<Promise<Effects>, Uint8Array | LogIndex, Effects> {
     const { header, commands } = decodeBatch(payload);
@@ -195,7 +201,10 @@ export class ExecutionRound {
     return encodeBatch(header, [...replaced, ...flushes, ...this.#countFirstReads(freeBytes)], this.#machine.version);
   }
 
-  /** These commands go to the end of the batch, because its proposer matches replies to requests by position. */
+  /**
+   * A request's `flush` commands. They go last in the batch, because the proposer matches replies to requests by
+   * position.
+   */
   #flushesOf({ flushes = [] }: Effects): BatchCommand[] {
     if (this.#machine.version < sinceVersion.mergeRule) return [];
     return flushes.map((flush) => ({
@@ -205,7 +214,10 @@ export class ExecutionRound {
     }));
   }
 
-  /** Returns a command for the end of the batch, so that no eviction can come between a first read and its count. */
+  /**
+   * Returns a command that marks sessions as read in the same entry, so that no quota can evict them as unread in
+   * between.
+   */
   #countFirstReads(freeBytes: number): BatchCommand[] {
     const reads = this.#firstReads;
     if (reads.length === 0) return [];
@@ -214,7 +226,7 @@ export class ExecutionRound {
     const fits = body.length + COMMAND_OVERHEAD_BYTES <= freeBytes;
     for (const { count } of reads.slice(fits ? accesses.length : 0)) count();
     if (!fits) return [];
-    // The command takes a revision, which the overlay lacks.
+    // End the round: this command raises the state's revision, and the overlay does not reflect that.
     this.#isSpoiled = true;
     return [{ identity: undefined, operationCode: operationCodes.access, body }];
   }
@@ -231,7 +243,8 @@ export class ExecutionRound {
     try {
       this.#overlay.apply(this.#lastEffects);
     } catch (error) {
-      // In an exclusive round, nothing has changed, and the state machine will refuse these effects for the same reason.
+      // An exclusive round can ignore a refusal: the overlay is unchanged, and the state machine will refuse the
+      // effects too.
       const isRefusal = isRequestError(error) && ['VALIDATION', 'TOO_LARGE', 'QUOTA_EXCEEDED'].includes(error.code);
       if (!isRefusal || this.#pipelined !== undefined) throw error;
     }

@@ -11,23 +11,23 @@ import {
 
 const commandsMax = new Threshold('replica.pendingCommands', 8_192, [3, 16]);
 const bytesMax = new Threshold('replica.pendingBytes', 8 * 1_048_576, [1_024, 16_384]);
-/** Larger commands have a budget of their own, so that neither kind keeps the other out. */
+/** Commands above this size have a separate byte budget, so that large and small commands cannot crowd each other out. */
 const smallBytesMax = new Threshold('replica.smallCommandBytes', legacyLimits.commandBytesMax, [512, 2_048]);
 const LARGE_BUDGET_FACTOR = 4;
-/** Each of the two reserves, as a share of the limits. */
+/** Deletions may exceed the limits by this share. Administrative and internal commands may exceed them by twice as much. */
 const RESERVE_SHARE = 0.25;
 
 export function isLarge(sizeBytes: number): boolean {
   return smallBytesMax.isExceededBy(sizeBytes);
 }
 
-/** Deletions have a reserve above the limits. Administration and the node's own commands have another above that. */
+/** Counts the pending writes and their bytes, and refuses those that exceed the limits. */
 export class PendingLimits {
   commands = 0;
   readonly #sizeBytes = { small: 0, large: 0 };
   readonly #largeFactor: number;
 
-  /** @param queueScale see `MemoryPressure` */
+  /** @param queueScale a factor of up to 1 that shrinks queues on a node with little memory */
   constructor(queueScale = 1) {
     this.#largeFactor = Math.max(1, LARGE_BUDGET_FACTOR * queueScale);
   }
@@ -68,7 +68,7 @@ function budgetOf({ body }: BatchCommand): 'small' | 'large' {
   return isLarge(body.length) ? 'large' : 'small';
 }
 
-/** How many of the reserves a command may use. */
+/** By how many times `RESERVE_SHARE` a command may exceed the limits. */
 function reservesOf({ identity, operationCode }: BatchCommand): number {
   const definition = definitionOfCode(operationCode);
   if (identity === undefined) return 2;

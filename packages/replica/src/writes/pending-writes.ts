@@ -2,7 +2,10 @@ import { Threshold, TransientMap } from '@holdfast/base';
 import { changedIdsOf, decodeBatch, decodeCommandBody, HASHED_LENGTH_MAX, isRequestError } from '@holdfast/protocol';
 import type { LogIndex, RawNode } from '@holdfast/raft';
 
-/** A larger entry is a barrier. That bounds the time spent on decoding, and the effects that are in flight. */
+/**
+ * A larger entry is not decoded, so Redis commands wait until it is applied. That bounds decoding time and data in
+ * flight.
+ */
 const trackedEntryBytes = new Threshold('replica.trackedEntryBytes', 262_144, [256, 4_096]);
 
 interface PendingEntry {
@@ -25,7 +28,7 @@ export class PendingWrites {
   #entries: PendingEntry[] = [];
   readonly #lastIndexByKey = new TransientMap<string, LogIndex>();
   #term = 0;
-  /** Up to here, each entry is applied, in `#entries`, or at or before the barrier. */
+  /** Every entry up to this index is applied, is in `#entries`, or is at or before `#barrierIndex`. */
   #knownIndex = 0;
   #decodedIndex = 0;
   #barrierIndex = 0;
@@ -60,7 +63,10 @@ export class PendingWrites {
     this.timeMs = 0;
   }
 
-  /** Decodes the new entries. False while a barrier is unapplied: `lastIndexOf` is incomplete then. */
+  /**
+   * Decodes the new entries. Returns false while an entry with unknown keys is unapplied: `lastIndexOf` is incomplete
+   * then.
+   */
   update(appliedIndex: LogIndex): boolean {
     this.#skipTo(this.#raft.lastIndex);
     this.release(appliedIndex);
@@ -106,7 +112,7 @@ export class PendingWrites {
   }
 }
 
-/** Very long IDs may share a key, which only makes a request wait needlessly. */
+/** Truncates a very long ID. A collision is harmless: it only makes a request wait needlessly. */
 function keyOf(id: string): string {
   return id.length > HASHED_LENGTH_MAX ? id.slice(0, HASHED_LENGTH_MAX) : id;
 }

@@ -13,7 +13,10 @@ import type { Overlay } from '@holdfast/sessions';
 import type { MachineView } from '../reads/machine-view.ts';
 import type { PendingWrites } from './pending-writes.ts';
 
-/** Every replica checks the read set, so a request with a larger one waits for an exclusive round. */
+/**
+ * Limits the read set, which every replica must check. A request with a larger one is rerun once the log is fully
+ * applied.
+ */
 const readSetBytes = new Threshold('replica.readSetBytes', 32_768, [64, 512]);
 const READ_OVERHEAD_BYTES = 64;
 
@@ -50,14 +53,17 @@ export class PipelinedView implements StateView {
       },
       refuseQuota: (operations) => {
         const refusal = leader.refuseQuota?.(operations);
-        // An unapplied deletion may free enough of the quota.
+        // Retry once the whole log is applied, because an unapplied deletion may free enough of the quota.
         if (refusal !== undefined) this.#await(WHOLE_LOG);
         return refusal;
       },
     };
   }
 
-  /** Reading the revision forces an exclusive round, since unapplied entries will raise it by an unknown amount. */
+  /**
+   * A request that reads the revision must wait for the whole log, since unapplied entries raise it by an unknown
+   * amount.
+   */
   get revision(): number {
     this.#await(WHOLE_LOG);
     return this.#view.revision;
@@ -78,7 +84,8 @@ export class PipelinedView implements StateView {
   read(id: string, withData: boolean): ViewedSession | null {
     const { changed } = this.#overlay;
     this.#isPending(id);
-    // A read is counted under the session's creation revision, which is unknown if this round has created it.
+    // Wait if the session's creation is still unapplied: its read count needs the creation revision, which is not final
+    // yet.
     if (withData && (changed.get(id)?.createdRevision ?? 0) > this.#appliedRevision) this.#await(WHOLE_LOG);
     const found = this.#view.read(id, withData);
     if (changed.has(id) || this.#reads.has(id)) return found;

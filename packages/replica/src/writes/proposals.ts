@@ -30,14 +30,14 @@ import { isLarge, PendingLimits } from './pending-limits.ts';
 const batchBytesMax = new Threshold('replica.batchBytes', limits.batchBytesMax, [64, 4_096]);
 /** Limits this node's proposed but unapplied batches. Commands that arrive meanwhile enlarge the next batch. */
 const batchesInFlightMax = new Threshold('replica.batchesInFlight', 32, [1, 2]);
-/** The lower limit on batches in flight while the event loop is busy. */
+/** Replaces `batchesInFlightMax` while the event loop is busy, so that batches get larger. */
 const BUSY_BATCHES_IN_FLIGHT_MAX = 4;
 /** With this many commands in flight, the next batch may wait to grow, for at most `GROW_MAX_MS` plus a tick. */
 const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
 /**
- * The minimum lifetime of a command that has a `sender`, which limits each proposal's validity anyway. A batch expires
- * with its earliest command, so one short timeout would otherwise expire the others too.
+ * The minimum lifetime of a Redis or HTTP client's command. A batch expires with its earliest command, so one short
+ * timeout would otherwise expire the others too. This is safe, as the command's `sender` limits each proposal anyway.
  */
 const EXPIRY_MS_MIN = 1_000;
 
@@ -49,7 +49,7 @@ export interface ProposalsPorts {
   readonly logTimeMs: () => number;
   /** CPU time is scarce, so larger batches are worth a wait. */
   readonly isBusy: () => boolean;
-  /** See `MemoryPressure`. */
+  /** A factor of up to 1 that shrinks queues on a node with little memory. */
   readonly queueScale?: number;
   /** The active state machine version, and the version that a command needs. */
   readonly activeVersion: () => number;
@@ -84,7 +84,7 @@ export class Proposals {
   /** Batches not yet passed to Raft, oldest first. Only the last `execute` batch and the last other batch can grow. */
   #queue: Batch[] = [];
   readonly #inFlight = new Map<number, Batch>();
-  /** Commands that were taken out of a queued batch because their senders said `later`. Each tick queues them again. */
+  /** Commands set aside because it is not yet known whether their clients still wait. Each tick queues them again. */
   readonly #postponed: Postponed[] = [];
   #leaderSinceMs = Number.NEGATIVE_INFINITY;
   #nextNumber = 1;
@@ -167,7 +167,7 @@ export class Proposals {
     this.#ports.wake();
   }
 
-  /** Proposes queued batches, up to the limit on batches in flight. Called at the end of each turn. */
+  /** Proposes queued batches, up to the limit on batches in flight. Called at the end of each event loop iteration. */
   flush(): void {
     while (this.#queue.length > 0 && !batchesInFlightMax.isReachedBy(this.#inFlight.size)) {
       const batch = this.#queue[0];
@@ -177,7 +177,7 @@ export class Proposals {
       const outcome = this.#propose(batch);
       if (outcome === 'no-leader') return;
       this.#queue.shift();
-      // Deferred commands were proposed before, so they cannot be refused. `onTick` proposes them again.
+      // Refuse only a batch that was never proposed. Any other may still be applied, so `onTick` proposes it again.
       if (outcome === 'overloaded' && batch.copies === 0) {
         this.#failAll(batch, { code: 'OVERLOADED', problem: 'the leader has too many uncommitted writes' });
       } else if (outcome === 'expired') this.#drop(batch);
@@ -204,7 +204,8 @@ export class Proposals {
         waiter.target.fail(waiter.number, { code: 'INTERNAL', problem: 'the state machine returned no reply' });
       // The cast is safe: callers of system commands ignore the operation.
       else if (reply.ok) waiter.target.reply(waiter.number, reply.operation as Operation, reply.answer);
-      // The state machine does not remember a temporary refusal, so it may still apply another copy.
+      // The outcome is unknown: temporary refusals are not cached, so a duplicate proposal of the batch may still
+      // succeed.
       else if (batch.copies > 1 && !isPermanent(reply.failure))
         waiter.target.fail(waiter.number, lateFailure(batch, position));
       else waiter.target.fail(waiter.number, reply.failure);
@@ -227,7 +228,7 @@ export class Proposals {
       if (reply?.ok !== false || reply.failure !== deferral) continue;
       const [command, waiter] = [batch.commands[position], batch.waiters[position]];
       if (command === undefined || waiter === undefined) continue;
-      // Another copy of the old batch may still be applied, so the new one counts as proposed.
+      // A duplicate proposal of the old batch may still be applied, so the new batch counts as already proposed.
       const { version, proposedAtMs, copies, earliestDeadlineMs, sizeBytes } = batch;
       const resendAtMs = (proposedAtMs ?? 0) + resendAfterMs(batch);
       rest ??= { ...this.#newBatch(), version, proposedAtMs, resendAtMs, copies, earliestDeadlineMs, sizeBytes };
@@ -310,7 +311,7 @@ export class Proposals {
     if (outcome === 'appended' || outcome === 'forwarded') {
       batch.proposedAtMs = this.#ports.nowMs();
       batch.isAppended = outcome === 'appended';
-      // The leader drops an expired copy without a reply.
+      // Resend no later than the proposal's expiry, because the leader drops an expired proposal without a reply.
       const lostAtMs = Math.min(batch.proposedAtMs + resendAfterMs(batch), expiresAtMs);
       batch.resendAtMs = batch.isAppended ? Number.POSITIVE_INFINITY : lostAtMs;
       batch.copies += 1;
@@ -318,7 +319,10 @@ export class Proposals {
     return outcome;
   }
 
-  /** `execute` requests have batches of their own, which the leader rewrites. */
+  /**
+   * Returns a batch with space for a command. `execute` requests are batched separately, because the leader rewrites
+   * them.
+   */
   #openBatch(sizeBytes: number, isRequest: boolean): Batch {
     const last = this.#queue.findLast(
       ({ commands }) => (commands[0]?.operationCode === operationCodes.execute) === isRequest,

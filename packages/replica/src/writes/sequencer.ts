@@ -14,7 +14,7 @@ import { PendingWrites } from './pending-writes.ts';
 import { WHOLE_LOG } from './pipelined-view.ts';
 import type { ProposeOutcome } from './proposals.ts';
 
-/** Limits the size of held batches. Further ones are dropped, and their proposers send them again. */
+/** Limits the total size of the batches waiting on the leader. Further ones are dropped, and their proposers resend them. */
 const heldBytesMax = new Threshold('replica.heldBytesMax', 64 * 1_048_576, [256, 4_096]);
 
 interface HeldBatch {
@@ -25,13 +25,13 @@ interface HeldBatch {
 
 /** A batch of `execute` requests. */
 interface HeldRequests extends HeldBatch {
-  /** After a conflict, the batch waits until this index is applied. */
+  /** If the batch read a key that an unapplied entry may change, it waits until this index is applied. */
   awaitedIndex: LogIndex;
 }
 
 export interface SequencerPorts extends RoundPorts, Pick<Environment, 'report'> {
   readonly isReady: () => boolean;
-  /** See `MemoryPressure`. */
+  /** A factor of up to 1 that shrinks queues on a node with little memory. */
   readonly queueScale?: number;
 }
 
@@ -61,7 +61,10 @@ export class Sequencer {
     this.#pending = new PendingWrites(ports.raft);
   }
 
-  /** Proposes one of this node's batches. A held batch is reported as `forwarded`, because it too may be lost. */
+  /**
+   * Proposes one of this node's batches. If it must wait here, returns `forwarded`, so that the caller resends it if
+   * lost.
+   */
   propose(payload: Uint8Array): ProposeOutcome {
     if (this.#mustHold(payload)) {
       this.#hold(payload);
@@ -77,7 +80,7 @@ export class Sequencer {
     const { raft, clusterClock } = this.#ports;
     const batches = entries.filter(({ type, data }) => type === 'EntryNormal' && data.length > 0);
     if (batches.length === 0) return false;
-    // A former leader passes nothing on. The proposer sends its batches to the new leader, if their clients still wait.
+    // A former leader drops the batches. The proposer sends them to the new leader, if their clients still wait.
     if (!raft.isLeader) return true;
     for (const { data } of batches) {
       this.forwardedCount += commandCountOf(data);
@@ -87,7 +90,7 @@ export class Sequencer {
     return true;
   }
 
-  /** Called at the end of each turn. */
+  /** Executes or appends the waiting batches that are ready. Called at the end of each event loop iteration. */
   flush(): void {
     const { raft, machine, isReady, onFatal } = this.#ports;
     if (raft.isLeader) this.#pending.release(machine().appliedIndex);
@@ -162,7 +165,10 @@ export class Sequencer {
     }
   }
 
-  /** Synchronous, unless a request has to wait, as for a scan, or the effects are large. */
+  /**
+   * Executes the waiting requests and logs their effects. Synchronous, unless one waits (as for a scan) or effects are
+   * large.
+   */
   async #runRound(pending?: PendingWrites): Promise<void> {
     const { raft, driver, machine, report } = this.#ports;
     const { term } = raft;
@@ -181,7 +187,7 @@ export class Sequencer {
         break;
       }
       if (round.isOver) {
-        // Waiting for the log keeps long rounds from following each other and starving the event loop.
+        // Wait until the log is fully applied. Otherwise long rounds would run back to back and starve the event loop.
         held.awaitedIndex = WHOLE_LOG;
         break;
       }
@@ -190,7 +196,8 @@ export class Sequencer {
         let step = steps.next();
         while (!step.done) step = steps.next(await step.value);
         if (typeof step.value === 'number') {
-          // After a second conflict, use an exclusive round, so that steady writes to its keys cannot starve the batch.
+          // After a second conflict, wait for a fully applied log, so that steady writes to its keys cannot starve the
+          // batch.
           held.awaitedIndex = held.awaitedIndex === 0 ? step.value : WHOLE_LOG;
           continue;
         }
@@ -208,13 +215,14 @@ export class Sequencer {
     const pause = driver.heartbeats.pauseFor(sizeBytes);
     if (pause !== undefined) await pause;
     this.#isExecuting = false;
-    // Raft appends entries of its own, such as membership changes. The requests then wait for the next round.
+    // If Raft has appended an entry meanwhile, such as a membership change, discard the effects and execute again
+    // later.
     if (raft.term === term && raft.lastIndex === round.baseIndex) this.#appendEffects(entries, round);
     this.#burstBytes = this.#requests.size === 0 ? 0 : this.#burstBytes + sizeBytes;
     this.#appendOthers();
   }
 
-  /** After the log has refused one entry, the rest are void. Their proposers send the requests again. */
+  /** Stops at the first entry that Raft refuses, since later ones build on it. Their proposers send the requests again. */
   #appendEffects(entries: Map<string, Uint8Array>, { baseIndex, timeMs }: ExecutionRound): void {
     const { raft } = this.#ports;
     for (const key of entries.keys()) this.#release(this.#requests, key);
