@@ -33,8 +33,9 @@ export class EventLoopMeter {
   }
 
   /**
-   * How long the completion of an I/O operation may have waited for the thread: one stall, which may have begun a whole
-   * interval before the timer was due. A process that is not scheduled at all is late without being busy.
+   * Estimates how long a finished I/O operation waited for the thread. The probe timer's lateness always counts, since
+   * a descheduled process is late without being busy. Busy time adds up to one probe interval, because the stall may
+   * have begun before the timer was due.
    * @param busyMs how long the thread was busy since the operation started
    */
   stallMs(startedAtMs: number, nowMs: number, busyMs: number): number {

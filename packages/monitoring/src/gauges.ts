@@ -71,7 +71,7 @@ export interface MemberGauges extends ReplicaGauges {
   /** The backup interval; undefined if it is unknown or there is no schedule. */
   readonly backupEveryMs: number | undefined;
   readonly refusesStores: boolean;
-  /** This node's wall clock minus the cluster's time. Undefined while it does not know that. */
+  /** This node's wall clock minus the cluster's time. Undefined while the node is not serving or has no leader. */
   readonly clockErrorMs: number | undefined;
   /** Only the tokens that expire. */
   readonly tokens: readonly TokenLifetime[];

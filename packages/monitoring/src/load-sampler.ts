@@ -10,10 +10,10 @@ const SHORT_WINDOW = 10;
 const LONG_WINDOW = 60;
 const HOUR_MS = 3_600_000;
 const LOG_EVERY_MS = 10_000;
-/** Adding up the traffic takes time in proportion to the connections. */
+/** Client traffic is summed only this often, because the cost grows with the number of connections. */
 const TRAFFIC_EVERY_MS = 2_000;
 
-/** A lack of space or of a quorum has its own checks, which know when it is over. */
+/** NO_SPACE and NO_QUORUM are not counted: they have their own health checks, which clear as soon as the cause ends. */
 const refusals: readonly FailureCode[] = ['OVERLOADED', 'INTERNAL'];
 const timeouts: readonly FailureCode[] = ['OUTCOME_UNKNOWN', 'TIMEOUT'];
 
@@ -66,7 +66,7 @@ export class LoadSampler {
     if (this.#samples.push(now) > LONG_WINDOW + 1) this.#samples.shift();
     const [minuteAgo = now] = this.#samples;
     const before = this.#samples.at(-1 - SHORT_WINDOW) ?? minuteAgo;
-    // Timeouts during an outage say nothing about the cluster after it.
+    // Count timeouts only since the last leader change, so that an outage that has ended causes no warning.
     const underThisLeader = this.#samples.find(({ leaderChanges }) => leaderChanges === now.leaderChanges) ?? now;
     const elapsedMs = now.atMs - before.atMs;
     // Divides by at least a full window, so that one command or the startup is not exaggerated.
@@ -127,7 +127,10 @@ function resourceInfo({ memory, connections: { listeners, descriptorsMax } }: Me
   };
 }
 
-/** The latest entry of the command, script and token that took the most time since `fromMs`. */
+/**
+ * Groups the entries since `fromMs` by token and command or script. Returns the latest of the group that took the most
+ * time.
+ */
 function costliestOf(entries: readonly SlowRecord[], fromMs: number): SlowRecord | undefined {
   const totalsMs = new Map<string, number>();
   let costliest: { readonly entry: SlowRecord; readonly totalMs: number } | undefined;

@@ -4,7 +4,7 @@ import { isClientTraffic } from './traffic-report.ts';
 
 /** To add a field: list it here, supply it with `meters.info.provide`, and read it in a rule under `health/`. */
 const fieldTypes = {
-  /** Resident memory without mapped files, which the kernel can reclaim. */
+  /** Resident memory, excluding mapped files because the kernel can reclaim them. */
   anonymousMemoryBytes: 'number',
   memoryLimitBytes: 'number',
   sessionMemoryLimitBytes: 'number',
@@ -31,7 +31,7 @@ const fieldTypes = {
   httpCertificateNotAfterMs: 'number',
   redisCertificateNotBeforeMs: 'number',
   redisCertificateNotAfterMs: 'number',
-  /** Whether those dates belong to a client CA, and not to the listener's own chain. */
+  /** Whether the validity dates above belong to a client CA, and not to the listener's own chain. */
   httpCertificateIsClientCa: 'boolean',
   redisCertificateIsClientCa: 'boolean',
 
@@ -40,7 +40,7 @@ const fieldTypes = {
   unreachableAddresses: 'strings',
   /** The names of the members with which this node can exchange small packets, but not large ones. */
   largePacketsLostWith: 'strings',
-  /** The names of the members that have left service for that reason, as far as this node knows. */
+  /** The names of the members that refuse requests because they lose large packets, as far as this node knows. */
   outOfService: 'strings',
 
   /** Set for a minute after this node was much slower than its peers: a `SlowCause`, and how long they waited. */
@@ -48,7 +48,7 @@ const fieldTypes = {
   slowWaitMs: 'number',
   /** The node is still slow. */
   slowNow: 'boolean',
-  /** The node's slow-node policy moves leadership and clients away. */
+  /** The node runs with `--slow-node-policy avoid`, so it sends leadership and clients away while it is slow. */
   slowAvoided: 'boolean',
 
   /** See `OffsiteReports`. */
@@ -100,7 +100,7 @@ const fieldTypes = {
   busyShare: 'number',
   cpuShare: 'number',
   slowExecutionShare: 'number',
-  /** The slow command that took the most of those ten seconds, with its client. */
+  /** The slow command that took the most time in the last ten seconds, with its client. */
   costliestCommand: 'string',
   /** Client writes in the last ten seconds. */
   writesDone: 'number',
@@ -108,7 +108,7 @@ const fieldTypes = {
   writesTimedOut: 'number',
   /** The mean number of writes in progress. */
   writesPending: 'number',
-  /** Reads and writes that were refused as not executed in the last ten seconds. */
+  /** Reads and writes that were refused without execution, because of overload, in the last ten seconds. */
   requestsShed: 'number',
   /** How long the current fsync has been running. */
   fsyncRunningMs: 'number',

@@ -24,7 +24,7 @@ export class OffsiteReports {
   record({ copyAgeMs, problem, staleAfterMs }: BackupReportQuery, nowMs: number): void {
     const { offsiteReportedAtMs = 0, offsiteCopiedAtMs } = this.#info;
     this.#info = {
-      // The report must also supersede one that was stamped by a clock which is ahead.
+      // The new report must have a later time than the previous one, even if that came from a clock that is ahead.
       offsiteReportedAtMs: Math.max(nowMs, offsiteReportedAtMs + 1),
       ...(staleAfterMs !== null && {
         offsiteCopiedAtMs: copyAgeMs === null ? offsiteCopiedAtMs : Math.max(0, nowMs - copyAgeMs),

@@ -23,7 +23,7 @@ export function isErrorCode(failureCode: FailureCode | undefined): boolean {
   return failureCode !== undefined && !normalFailures.has(failureCode);
 }
 
-/** Tokens with counters of their own. Further ones share the name `(other)`. */
+/** At most this many tokens get counters of their own. Further tokens share the name `(other)`. */
 const TOKENS_MAX = 1_000;
 
 /** How often an operation had this outcome since the start. */
@@ -37,7 +37,7 @@ export interface RequestCount {
 
 /** Counts client requests by operation and outcome, and times reads and writes, including failed ones. */
 export class RequestMeter {
-  /** The latency of lookups only. That of scans and blocking queries says nothing about the node. */
+  /** The latency of lookups only. Scans and blocking queries are excluded, because they are slow even on a healthy node. */
   readonly reads = new Durations();
   readonly writes = new Durations();
   /** By token name. NOT_FOUND, CONFLICT and USER_LIMIT count as `ok`. */
@@ -51,7 +51,7 @@ export class RequestMeter {
   keyspaceMisses = 0;
   /** Redis commands that proxies have sent to this node. Those that a proxy answers itself, such as PING, are missing. */
   proxiedCommands = 0;
-  /** Requests refused as not executed, because of overload. */
+  /** Requests that were refused without being executed, because of overload. */
   shedRequests = 0;
   /** The histogram for each operation code, if it is timed. */
   readonly #durations: (Durations | undefined)[] = [];

@@ -1,4 +1,4 @@
-/** What a node does about its memory use. Each step includes those before it. */
+/** A node's escalating responses to memory pressure. Each includes the ones before it. */
 export type MemoryStep = 'ok' | 'shrinking-caches' | 'disconnecting-clients' | 'refusing-writes';
 
 /** The state of the memory budget, as of its last check. */
@@ -22,7 +22,7 @@ export interface ListenerCounts {
   open: number;
   /** The listener's current limit, which depends on the other listeners' connections. */
   readonly max: number;
-  /** Connections that arrived at the limit. */
+  /** Connections that arrived while the listener was at its limit. */
   rejected: number;
   /** Failed handshakes and refused client certificates. The native listener does not count them. */
   readonly tlsFailures?: number;

@@ -4,15 +4,18 @@ import type { Caller } from './traffic.ts';
 
 export const slowReasons: readonly SlowReason[] = ['execution', 'size', 'latency'];
 
-/** The limit is per reason, so that the many requests that a script delays do not displace the script. */
+/**
+ * The entries kept per `SlowReason`, so that a slow script's entry is not displaced by the many requests that it
+ * delayed.
+ */
 export const SLOW_ENTRIES_MAX = 128;
-/** The rate limit per token and reason. Slow executions need none, because only so many fit into a second. */
+/** The entries logged per second, token and reason. Slow executions are exempt, because only a few fit into a second. */
 const PER_SECOND_MAX = 5;
 const LARGE_BYTES = 256 * 1_024;
 const EXECUTION_MS = 10;
 const KEY_CHARACTERS_MAX = 16;
 
-/** What a listener knows of a request. */
+/** The details of a request that a protocol listener passes to the slow log. */
 export interface SlowRequest extends Pick<SlowEntry, 'atMs' | 'protocol' | 'operation' | 'outcome' | 'sizeBytes'> {
   readonly caller: Caller;
   readonly durationMs: number;
@@ -69,7 +72,7 @@ export class SlowLog {
     this.#keep(request, reasonOf(request.sizeBytes), this.#timeline.phasesSince(start, request.durationMs, isWrite));
   }
 
-  /** An execution that reached `executionMs`, or an aborted script. */
+  /** Logs an execution that took at least `executionMs`, or an aborted script. */
   addExecution(request: SlowRequest): void {
     const { durationMs, outcome } = request;
     const record = this.#keep(request, 'execution', { executionMs: durationMs, busyMs: 0, diskMs: 0, quorumMs: 0 });
@@ -92,7 +95,7 @@ export class SlowLog {
 
   #keep(request: SlowRequest, reason: SlowReason, phases: SlowPhases): SlowRecord {
     const { atMs, protocol, operation, outcome, sizeBytes, caller, durationMs, id, script = null } = request;
-    // Ordered by time across nodes and restarts. The last two digits are left for the node's number.
+    // IDs sort by time across nodes and restarts. `ClusterSlowLog` puts the node ID into the last two digits.
     this.#lastId = Math.max(this.#lastId + 100, Math.floor(atMs) * 1_000);
     const record: SlowRecord = {
       id: this.#lastId,

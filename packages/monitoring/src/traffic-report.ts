@@ -27,7 +27,7 @@ export function mergeTraffic(rows: readonly ClientTraffic[]): { tokens: TokenTra
   return { tokens: busiest(tokens), clients: busiest(mergeClients(rows)) };
 }
 
-/** One row for each token and host among the busiest, and one for the rest of each token. */
+/** Returns one row for each of the busiest token and host pairs, and one row per token for its remaining hosts. */
 export function mergeClients(rows: readonly ClientTraffic[], divisor = 1): ClientTraffic[] {
   const keyOf = ({ token, host }: ClientTraffic): string => `${token} ${host}`;
   const hosts = summed(rows, keyOf);

@@ -16,16 +16,16 @@ class Counts {
 }
 
 /**
- * The limit on addresses counted separately per interval. Further ones are counted by host, and past twice this by
- * token.
+ * At most this many addresses are counted separately per interval. Further clients are grouped by host, and beyond
+ * twice this number, only by token.
  */
 const ADDRESSES_MAX = 2_048;
-/** Together with the current interval, these cover the last minute. */
+/** The number of past ten-second intervals to keep. With the current interval, they cover the last minute. */
 const INTERVALS_KEPT = 5;
 
 interface Interval {
   readonly fromMs: number;
-  /** The rate fields hold the interval's totals. */
+  /** Despite their names, the `PerSecond` fields of these rows hold the interval's totals. */
   readonly clients: readonly ClientTraffic[];
 }
 
@@ -45,7 +45,7 @@ export class Traffic {
     this.#fromMs = nowMs();
   }
 
-  /** Valid until the next `turn`. */
+  /** The caller's counters for the current interval, which the next call of `turn` ends. */
   of(caller: Caller): Counts {
     if (caller !== this.#lastCaller) {
       this.#lastCaller = caller;
@@ -63,7 +63,7 @@ export class Traffic {
     this.#lastCaller = undefined;
   }
 
-  /** The busiest clients. The others of each token share one row. */
+  /** One row for each of the busiest clients, and one row per token for its remaining clients. */
   get clients(): readonly ClientTraffic[] {
     const seconds = Math.max(1, (this.#nowMs() - (this.#earlier[0]?.fromMs ?? this.#fromMs)) / 1_000);
     return mergeClients([...this.#earlier.flatMap(({ clients }) => clients), ...this.#totals()], seconds);
@@ -99,7 +99,7 @@ export class Traffic {
   }
 }
 
-/** An embedded client's address has no port. */
+/** Removes the port, if any. An embedded client's address has none. */
 function hostOf(address: string): string {
   return /^(\[.*\]|[^:]*):\d+$/.exec(address)?.[1] ?? address;
 }

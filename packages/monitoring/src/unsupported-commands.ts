@@ -8,7 +8,10 @@ export class UnsupportedCommands {
   readonly calls = new Map<string, number>([['other', 0]]);
   readonly #reportedAtMs = new Map<string, number>();
 
-  /** Returns whether to report the command now. @param name undefined for one that is never reported */
+  /**
+   * Counts the calls, and returns whether to log the command now. @param name if undefined, it is only counted, as
+   * `other`
+   */
   add(name: string | undefined, calls: number, nowMs: number): boolean {
     const label = name !== undefined && (this.calls.has(name) || this.calls.size < NAMES_MAX) ? name : 'other';
     this.calls.set(label, (this.calls.get(label) ?? 0) + calls);

@@ -4,7 +4,7 @@ import { type Check, notice, type TitledFinding, warning } from './check.ts';
 import { isUp, type JudgedCluster, type JudgedNode } from './cluster.ts';
 import { duration, keyOption } from './wording.ts';
 
-/** A backup is overdue once the next one is due as well. */
+/** Backups are overdue when the latest one is this many backup intervals old. */
 const OVERDUE_FACTOR = 2;
 const OVERDUE_MS_MIN = 60_000;
 

@@ -3,7 +3,10 @@ import type { JudgedNode } from './cluster.ts';
 import { duration } from './wording.ts';
 
 const EXPIRING_MS_MAX = 14 * 86_400_000;
-/** Automatic renewal usually starts with a third of the lifetime left; short-lived certificates must not warn before. */
+/**
+ * An expiry warning starts with at most this share of the lifetime left. Automatic renewal is usually earlier, at a
+ * third.
+ */
 const EXPIRING_SHARE = 0.2;
 const listeners = { http: 'HTTP', redis: 'Redis' } as const;
 

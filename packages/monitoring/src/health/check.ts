@@ -1,7 +1,7 @@
 import type { CheckFinding } from '@holdfast/protocol';
 import type { JudgedCluster, JudgedNode } from './cluster.ts';
 
-/** A finding, with the cluster's headline for when it is the most severe one. */
+/** A finding whose `title` becomes the headline of the cluster's health if it is the most severe finding. */
 export interface TitledFinding extends CheckFinding {
   readonly title: string;
 }
@@ -11,7 +11,7 @@ export interface Check {
   readonly name: string;
   /** Whether a running node reports what the rules need. Default: yes. */
   readonly covers?: (node: JudgedNode, cluster: JudgedCluster) => boolean;
-  /** What was measured, healthy or not. Called only if a running node is covered. */
+  /** Describes what was measured, healthy or not. Called only if `covers` accepts at least one running node. */
   readonly summary: (cluster: JudgedCluster) => string;
   readonly findings: (cluster: JudgedCluster) => readonly TitledFinding[];
 }
@@ -21,7 +21,7 @@ export function bad(code: string, title: string, text: string, command: string |
   return { level: 'bad', code, title, text, command };
 }
 
-/** The cluster serves, but an operator should act. @param problem completes "Available, but" */
+/** A finding that needs an operator, although requests work. @param problem follows "Available, but" in the title */
 export function warning(code: string, problem: string, text: string, command: string | null = null): TitledFinding {
   return { level: 'warning', code, title: `Available, but ${problem}`, text, command };
 }

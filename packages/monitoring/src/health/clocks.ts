@@ -3,9 +3,12 @@ import { isUp, isVoter, type JudgedCluster, type JudgedNode } from './cluster.ts
 import { isIsolated } from './network.ts';
 import { duration, milliseconds } from './wording.ts';
 
-/** A single clock with this error does not affect expiry, but it affects log timestamps and certificate checks. */
+/**
+ * A clock error of this size causes a warning. One wrong clock affects log timestamps and certificate checks, but not
+ * expiry.
+ */
 const CLOCK_OFF_MS = 1_000;
-/** The comparison with a client's clock includes the latency of a reply. */
+/** The threshold for a client's clock is higher, because that comparison includes the latency of a reply. */
 const CLIENT_CLOCK_OFF_MS = 3_000;
 const ENABLE_NTP = 'timedatectl set-ntp true';
 
@@ -46,7 +49,7 @@ export function clientClockFinding(clientAheadMs: number, nodes: readonly Releas
   return warning('client-clock-differs', "the cluster's time differs from this machine's", text, ENABLE_NTP);
 }
 
-/** The cluster must keep running, because a restart would mistake an unrecorded clock correction for downtime. */
+/** Advises keeping the cluster running, because a restart would mistake an unrecorded clock correction for downtime. */
 function howToCorrect(nodes: readonly Released[]): string {
   const steps = 'NTP while the cluster runs, and keep it running for 15 s after the clock is set.';
   if (!nodes.some(({ version }) => /^0\.[345]\./.test(version ?? ''))) return `Enable ${steps}`;
@@ -60,7 +63,10 @@ function clusterTimeOff(aheadMs: number): TitledFinding {
   return warning('cluster-time-off', "the cluster's time is out of sync", text);
 }
 
-/** Without a majority, the cluster's time may be that of the wrong clock, and the right one then looks wrong. */
+/**
+ * Warns if no majority of the clocks agrees. The cluster's time may then follow a wrong clock, so a correct one looks
+ * wrong.
+ */
 function disagreement(cluster: JudgedCluster): TitledFinding[] {
   const voters = cluster.nodes.filter(isVoter);
   const errorsMs = voters.filter(isUp).flatMap((node) => errorMsOf(node, cluster) ?? []);

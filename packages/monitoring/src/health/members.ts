@@ -2,7 +2,7 @@ import { type Check, type TitledFinding, warning } from './check.ts';
 import { isUp, isVoter, type JudgedCluster, type JudgedNode } from './cluster.ts';
 import { argument, duration, nameAndAddress } from './wording.ts';
 
-/** A learner that has caught up is normally promoted within a second. */
+/** A caught-up learner causes a warning after this long. Promotion normally takes under a second. */
 const WAITS_TO_VOTE_AFTER_MS = 30_000;
 const FALLS_BEHIND_AFTER_MS = 120_000;
 
@@ -22,7 +22,10 @@ function lag({ name, fallsBehindSinceMs: sinceMs }: JudgedNode, { atMs }: Judged
   return [warning('node-behind', 'a node is lagging', text)];
 }
 
-/** Promotion is automatic unless a voter of the same name is down: only an operator knows if this is its replacement. */
+/**
+ * Warns of a learner that awaits promotion. Promotion is automatic unless a voter of the same name is down: only an
+ * operator knows whether the learner replaces that voter.
+ */
 function learner(node: JudgedNode, { atMs, nodes }: JudgedCluster): TitledFinding[] {
   if (node.role !== 'learner') return [];
   const problem = 'a learner is waiting for promotion';

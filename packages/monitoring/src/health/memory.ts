@@ -3,11 +3,11 @@ import { bad, type Check, notice, type TitledFinding, warning } from './check.ts
 import type { JudgedNode } from './cluster.ts';
 import { percent } from './wording.ts';
 
-/** The warning threshold for a node without a memory budget, which nothing keeps below its limit. */
+/** A node without a memory budget causes a warning above this share of its machine's or container's memory. */
 const UNMANAGED_SHARE_MAX = 0.9;
 /**
- * A share of the memory in use. With the disk backend, tombstones exceed it only if they are very many for the node's
- * size.
+ * If tombstones exceed this share of used memory, the advice names them as the cause. That is rare with the disk
+ * backend.
  */
 const TOMBSTONE_SHARE_MAX = 0.2;
 

@@ -42,7 +42,7 @@ function unreachableAddresses(nodes: readonly JudgedNode[]): TitledFinding[] {
   });
 }
 
-/** A node's probe of itself counts only if no peer has succeeded: behind NAT, it may be unable to reach its own address. */
+/** The nodes that cannot connect to `node`. Its failure to reach itself, as behind NAT, is ignored if a peer reaches it. */
 function failingToReach(node: JudgedNode, nodes: readonly JudgedNode[]): readonly JudgedNode[] {
   const failed = nodes.filter(({ info }) => info?.unreachableAddresses?.includes(node.address));
   const isReached = nodes.some(({ info }) => info?.reachableAddresses?.includes(node.address));

@@ -3,7 +3,7 @@ import { bad, type Check, notice, type TitledFinding, warning } from './check.ts
 import { isUp, isVoter, type JudgedCluster, type JudgedNode, quorumOf } from './cluster.ts';
 import { argument, duration, keyOption, listed, nameAndAddress, names } from './wording.ts';
 
-/** A starting node connects to members one by one, and connections may drop briefly. */
+/** A node is reported as down only after this long, because connections take time to open and may drop briefly. */
 const DOWN_AFTER_MS = 2_000;
 const RECOVER = 'holdfast recover --data DIR --dry-run';
 
@@ -72,7 +72,7 @@ function margin(voters: readonly JudgedNode[], down: readonly JudgedNode[]): Tit
     return [warning('no-spare', problem, text, joinCommand(first, voters))];
   }
   const text = `${up} of ${voters.length} voters are up, the minimum for a quorum.`;
-  // Removing members regains a margin only if three remain.
+  // Removing the stopped voters restores fault tolerance only if at least three voters remain.
   if (up < 3) return [warning('no-spare', problem, `${text} Restart or replace ${names(down)}.`)];
   const advice = `Stopped voters still count. If you scaled down, remove ${names(down)} to regain fault tolerance.`;
   const remove = down.map((node) => `holdfast remove ${argument(node)}`).join(' && ');
@@ -81,7 +81,7 @@ function margin(voters: readonly JudgedNode[], down: readonly JudgedNode[]): Tit
 
 function nodeDown(node: JudgedNode, atMs: number, canChangeMembers: boolean): TitledFinding {
   const since = node.downSinceMs === null ? 'is down' : `has been down for ${duration(atMs - node.downSinceMs)}`;
-  // No command is offered: one without the node's options would start it without its token.
+  // No restart command is suggested: it would lack the node's own options, and so start the node without its token.
   const found = (advice: string) =>
     warning('node-down', 'a node is down', `${nameAndAddress(node)} ${since}. ${advice}`);
   if (node.occupant === 'starting') return found('Its process is running but has not loaded its data. Check its log.');
@@ -114,7 +114,10 @@ function layout(voters: readonly JudgedNode[]): TitledFinding[] {
   return found;
 }
 
-/** A new node must be no less protected than the members. Unless they report otherwise, they have a token. */
+/**
+ * The suggested command for adding a node. It has each authentication option unless all members report running without
+ * it.
+ */
 function joinCommand(member: JudgedNode, nodes: readonly JudgedNode[]): string {
   const token = nodes.some(({ info }) => info?.rootSecretFingerprints?.length !== 0) ? ' --token-file FILE' : '';
   const auth = nodes.some(({ info }) => info?.authAlways !== false) ? ' --auth always' : '';

@@ -4,7 +4,7 @@ import { type Check, type TitledFinding, warning } from './check.ts';
 import { percent } from './wording.ts';
 
 const HIGH_SHARE = 0.9;
-/** A byte quota refuses the next session before it is reached exactly. */
+/** A byte quota counts as full at this share, because sessions stop fitting before usage reaches 100%. */
 const FULL_BYTES_SHARE = 0.99;
 
 export const quotas: Check = {
@@ -41,7 +41,10 @@ function limitsOf(quota: QuotaInfo): Limit[] {
   return limits;
 }
 
-/** A scope that evicts is meant to stay full. */
+/**
+ * Warns of a full or nearly full quota. A quota that evicts sessions is meant to be nearly full, so it warns only when
+ * full.
+ */
 function nearLimit(quota: QuotaInfo): TitledFinding[] {
   const limits = limitsOf(quota);
   const full = limits.find(({ isFull }) => isFull);

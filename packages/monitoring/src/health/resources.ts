@@ -44,7 +44,7 @@ function diskSpace({ name, disk: state, diskFreeBytes }: JudgedNode, { sessionBy
 
 export const fsync: Check = {
   name: 'fsync',
-  // An idle node reports metrics but has no latency.
+  // `startedAtMs` shows that a node reports metrics. `fsyncP99Ms` would not, because it is null on an idle node.
   covers: ({ startedAtMs }) => startedAtMs !== null,
   summary({ nodes }) {
     const latenciesMs = nodes.flatMap(({ fsyncP99Ms }) => fsyncP99Ms ?? []);

@@ -60,7 +60,10 @@ function heldUpgrade(cluster: JudgedCluster): TitledFinding[] {
   return [warning('upgrade-held', 'the upgrade is held', text)];
 }
 
-/** In a rolling upgrade, the members that are up are covered by the other findings. */
+/**
+ * Warns of members that block the next state machine version. If one of them is up, as in a rolling upgrade, the other
+ * findings suffice, unless the current version refuses Redis writes.
+ */
 function waitingUpgrade(cluster: JudgedCluster): TitledFinding[] {
   const current = activeVersion(cluster);
   const reports = cluster.nodes.flatMap(({ info }) =>

@@ -17,12 +17,12 @@ export function argument({ address }: JudgedNode): string {
   return /^[\w.:-]+$/.test(address) ? address : `'${address.replaceAll("'", `'\\''`)}'`;
 }
 
-/** The option that a suggested command needs to write sessions to disk, if any node encrypts its data. */
+/** The key file option for suggested commands that write sessions to disk. Empty unless a node encrypts its data. */
 export function keyOption(nodes: readonly JudgedNode[]): string {
   return nodes.some(({ info }) => info?.encryptedAtRest === true) ? ' --encryption-key-file KEYS' : '';
 }
 
-/** One unit, rounded down: `41 s`, `12 min`, `3 h`, `2 days`. */
+/** Formats a duration in a single unit, rounded down: `41 s`, `12 min`, `3 h`, `2 days`. */
 export function duration(durationMs: number): string {
   if (durationMs < 60_000) return `${Math.floor(Math.max(0, durationMs) / 1_000)} s`;
   if (durationMs < 3_600_000) return `${Math.floor(durationMs / 60_000)} min`;
@@ -35,6 +35,6 @@ export function milliseconds(valueMs: number): string {
 }
 
 export function percent(share: number): string {
-  // Without the rounding, 0.07 would become 8%.
+  // Round first, or floating-point error would make `Math.ceil` turn 0.07 into 8%.
   return `${Math.ceil(Math.round(share * 10_000) / 100)}%`;
 }

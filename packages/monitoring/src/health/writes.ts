@@ -1,4 +1,4 @@
-/** Whether writes succeed, whatever the cause if they do not. */
+/** The health check that reports failing writes, whatever their cause. */
 import type { NodeInfo } from '../node-info.ts';
 import { bad, type Check, notice, type TitledFinding, warning } from './check.ts';
 import type { JudgedCluster } from './cluster.ts';
@@ -9,7 +9,10 @@ import { names } from './wording.ts';
 /** Any leader election can cause a few failures, so fewer than this are ignored. */
 const FAILURES_MIN = 3;
 const FAILED_SHARE = 0.01;
-/** Half of what one native client keeps in flight while its queue is not empty. */
+/**
+ * With this many writes in progress, the cluster counts as at capacity. One backlogged native client keeps twice as
+ * many.
+ */
 const SATURATED_WRITES = 512;
 const CLIENTS = 'holdfast clients';
 
@@ -25,8 +28,8 @@ export const writes: Check = {
 };
 
 /**
- * A fallback: the disk and memory checks name the cause, but need reports from other nodes, which may be late or
- * missing.
+ * Reports refused writes unless the disk or memory check already does. Those checks name the cause, but need reports
+ * from other nodes, which may be late or missing.
  */
 function refusal(cluster: JudgedCluster): TitledFinding[] {
   if ([disk, memory].some((check) => check.findings(cluster).some(({ level }) => level === 'bad'))) return [];
@@ -59,7 +62,10 @@ function failures(cluster: JudgedCluster): TitledFinding[] {
   return [warning('writes-refused', 'some writes fail', text, command)];
 }
 
-/** A native client sheds load in its own queue, where no node can count it. */
+/**
+ * Infers overload from the writes in progress, because no node can count the requests that native clients shed
+ * themselves.
+ */
 function saturation(cluster: JudgedCluster): TitledFinding[] {
   const pending = sumOf(cluster, 'writesPending');
   if (pending < SATURATED_WRITES) return [];
