@@ -40,8 +40,8 @@ export interface NodeConfig {
   /** Which clients must authenticate: `remote` (default) exempts loopback connections, `always` does not. */
   readonly auth?: 'remote' | 'always' | undefined;
   /**
-   * After 10 seconds without a quorum, a node drops tokens. For this much longer, native clients may still use them for
-   * stale reads by ID, even if they were revoked meanwhile. Default 0.
+   * After 10 seconds without a quorum, a node stops accepting tokens. For this much longer, native clients may still
+   * use them for stale reads by ID, even if they were revoked meanwhile. Default 0.
    */
   readonly staleReadGraceMs?: number | undefined;
   /** HTTP listener for probes, metrics, the session API and the dashboard. Default: disabled. */
@@ -129,7 +129,7 @@ export interface NodeConfig {
   readonly ignoredSettings?: readonly string[] | undefined;
   /** Describes the settings that have changed since the start and need a restart, for display in `doctor`. */
   readonly changedSettings?: (() => readonly string[]) | undefined;
-  /** Called once, before the node waits for its peers, with the function that takes each reload of the root secrets. */
+  /** Called once, early in startup. The application should then call `onReload` whenever it reloads the root secrets. */
   readonly watchRootSecrets?: ((onReload: (reload: SecretsReload) => void) => void) | undefined;
   readonly log: Logger;
   /** Aborts startup. */
@@ -155,7 +155,7 @@ const SESSION_MEMORY_BYTES_MIN = 1_048_576;
 const LOG_KEEP_BYTES_MIN = 1_048_576;
 /** At a lower rate, the wait for a 256 KiB chunk would look like a stalled stream. */
 const SNAPSHOT_BYTES_PER_SECOND_MIN = 1_048_576;
-/** Large enough for the largest log entry. */
+/** The minimum for `uncommittedBytesMax` and `unappliedBytesMax`. */
 const WAITING_BYTES_MIN = 4 * 1_048_576;
 /** A longer delay would overflow the timer, which would then fire continuously. */
 const CLEANUP_INTERVAL_MS_MAX = 24 * 86_400_000;

@@ -13,10 +13,10 @@ interface Koffi {
   load(name: string): { func(prototype: string): CFunction };
 }
 
-/** Null: not available. */
+/** Undefined until the first use; null if glibc is not available. */
 let loaded: Libc | null | undefined;
 
-/** Koffi is built for glibc. With musl and a compatibility layer it loads, but can crash. @param maps the mapped files */
+/** Koffi, the FFI addon, can load under musl but then crash, so check for glibc. @param maps the text of /proc/self/maps */
 export function usesGlibc(maps: string): boolean {
   return /\/libc(\.so\.6|-2\.\d+\.so)/.test(maps) && !maps.includes('/ld-musl-');
 }
@@ -40,8 +40,8 @@ function libc(): Libc | null {
 }
 
 /**
- * Gives each large buffer a mapping of its own, which is returned when it is freed. By default, glibc raises that
- * threshold to the largest buffer that it has freed, and keeps up to twice as much in each thread's arena.
+ * Makes malloc use mmap for large buffers, so that freeing one returns its memory to the system. By default, glibc
+ * raises its mmap threshold to the largest buffer freed so far, and keeps up to twice as much in each thread's arena.
  */
 export function mapLargeBuffers(): void {
   libc()?.mallopt(M_MMAP_THRESHOLD, 131_072);

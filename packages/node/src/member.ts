@@ -184,7 +184,7 @@ export class Member {
     return this.#replica.clusterClock.nowMs();
   }
 
-  /** `timeMs`, converted to the members' wall clocks. */
+  /** The cluster's time now, converted from the Raft log's clock to wall clock time. */
   get wallTimeMs(): number {
     return this.timeMs + this.#replica.clusterClock.wallOffsetMs;
   }

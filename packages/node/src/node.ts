@@ -55,7 +55,7 @@ export async function startNodeOn(platform: Platform, given: NodeConfig): Promis
   try {
     config.watchRootSecrets?.(gateways.reloadSecrets);
     const start = (signal: AbortSignal | undefined) => {
-      // An in-process restart may join again, after a rotation.
+      // Use the current secrets: they may have been rotated, and an in-process restart may have to rejoin the cluster.
       const [token, nextToken] = gateways.authenticator.rootSecrets;
       return startOnce(
         platform,
@@ -125,8 +125,8 @@ async function start(
   const lock = watchLock(directory, clock);
   opened.push(async () => lock.stop());
   let isDamaged = false;
-  // Runs after the engine is closed. The next start would not notice damage that a read found, so move the engine
-  // aside.
+  // Moves a damaged engine aside once it is closed. Otherwise the next start would reopen it without noticing the
+  // damage.
   opened.push(async () => {
     if (isDamaged) await setEngineAside(directory.engineDirectory);
   });
@@ -156,7 +156,7 @@ async function start(
   const listen = config.listen ?? known?.listen ?? defaults.listen;
   checkToken(config, listen, known?.hasToken === true);
   const { handshakesMax, connectionsMax } = gateways.requests.resources.connections;
-  // The stream timeout must outlast a stall that the leader has announced, and stalls grow with the election timeout.
+  // Scale the stream timeout with the election timeout, which also determines how long a busy leader may stay silent.
   const slowness = Math.max(1, electionTimeoutMs(config.tickMs) / electionTimeoutMs());
   const streamTimeoutMs = Math.round(slowness * defaultHostLimits.streamTimeoutMs);
   const limits = { pendingConnectionsMax: handshakesMax, connectionsMax, streamTimeoutMs };
@@ -169,7 +169,7 @@ async function start(
     splitHostPort(host.address ?? listen).port,
     gateways.reportIgnored,
   );
-  // Opened after the node's own port. If that port is taken, the HTTP port usually is too, and its error adds nothing.
+  // Open HTTP and Redis after the node's own port, so that if all are taken, the error names the node's port.
   await gateways.open(listen, chosen.advertise);
   const listener = new ClientListener(host);
   const address = addressOf(chosen.advertise, host);
@@ -209,7 +209,7 @@ async function start(
   opened.push(() => knownMembers.settled());
   const member = createMember(context, record, ports, stored, knownMembers, gateways);
   gateways.member = member;
-  // Without a member, the listeners report that the node is starting, until its next incarnation.
+  // Clearing `gateways.member` makes the listeners answer "this node is starting" until the next start attempt sets it.
   opened.push(() => {
     gateways.member = undefined;
     return member.stop({ abandon: true });
@@ -263,7 +263,7 @@ async function start(
       keyWatch?.stop();
       await member.stop({ abandon: failure !== undefined });
       gateways.member = undefined;
-      // The next start would not notice damage that a read found, so move the engine aside.
+      // Move a damaged engine aside. Otherwise the next start would reopen it without noticing the damage.
       if (isEngineDamage(failure)) await setEngineAside(directory.engineDirectory);
       await knownMembers.settled();
       await host.close();

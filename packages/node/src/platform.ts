@@ -63,7 +63,7 @@ export interface Instruments {
   readonly storage?: Partial<StorageBootPorts>;
   readonly settings?: Partial<ReplicaSettings>;
   readonly collectionPageBytes?: number;
-  /** Called for every incarnation of the member, before it starts. */
+  /** Called with each new `Member` before it starts, also after an in-process restart. */
   readonly onMember?: (member: MemberInternals) => void;
   readonly raftTap?: RaftTap;
 }

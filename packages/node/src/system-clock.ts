@@ -29,7 +29,7 @@ export const systemClock: Clock = {
   },
 };
 
-/** Long jobs yield with a delay of 0, and new connections go before their next slice. */
+/** Schedules the next slice of a long job that has yielded with a delay of 0. Pending connections are accepted first. */
 function nextSlice(run: () => void): Timer {
   let isCancelled = false;
   const handle = setTimeout(afterAccepts, 0, () => {

@@ -39,7 +39,7 @@ export async function bootstrapCluster(
   checkExpect(expect, names);
   const { peerId } = host;
   const kept = await directory.readAgreement();
-  // If the key was replaced or deleted, this is a different node, which the stored agreement does not bind.
+  // Ignore a stored agreement that does not list this node's current key: a new key makes this a different node.
   const agreement = kept?.founders.some((initialMember) => isSame(initialMember, { ...own, peerId })) ? kept : null;
   const machineVersion = (instruments?.storage?.versions ?? builtInVersions).max;
   const self = { ...own, peerId, machineVersion, agreement };
@@ -78,7 +78,10 @@ function membershipIn({ clusterId, shards, founders: initialMembers }: Agreement
   return { clusterId, nodeId, shards, members, configurationIndex: 1, founders: initialMembers };
 }
 
-/** Other nodes may rely on a stored agreement, so bootstrapping alone could create a second cluster. */
+/**
+ * Refuses a single-node bootstrap if this node has agreed to bootstrap with others, since that could create a second
+ * cluster.
+ */
 export async function refuseLoneBootstrap(directory: DataDirectory): Promise<void> {
   const agreement = await directory.readAgreement();
   if (agreement === null) return;

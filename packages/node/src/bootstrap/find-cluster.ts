@@ -21,7 +21,7 @@ export interface FindClusterOptions extends PollNodesPorts {
   readonly names: readonly string[];
   /** How many empty nodes must find each other to bootstrap a cluster. */
   readonly expect: number;
-  /** This node; replaced when its agreement changes. */
+  /** This node's initial bootstrap state, including any stored agreement to form a cluster. */
   readonly self: Candidate;
   /** Persists an agreement, or deletes it if null. Only then may other nodes see the change. */
   readonly saveAgreement: (agreement: Agreement | null) => Promise<void>;
@@ -76,13 +76,16 @@ function neighboursIn(found: readonly PollResult[]): Neighbour[] {
   return [...byKey.values()];
 }
 
-/** Whether each name led to a distinct node. After a node moves, its name may briefly lead to another node. */
+/**
+ * Whether each `--join` address led to a distinct node. After a node moves, its DNS name may briefly lead to another
+ * node.
+ */
 function isComplete(found: readonly PollResult[]): boolean {
   const nodes = new Set(found.flatMap(({ node: polled }) => nodeAt(polled) ?? []));
   return nodes.size === new Set(found.map(({ name }) => name)).size;
 }
 
-/** Returns a retryable failure as a problem, because the cluster may lack a quorum only temporarily. */
+/** Returns a retryable failure instead of throwing it, because the cluster may lack a quorum only temporarily. */
 async function tryToJoin(
   { clusterId }: Extract<Step, { kind: 'join' }>,
   found: readonly PollResult[],

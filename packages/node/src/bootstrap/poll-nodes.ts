@@ -67,7 +67,8 @@ async function pollNode(endpoint: string, ports: PollNodesPorts): Promise<PollRe
     return { problem: 'the remote node uses a different token' };
   } catch (error) {
     if (!(error instanceof RequestError)) return { problem: problemOf(error) };
-    // The bootstrap protocol accepts only one root secret, but a member's join server accepts both during a rotation.
+    // During a secret rotation, a member may refuse this poll but accept a join, where both secrets are valid. So check
+    // whether the node is a member.
     const member =
       error.code === 'NOT_AUTHORISED' ? await identifyPeer(endpoint, { host, clock, clusterId: '' }) : undefined;
     return member ?? { problem: describe(error.failure) };

@@ -21,19 +21,19 @@ import type { Agreement, InitialMember } from '@holdfast/storage';
 
 /** A node without data. */
 export interface Candidate extends Omit<InitialMember, 'nodeId'> {
-  /** Null if the node is free to enter an agreement. */
+  /** The proposed cluster that this node has agreed to form. Null if it is free to agree to one. */
   readonly agreement: Agreement | null;
 }
 
 /** Another node's state: a member of a cluster, or empty. */
 export type Neighbour = { readonly peerId: string; readonly clusterId: string } | Candidate;
 
-/** The result of polling each name once. */
+/** The result of polling each `--join` address once. */
 export interface Round {
   readonly self: Candidate;
   /** The other nodes, each listed once even if it has several names. */
   readonly others: readonly Neighbour[];
-  /** Every name led to a distinct node, possibly this one. A node that is missing is therefore gone. */
+  /** Every `--join` address led to a distinct node, possibly this one. Any node that was not found is therefore gone. */
   readonly isComplete: boolean;
 }
 

@@ -42,7 +42,7 @@ import { encodeResponseWithin } from './size-limits.ts';
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 /** Limits the memory that an unauthenticated client can use. A hello has a few hundred bytes. */
 const HANDSHAKE_FRAME_BYTES_MAX = 4_096;
-/** How long a restricted connection may keep its slot. */
+/** A connection that was admitted beyond the connection limit (see `Restriction`) is closed after this long. */
 const RESTRICTED_MS = 60_000;
 const openRequestsMax = new Threshold('node.openRequests', 4_096, [2, 8]);
 const openBytesMax = new Threshold('node.openRequestBytes', 16 * 1_048_576, [128, 8_192]);
@@ -50,7 +50,7 @@ const openBytesMax = new Threshold('node.openRequestBytes', 16 * 1_048_576, [128
 const QUEUED_BYTES_MAX = 4 * 1_048_576;
 /** Above this backlog of replies, replies to queries, which are safe to retry, are replaced by OVERLOADED. */
 const queuedQueryBytesMax = new Threshold('node.queuedQueryReplyBytes', 16 * 1_048_576, [256, 8_192]);
-/** A frame of replies is sent at this size. The size of a failure is estimated. */
+/** A frame of replies is sent at this size. Each failure counts as `FAILURE_BYTES`. */
 const replyFrameBytes = new Threshold('node.replyFrameBytes', 2 * 1_048_576, [64, 4_096]);
 const FAILURE_BYTES = 2_048;
 /** The approximate memory of a pending request, besides its body. */
@@ -63,11 +63,14 @@ export interface ClientConnectionPorts extends HandshakePorts {
   readonly log: Logger;
   readonly requests: RequestService;
   readonly onClose: (connection: ClientConnection) => void;
-  /** Undefined: serves all operations. */
+  /** Undefined for an ordinary connection, which may use all operations. */
   readonly restriction: Restriction | undefined;
 }
 
-/** A connection in a reserved slot may use only some operations, for a limited time. Any other operation closes it. */
+/**
+ * Applies to a connection in a slot reserved for operators. It is closed after `RESTRICTED_MS`, or on a disallowed
+ * operation.
+ */
 interface Restriction {
   readonly allows: (operationCode: number) => boolean;
   readonly slot: ConnectionSlot;
@@ -116,7 +119,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
       memory.allocated(addedBytes);
     };
     channel.onClose = () => {
-      // Not earlier: a channel that is closing still holds its replies.
+      // Stop counting this client's memory only now, because a channel that is still closing holds its replies.
       memory.removeClient(this);
       this.#closed();
     };
@@ -276,8 +279,8 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   }
 
   /**
-   * A node reports NO_QUORUM at a request's deadline, and does the same for an unconfirmed token. Clients reconnect after
-   * that error, so immediate refusals would flood the last node with handshakes.
+   * Delays NO_QUORUM until the request's deadline, for a client whose token could not be verified without a quorum.
+   * Clients reconnect after that error, so immediate refusals would flood the surviving node with handshakes.
    */
   #delayingRefusal({ timeoutMs }: WireRequest): ReplyTarget {
     return {
@@ -293,7 +296,10 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     };
   }
 
-  /** Each write of a proxy belongs to another Redis connection, so each gets the share that such a connection would. */
+  /**
+   * A proxy's writes come from different Redis connections. So once its queue is full, each further write gets its own
+   * queue, and with it one connection's share of the node's write capacity.
+   */
   #queueOf({ extensions }: AcceptedClient, { sequence }: WireRequest): WriteQueue {
     const needsOwnShare = extensions.proxy !== undefined && sequence > 0 && !this.#writes.hasCapacity;
     return needsOwnShare ? this.#ports.requests.newWriteQueue() : this.#writes;
@@ -316,7 +322,10 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     return true;
   }
 
-  /** Replies to writes and publishes are never dropped, because OVERLOADED would falsely claim that they had no effect. */
+  /**
+   * Whether to replace a reply with OVERLOADED because too many are unread. Never true for writes and publishes, where
+   * that error would falsely claim that they had no effect.
+   */
   #isOverfull(operation: Operation): boolean {
     if (!queuedQueryBytesMax.isExceededBy(this.waitingReplyBytes)) return false;
     return isQueryCode(operationCodes[operation]) && operation !== 'redis-publish';

@@ -45,11 +45,11 @@ export interface HandshakePorts {
 
 /** The result of a successful handshake. */
 export interface AcceptedClient {
-  /** An `identify` frame replaces these two. */
+  /** A later `identify` frame from the client replaces `clientId` and `createdMs`. */
   clientId: Uint8Array;
   createdMs: number;
   readonly principal: Principal;
-  /** Empty after a basic handshake. */
+  /** Empty for clients before 0.2.0, whose handshake has no extensions. */
   readonly extensions: Extensions;
 }
 
@@ -116,7 +116,8 @@ export class ClientHandshake {
           matches: (verifier) => verifyClientAuthCode(verifier, authCode, transcript),
         }),
       );
-      // A proxy takes an accepted handshake as a confirmation of the token.
+      // Without a quorum, a token may be accepted unconfirmed, for stale reads. Proxies are excluded, because they
+      // treat an accepted handshake as proof that the token is valid.
       const caller = { ...this.#caller, acceptsUnconfirmed: extensions.proxy === undefined };
       this.#authenticate(caller, credentials, ({ principal, verifier }) => {
         const authCode = verifier === undefined ? null : nodeAuthCode(verifier, transcript);
@@ -144,7 +145,10 @@ export class ClientHandshake {
     };
   }
 
-  /** The node proves itself first, so only the current root secret can be used. */
+  /**
+   * The handshake of clients before 0.2.0. The node sends its auth code first, so only the current root secret can be
+   * used.
+   */
   #basic(hello: Hello, transcript: HandshakeTranscript): void {
     const { clusterId, nodeNonce: nonce } = transcript;
     const { authenticator, welcome } = this.#ports;
@@ -166,7 +170,7 @@ export class ClientHandshake {
     };
   }
 
-  /** Synchronous for the root secret: in the basic handshake, requests follow the auth code at once. */
+  /** Must finish synchronously for the root secret, because old clients send requests right after their auth code. */
   #authenticate(caller: Caller, credentials: readonly Credential[], onGranted: (grant: Grant) => void): void {
     const { authenticator } = this.#ports;
     const { onRefused } = this.#events;

@@ -6,7 +6,7 @@ import { localChannel } from './local-channel.ts';
 
 export type EmbeddedClientOptions = Omit<ClientOptions, 'nodes' | 'host' | 'clusterId' | 'token'>;
 
-/** How embedded clients reach one incarnation of a node. */
+/** How embedded clients reach their node. Each in-process restart creates a new endpoint. */
 export interface LocalEndpoint {
   readonly host: Host;
   /** The node's advertised address. */
@@ -17,7 +17,10 @@ export interface LocalEndpoint {
   readonly accept: (channel: Channel) => void;
 }
 
-/** Reports its closing so that it can be released: an application may open a client for every request. */
+/**
+ * Tells `EmbeddedClients` to forget it when it closes. Otherwise an application that opens a client per request would
+ * leak.
+ */
 class EmbeddedClient extends Client {
   readonly #onClosing: () => void;
 

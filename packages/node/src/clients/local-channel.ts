@@ -12,7 +12,7 @@ export function localChannel(remote: Remote): readonly [LocalChannel, LocalChann
   return ends;
 }
 
-/** Frames arrive at the end of the turn in which they were sent. */
+/** Frames arrive at the end of the event loop iteration in which they were sent. */
 class LocalChannel implements Channel {
   readonly remote: Remote;
   onDrain: (() => void) | undefined;

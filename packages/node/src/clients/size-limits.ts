@@ -38,8 +38,8 @@ function failureIn(check: () => void): Failure | undefined {
 }
 
 /**
- * Encodes a response for a client with this frame limit. Lists and watches continue past a value that does not fit: it
- * is alone on its page, and is sent without data.
+ * Encodes a response for a client with this frame limit. In a list or watch, an oversized value is alone on its page,
+ * and is sent without its data so that the client can continue.
  * @throws {RequestError} TOO_LARGE
  */
 export function encodeResponseWithin(frameBytesMax: number, operation: Operation, response: object): Uint8Array {

@@ -1,4 +1,4 @@
-/** This node as its HTTP and Redis listeners see it: from before it has opened its disk, and across in-process restarts. */
+/** The interfaces through which the HTTP and Redis listeners use this node. They also work while it starts or restarts. */
 import type { Backend } from '@holdfast/frontend';
 import type { HttpBackend } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';

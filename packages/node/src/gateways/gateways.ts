@@ -87,7 +87,7 @@ export class Gateways {
     }));
   }
 
-  /** Logs a setting that is not in effect, and makes it a finding. */
+  /** Logs a setting that is not in effect, and reports it to the health checks. */
   readonly reportIgnored = (problem: string): void => {
     if (this.#ignoredSettings.includes(problem)) return;
     this.#ignoredSettings.push(problem);
@@ -106,7 +106,7 @@ export class Gateways {
     this.requests.audit.action(rootPrincipal('this node'), 'set-root-secrets', 'ok', `count=${next ? 2 : 1}`);
   };
 
-  /** Sets the member of the current incarnation; undefined while the node starts. */
+  /** Sets the `Member` (the replica and its services) behind the listeners. Undefined while the node starts or restarts. */
   set member(member: Member | undefined) {
     this.#current.member = member;
     if (member !== undefined) return;
@@ -192,7 +192,7 @@ export class Gateways {
       endpoints: () => ({ redis: this.#masterAddress(nodeAddress), sentinel: this.#sentinelAddress(nodeAddress) }),
       masterNames: this.#masterNames,
       refreshSentinel: () => this.#sentinel?.refresh(),
-      // Most clients ask a Sentinel only when they reconnect.
+      // Disconnect the Redis clients, because most of them ask a Sentinel for the new master only when they reconnect.
       onWithdrawn: () => {
         if (this.#sentinel !== undefined && !this.#isClosing) void this.#redis?.sendClientsAway(this.#graceMs);
       },
@@ -250,7 +250,10 @@ export class Gateways {
   readonly #countKeys: Statistics['countKeys'] = async () =>
     this.#current.member?.observation.census.totals(databaseOf).catch(() => undefined);
 
-  /** If both ports listen on the same host, the host of --redis-advertise (the name in a certificate) applies to both. */
+  /**
+   * The Sentinel address to advertise. If Sentinel and Redis listen on the same host, it defaults to the host of
+   * --redis-advertise, which is the name in their certificate.
+   */
   #sentinelAddress(nodeAddress: string): string | null {
     const { redis } = this.#config;
     if (redis === undefined || this.#sentinel === undefined) return null;
@@ -266,7 +269,8 @@ export class Gateways {
   #masterAddress(nodeAddress: string): string | null {
     if (this.#redis === undefined || this.#health() !== 'ready') return null;
     const { address } = this.#redis;
-    // If all nodes are on this host, a wildcard stays: a Sentinel replaces it with the address that its client used.
+    // In a loopback cluster, keep a wildcard host (0.0.0.0): a Sentinel replaces it with the address that its client
+    // used.
     return (
       this.#config.redis?.advertise ?? (isLoopback(hostOf(nodeAddress)) ? address : reachedAt(address, nodeAddress))
     );
@@ -275,9 +279,10 @@ export class Gateways {
   #topology(ownAddress: string): Topology {
     const topology = this.#current.member?.sentinels.topology() ?? { master: undefined, sentinels: [] };
     const { master } = topology;
-    // A master on another host may listen on the same loopback address.
+    // While this node is not ready, never name its address, even if a master on another host has the same loopback
+    // address.
     if (master === ownAddress && this.#health() !== 'ready') return { ...topology, master: undefined };
-    // The only Sentinel has no others to agree with, so its own wildcard stays.
+    // A lone Sentinel need not match the answers of others, so it keeps a wildcard host (0.0.0.0) in its own address.
     const { node } = this.#current;
     const isOwn = node !== undefined && master === this.#masterAddress(node.advertised);
     return isOwn && topology.sentinels.length === 0 ? { ...topology, master: ownAddress } : topology;
@@ -311,7 +316,8 @@ export class Gateways {
     this.#shared.stop();
     await this.#current.member?.sentinels.exchange();
     await this.#sentinel?.close();
-    // The port listens meanwhile, because a load balancer cuts the connections of a node that fails its check.
+    // Keep listening while clients leave. Otherwise a load balancer's health check would fail, and it would cut them
+    // off.
     if (this.#graceMs !== undefined) await this.#redis?.sendClientsAway(this.#graceMs);
     await this.#redis?.close();
   }

@@ -26,7 +26,7 @@ interface Batch {
   readonly onDone: (() => void)[];
 }
 
-/** The messages that this node forwards to one member. One batch is in flight at a time, which keeps their order. */
+/** The pub/sub messages that this node forwards to one member. One batch is in flight at a time, which keeps their order. */
 export class MessageOutbox {
   readonly #nodeId: NodeId;
   readonly #ports: OutboxPorts;
@@ -59,7 +59,7 @@ export class MessageOutbox {
     await new Promise<void>((resolve) => last.onDone.push(resolve));
   }
 
-  /** An empty batch tells the member that it has missed nothing. */
+  /** Queues a final empty batch, which tells the peer that this node has forwarded all its messages before stopping. */
   close(): void {
     this.#isClosed = true;
     this.#newBatch();
@@ -82,7 +82,7 @@ export class MessageOutbox {
       else if (clock.monotonicMs() - batch.atMs > (isConnected ? CONNECTED_RETRY_MS : DISCONNECTED_RETRY_MS))
         this.#remove(1);
       else {
-        // Newer messages must not expire with these.
+        // Make later messages start a new batch, so that they get their own retry deadline.
         (this.#batches.at(-1) as Batch).isClosed = true;
         await new Promise<void>((resolve) => clock.after(RETRY_EVERY_MS, resolve));
       }

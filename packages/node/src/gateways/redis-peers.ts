@@ -9,12 +9,15 @@ import type { OwnListeners } from './sentinel-group.ts';
 
 /** The queue limit per member. Further messages to that member are dropped. */
 const WAITING_BYTES_MAX = 32 * 1_048_576;
-/** A member that takes longer to accept the messages that wait for it may lose them. */
+/** How long a flush waits for peers to accept their queued messages. A slower peer may miss them. */
 const FLUSH_MS = 2_000;
 
 /** The Redis port of this node. */
 export interface OwnRedisPort extends OwnListeners, Pick<ExecutionEnvironment, 'info'> {
-  /** The address for clients of a leaving peer. Null if there is no listener, or it is out of service. */
+  /**
+   * The address to which a stopping peer may redirect its clients. Null if there is no listener, or it is out of
+   * service.
+   */
   readonly offer: () => OtherPort | null;
   readonly shared: SharedState;
 }
@@ -30,7 +33,7 @@ export class RedisPeers {
   readonly #queries: PeerQueries;
   readonly #own: OwnRedisPort | undefined;
   readonly #outboxes = new Map<NodeId, MessageOutbox>();
-  /** The members that have forwarded messages, and have not said that those were their last. */
+  /** The peers that have forwarded messages, but no final empty batch. If one goes down, messages may have been lost. */
   readonly #senders = new Set<NodeId>();
 
   constructor(ports: RedisPeersPorts, own: OwnRedisPort | undefined, queueScale = 1) {

@@ -11,7 +11,7 @@ import type { MasterNames, Topology } from '@holdfast/redis';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import type { MasterChoice, SentinelReport } from '../rpc/queries.ts';
 
-/** Silence is counted in ticks, so that a node that was paused does not blame its peers. */
+/** A peer's silence is counted in ticks, not elapsed time, so that a pause of this node does not make peers look down. */
 const TICK_MS = 100;
 const REPORT_EVERY_TICKS = 5;
 const DOWN_AFTER_TICKS = 20;
@@ -20,9 +20,9 @@ const DOWN_AFTER_TICKS = 20;
 export interface OwnListeners {
   readonly endpoints: () => Pick<SentinelReport, 'redis' | 'sentinel'>;
   readonly masterNames: MasterNames;
-  /** The topology may have changed. */
+  /** Called when the master or the list of Sentinels may have changed. */
   readonly refreshSentinel: () => void;
-  /** This node went out of service, and no Sentinel that it reaches names it any more. */
+  /** Called once this node is out of service and has told the reachable Sentinels to stop naming it as the master. */
   readonly onWithdrawn: () => void;
 }
 
@@ -50,7 +50,10 @@ export class SentinelGroup {
   readonly #ports: SentinelGroupPorts;
   readonly #peers = new Map<NodeId, Peer>();
   #master: MasterChoice | undefined;
-  /** Delays the choice of a master after a start or partition: peers connect one by one, and the master may be next. */
+  /**
+   * Ticks to wait before choosing a master after a start or partition, because the existing master may not have
+   * connected yet.
+   */
   #settlingTicks = DOWN_AFTER_TICKS;
   #wasInService = false;
   #timer: Timer | undefined;
@@ -59,7 +62,7 @@ export class SentinelGroup {
   constructor(ports: SentinelGroupPorts) {
     this.#ports = ports;
     ports.queries.handle('redis-endpoints', (report, from) => {
-      // A node without a Sentinel port takes part once a peer has one.
+      // Start the timer if needed: a node without a Sentinel port helps to choose the master once a peer contacts it.
       this.#schedule();
       this.#receive(from, report);
       const own = this.#report();
@@ -78,7 +81,7 @@ export class SentinelGroup {
     this.#timer?.cancel();
   }
 
-  /** Records whether the node is in service, because an earlier drain may have ended since the last tick. */
+  /** Updates `#wasInService`, so that the next tick detects this drain even if an earlier one ended since the last tick. */
   beforeDrain(): void {
     this.#wasInService ||= this.#endpoints().redis !== null;
   }
@@ -182,8 +185,8 @@ export class SentinelGroup {
   }
 
   /**
-   * The nodes that have told this one that they are in service, by ID, so that concurrent choices agree. A node without a
-   * Sentinel port is a last resort, because its Redis port may not be meant for applications.
+   * The possible masters: nodes that report being in service, sorted by ID so that all nodes choose the same one. A
+   * node without a Sentinel port is a last resort, because its Redis port may not be meant for applications.
    */
   #candidates(): Omit<MasterChoice, 'epoch'>[] {
     const all = [[this.#ports.selfNodeId, this.#endpoints()] as const, ...this.#heard()];

@@ -96,7 +96,7 @@ export class ClusterServices {
     this.descriptors.start();
   }
 
-  /** Startup has completed. */
+  /** Call it when startup has completed. */
   serve(): void {
     this.joins.start();
     this.majority.serve();

@@ -2,7 +2,7 @@ import type { NodeId } from '@holdfast/raft';
 
 export interface MemberIdentity {
   readonly clusterId: string;
-  /** Recovery epoch. */
+  /** The recovery epoch, which `holdfast recover` raises. */
   readonly epoch: number;
   readonly nodeId: NodeId;
   readonly peerId: string;

@@ -115,7 +115,10 @@ export class PeerNetwork {
     this.connections.close();
   }
 
-  /** Handles refusals based on the peer's record of this node, which may stop the node. Other refusals are transient. */
+  /**
+   * Handles a peer's claim that this node is a copy, outdated or removed, which may stop it. Other refusals are
+   * transient.
+   */
   #onRefused(by: NodeId, refusal: PeerRefusal): void {
     if (refusal === 'DUPLICATE') this.#onDuplicate(by);
     if (refusal !== 'ROLLED_BACK' && refusal !== 'STALE_BOOT' && refusal !== 'REMOVED') return;

@@ -6,7 +6,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 
 const TIMEOUT_MS = 5_000;
-/** A longer audit of the collections continues in the background, and the next check reports its result. */
+/** How long to wait for the integrity check of Redis collections. A longer one continues, and the next check reports it. */
 const AUDIT_WAIT_MS = 2_000;
 
 export interface ConsistencyCheckPorts {
@@ -47,7 +47,7 @@ export class ConsistencyCheck {
     const { waiters, machine } = this.#ports;
     await waiters.wait(index, TIMEOUT_MS);
     const hashes = machine().markAt(index);
-    // A snapshot skipped the mark, or the mark is too old.
+    // There are no hashes if this node skipped the `mark` entry by installing a snapshot, or if the entry is too old.
     if (hashes === undefined)
       throw new RequestError({ code: 'NOT_READY', problem: `no state hashes are available for log index ${index}` });
     await this.#auditCollections();

@@ -3,8 +3,8 @@ import type { MemberContext } from '../member/context.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 
 /**
- * Handles a peer's refusal `DUPLICATE`. The peer may only hold a dead connection to this node's previous process, so
- * this node stops only if it finds the other process itself.
+ * Handles `DUPLICATE`, a peer's claim that another process is connected as this node. That may be just a dead
+ * connection to this node's previous process, so this node stops only if it finds the other process itself.
  */
 export function duplicateCheck(
   { parts, replica, isServing }: MemberContext,
@@ -18,7 +18,7 @@ export function duplicateCheck(
     const other = await queries.query(refusedBy, query).catch(() => null);
     if (other === null) return;
     const { address } = other.member;
-    // Of two processes that both serve, the copy is the one that remembers the address of the other.
+    // If both processes already serve, only the copy must stop. A copied directory has the original's address stored.
     if (!isServing() || parts.addresses.remembered.includes(address)) await parts.copyGuard.check([address]);
   }
 

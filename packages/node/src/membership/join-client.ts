@@ -48,7 +48,7 @@ export interface JoinOptions {
   readonly nextToken?: Uint8Array | undefined;
   /** Set if the node already knows its cluster, as after a disk replacement. Any other cluster is refused. */
   readonly clusterId?: string;
-  /** Checks addresses at which this node's key appears to be in use. */
+  /** Detects whether this data directory is a copy of a running node's. */
   readonly copyGuard?: CopyGuard;
   readonly clock: Clock;
   readonly randomBytes: (size: number) => Uint8Array;
@@ -92,7 +92,7 @@ async function tryAll(host: Host, options: Attempt): Promise<JoinReply> {
         const failure = error instanceof RequestError && !isPassed ? error.failure : unreachable(address, error);
         if (error instanceof SelfError) await options.copyGuard?.check([address]);
         if (error instanceof KeyInUseError) await options.copyGuard?.check([error.address]);
-        // Other addresses would give the same refusal, or the options are wrong.
+        // Give up on a permanent failure: other addresses would give the same refusal, or the options are wrong.
         if (!isRetryable(failure)) throw error instanceof RequestError ? error : new RequestError(failure);
         failures.push(failure);
       }

@@ -23,7 +23,7 @@ export const CHALLENGE_BYTES = 32;
 
 /** What a joining node says about itself. */
 interface Joiner {
-  /** Random, made with the data directory: a wiped directory is another node. */
+  /** The random ID of the data directory. After a wipe it changes, so the node counts as new. */
   readonly nonce: string;
   readonly name: string;
   /** `host:port` where it can be dialed. */
@@ -45,7 +45,7 @@ export interface JoinReply {
   readonly clusterId: string;
   readonly nodeId: NodeId;
   readonly shards: number;
-  /** Recovery epoch. */
+  /** The recovery epoch, which `holdfast recover` raises. */
   readonly epoch: number;
   /** The log index of the configuration that `members` lists. */
   readonly configurationIndex: number;
@@ -118,7 +118,7 @@ export const joinReply = message<JoinReply>(
   ),
 );
 
-/** The member proves itself first. */
+/** The first exchange of a join: the existing member proves that it knows the root secret before the joiner does. */
 export const joinHandshake = {
   request: message<JoinHello>(
     'the join request',

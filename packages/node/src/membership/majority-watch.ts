@@ -41,12 +41,12 @@ export class MajorityWatch {
     this.#ports = ports;
   }
 
-  /** False as soon as too many connections are down, or after three seconds without a leader. An election is shorter. */
+  /** False once too many connections are down, or after three seconds without a leader, which is longer than an election. */
   get hasQuorum(): boolean {
     return !this.#isLossReported && this.#isConnected;
   }
 
-  /** The leader is lost and too many connections are down, so neither an election nor a peer can end the outage soon. */
+  /** True without a leader and without connections to a majority. Neither an election nor forwarding can then help soon. */
   get isCutOff(): boolean {
     return this.#isLossReported && !this.#isConnected;
   }

@@ -11,7 +11,7 @@ import { memberFields } from './known-members.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
 
 const TIMEOUT_MS = 5_000;
-/** How long a joiner's name stays reserved. Until it connects, it could be mistaken for a lost member. */
+/** How long a joiner's name stays reserved. Until the joiner connects it looks down, so another node could take the name. */
 const CONNECT_WITHIN_MS = 3_000;
 
 export interface MemberAdmissionPorts {
@@ -49,7 +49,7 @@ export class MemberAdmission {
       throw new RequestError({ code: 'NO_QUORUM', problem: 'the cluster currently has no leader' });
     return queries.query(raft.lead, { kind: 'allocate-member', ...request }).catch((error: unknown) => {
       if (!isUnknownCaller(error)) throw error;
-      // The leader has refused this node, not the joiner, who must try its next address.
+      // The leader no longer knows this follower. Report a retryable error, so that the joiner tries its next address.
       const problem = 'the node that was asked to admit this one has been removed from the cluster';
       throw new RequestError({ code: 'NOT_READY', problem });
     });
@@ -60,7 +60,7 @@ export class MemberAdmission {
     if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'the leader changed during the join' });
     // Also checked before the commit below, so that a copy of a running member is detected without a quorum.
     this.#refuseConflicts(request);
-    // A new leader may not have applied a committed removal or version switch yet.
+    // Commit an entry first, because a new leader may not have applied an earlier removal or version upgrade yet.
     await commands.passTime(TIMEOUT_MS);
     this.#refuseOutdated(request);
     this.#refuseConflicts(request);
@@ -91,7 +91,10 @@ export class MemberAdmission {
     throw new RequestError({ code: 'UPGRADE_REQUIRED', problem });
   }
 
-  /** A damaged log must not undo a removal. An old image of a node that is a member under a newer id may rejoin. */
+  /**
+   * Keeps a removed node from rejoining automatically after data loss. It may rejoin if its key is still a member's
+   * under a newer ID, as when it was restored from an old disk image.
+   */
   #refuseRemoved({ peerId, formerNodeId: formerId }: JoinRequest): void {
     const { directory } = this.#ports;
     if (formerId === undefined || !directory.isRemoved(formerId) || directory.byPeerId(peerId) !== undefined) return;

@@ -16,7 +16,7 @@ interface Provisional {
   readonly configurationIndex: number;
 }
 
-/** Provisional members kept at most; a cluster has far fewer. */
+/** The limit on members that are known only from peers' reports. A cluster has far fewer members. */
 const PROVISIONAL_MAX = 64;
 const REMOVED_IDS_MAX = 100_000;
 
@@ -70,7 +70,7 @@ export class MemberDirectory {
     if (this.#removed.has(member.nodeId)) return false;
     const known = this.#replicated.get(member.nodeId);
     if (known !== undefined) return known.peerId === member.peerId;
-    // A join response always passes, because the local configuration is still empty then.
+    // Ignore outdated reports. Members from a join response always pass, because the local index is still 0 then.
     if (configurationIndex < this.#configurationIndex) return false;
     if (!this.#provisional.has(member.nodeId) && this.#provisional.size >= PROVISIONAL_MAX) return false;
     this.#provisional.set(member.nodeId, { member, configurationIndex });

@@ -11,10 +11,10 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 import { identifyPeer } from './identify-peer.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
 
-/** Gives the Raft connections time to open, since members that have not moved need no search. */
+/** The delay before the first search. It lets Raft connect first to the members that have not moved. */
 const FIRST_POLL_MS = 250;
 const PAUSE_MS_MAX = 2_000;
-/** The longest pause while there is a leader. A member may be gone for good, and its address reused. */
+/** The longest pause between searches while there is a leader. It is long because a missing member may be gone for good. */
 const LED_PAUSE_MS_MAX = 15_000;
 const REST_MS = 1_000;
 
@@ -26,14 +26,14 @@ export interface MemberFinderPorts {
   readonly directory: MemberDirectory;
   readonly queries: Pick<PeerQueries, 'query'>;
   readonly isPeerConnected: (nodeId: NodeId) => boolean;
-  /** Addresses that were given for this start. */
+  /** The `--join` addresses. */
   readonly given: readonly string[];
   /** Addresses at which members were found before. */
   readonly remembered: readonly string[];
   readonly resolveAddress: ResolveAddress;
   /** Called with each address at which a member was found. */
   readonly onFound: (address: string) => void;
-  /** The member at that address has recovered the cluster without this node. */
+  /** Called if the member at `address` has run `holdfast recover`, which has excluded this node from the cluster. */
   readonly onSuperseded: (address: string) => void;
   readonly log: Logger;
 }
@@ -93,7 +93,8 @@ export class MemberFinder {
   async #poll(): Promise<boolean> {
     const { host, self, directory, remembered, given, resolveAddress } = this.#ports;
     const missing = this.#missing();
-    // Configured addresses are always probed once: one may be an alias of a member that still works at the next start.
+    // Probe the `--join` addresses once even if no member is missing, so that working ones are saved for the next
+    // start.
     const endpoints = new Set(this.#unprobed);
     this.#unprobed = [];
     if (missing.length > 0) {
@@ -137,7 +138,7 @@ export class MemberFinder {
     const responder = await identifyPeer(address, { host, clock, clusterId: qualifiedClusterId(self) });
     if (responder === undefined || this.#isClosed) return;
     const relation = compareEpoch(responder.clusterId, self);
-    // Only a member, authenticated by its key, can make this node stop.
+    // A newer recovery epoch stops this node, so believe it only from a member that is authenticated by its key.
     if (relation === 'newer' && directory.byPeerId(responder.peerId) !== undefined) {
       this.#ports.onSuperseded(address);
       return;

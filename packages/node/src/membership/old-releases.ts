@@ -19,7 +19,8 @@ const WAYS_TO_UPGRADE =
   'Either upgrade the cluster one release at a time, through 0.6.0, or stop all members and then start them with this release';
 
 /**
- * The target must already serve as a member, which starts all member protocols at once.
+ * Whether the target lacks the ping protocol, and so predates 0.6.0. It must already serve the other member protocols,
+ * or a node that is still starting would look old.
  * @throws {TransportError} if the target was not reached
  */
 export async function isOldMember(ports: ClientPorts, target: Target): Promise<boolean> {
@@ -30,7 +31,10 @@ export function warnOfOldMember(log: Logger, { name, address }: Member): void {
   log('warn', `refused member ${name} (${address}): it ${OLD_RELEASE}. ${WAYS_TO_UPGRADE}`);
 }
 
-/** Call it before this node changes any data. A node that is down or starting passes. @throws {RequestError} VALIDATION */
+/**
+ * Call it before changing any data. @throws {RequestError} VALIDATION if the target is up and serving, and predates
+ * 0.6.0
+ */
 export async function refuseOldNode(ports: ClientPorts, target: Target & { readonly name?: string }): Promise<void> {
   if (!(await isOld(ports, target).catch(() => false))) return;
   const who = target.name === undefined ? `the node at ${target.address}` : `member ${target.name} (${target.address})`;
@@ -43,14 +47,14 @@ function oldJoiner(): RequestError {
   return new RequestError({ code: 'UPGRADE_REQUIRED', problem });
 }
 
-/** Answers nodes of 0.1.0 and 0.2.0, whose protocol IDs end in `/1`. Logs each start of such a member. */
+/** Refuses nodes of 0.1.0 and 0.2.0, whose protocol IDs end in `/1`. Logs a warning once per restart of an old member. */
 export function refuseOldCallers(
   ports: { readonly host: Host; readonly clock: Clock },
   directory: MemberDirectory,
   log: Logger,
 ): void {
   new RpcServer(
-    // Old releases reject the appended field of a current refusal.
+    // Encode the refusal without its `keyInUseAt` field, which old releases would reject.
     {
       ...joinProtocol,
       id: '/holdfast/join/1',

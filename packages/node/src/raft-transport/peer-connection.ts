@@ -15,7 +15,7 @@ import {
 } from './peer-handshake.ts';
 import { PeerLane, type PeerLanePorts } from './peer-lane.ts';
 
-/** An open incoming control lane silent for this long is dead: its sender sends at least once a second. */
+/** A peer that is silent for this long is disconnected. A live peer sends at least once a second. */
 const SILENCE_MS_MAX = 4_000;
 
 export interface PeerConnectionPorts extends Pick<PeerLanePorts, 'host' | 'clock' | 'random' | 'log'> {
@@ -50,7 +50,7 @@ export class PeerConnection {
     this.#lanes = { control: this.#makeLane('control'), append: this.#makeLane('append') };
   }
 
-  /** Messages can leave: the outgoing control lane is open. */
+  /** Whether messages can be sent, which requires the outgoing control channel to be open. */
   get isUp(): boolean {
     return this.#lanes.control.isOpen;
   }
@@ -84,7 +84,8 @@ export class PeerConnection {
     if (previous !== undefined) drop(previous, new PeerError('CLOSED', 'replaced by a newer channel'));
     this.#observeBoot(bootCounter);
     channel.frameBytesMax = laneFrameBytesMax[lane];
-    // Reads wait for these entries, so they get more of the connection than forwarded values and published messages.
+    // Reads wait for replication, so give log entries more of the shared connection than forwarded requests and
+    // pub/sub.
     if (lane === 'append') channel.widenWindow?.();
     this.#incoming.set(lane, channel);
     this.#heardAtMs = this.#ports.clock.monotonicMs();
@@ -179,7 +180,8 @@ export class PeerConnection {
       this.#down();
       return;
     }
-    // The last messages of a dead leader can follow the loss of another lane, and make Raft follow that leader again.
+    // Allow `onDown` to fire again: a dead leader's last messages can arrive after it was reported down, and make Raft
+    // follow it again.
     if (this.#announced === 'down') this.#announced = 'nothing';
     this.#ports.onMessages(this.#member.nodeId, decoded.messages, decoded.header);
   }
@@ -190,7 +192,7 @@ export class PeerConnection {
     for (const { type, from, to } of messages) {
       if (to !== this.#ports.selfNodeId)
         throw new PeerError('MALFORMED', `${type} has the wrong recipient: node ${to}`);
-      // A forwarded transfer request names the node to transfer to as its sender.
+      // MsgTransferLeader is exempt, because its `from` field holds the transfer target, even when it is forwarded.
       if (from !== this.#member.nodeId && type !== 'MsgTransferLeader') {
         throw new PeerError('NOT_A_MEMBER', `${type} has the wrong sender: node ${from}`);
       }

@@ -36,7 +36,7 @@ const REFUSED_MAX = 256;
 interface PeerIdentity extends PeerClaim {
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  /** Recovery epoch. */
+  /** The recovery epoch, which `holdfast recover` raises. */
   readonly epoch: number;
   /** This node's advertised address. It overrides any other address that peers have for this node. */
   readonly address?: string;
@@ -60,7 +60,7 @@ export interface PeerConnectionsOptions extends Pick<PeerConnectionPorts, 'isOld
   readonly directory: MemberDirectory;
   /** The header fields of every frame: this node's clock readings and the state that it has acknowledged. */
   readonly frameInfo: () => FrameInfo;
-  /** Whether that node has announced a stall. With a long election timeout, a stall can outlast the silence limit. */
+  /** Whether that node has announced that it is blocked by long work. It is then not disconnected for being silent. */
   readonly isStalled?: (nodeId: NodeId) => boolean;
   readonly log: Logger;
   /**
@@ -94,7 +94,7 @@ export class PeerConnections {
 
   /** Receives the messages of one frame; none for a keep-alive. */
   onMessages: (from: NodeId, messages: readonly Message[], info: FrameInfo) => void = () => {};
-  /** Both lanes to that peer are open. */
+  /** Called when both outgoing channels to that peer are open. */
   onPeerUp: (nodeId: NodeId) => void = () => {};
   /**
    * A channel with that peer closed, as it does milliseconds after the peer's process dies. Not repeated until a
@@ -132,7 +132,7 @@ export class PeerConnections {
     return this.#connections.get(nodeId)?.isUp === true;
   }
 
-  /** Whether that node is connected under another boot counter. */
+  /** Whether a different process of that node, with another boot counter, is connected. */
   isOtherProcess(nodeId: NodeId, bootCounter: number): boolean {
     const connection = this.#connections.get(nodeId);
     return connection?.isHeard === true && connection.bootCounter !== bootCounter;
@@ -170,14 +170,15 @@ export class PeerConnections {
     let batch: Message[] = [];
     let size = FRAME_HEADER_BYTES;
     for (const message of messages) {
-      // Drop another node's request: the peer would reset the lane, and the origin resends it to the new leader anyway.
+      // Do not relay another node's request: the peer would reset the channel for a wrong sender, and the origin
+      // resends it to the new leader anyway.
       const isRequest = message.type === 'MsgProp' || message.type === 'MsgReadIndex';
       if (isRequest && message.from !== this.#options.self.nodeId) continue;
       const messageSize = encodedMessageBytes(message);
       if (FRAME_HEADER_BYTES + messageSize > limits.frameBytesMax) {
         throw new RangeError(`${message.type} of ${messageSize} bytes does not fit a frame`);
       }
-      // Only a single large entry makes a frame that earlier releases refuse.
+      // Split at the frame limit of earlier releases, so that only a single large entry can exceed it.
       if (
         batch.length > 0 &&
         (size + messageSize > legacyLimits.frameBytesMax || batch.length === MESSAGES_PER_FRAME_MAX)
@@ -282,10 +283,11 @@ export class PeerConnections {
     const member = directory.get(hello.from);
     if (member === undefined || member.peerId !== peerId || hello.from === self.nodeId) return 'NOT_A_MEMBER';
     const connection = this.#connections.get(hello.from);
-    // An upgraded peer may have a new address, at which the next dial must check it.
+    // Only an outgoing dial clears `isOld`, so record the address: the peer may have been upgraded and moved.
     if (connection?.isOld === true && hello.address !== null) directory.observeAddress(hello.from, hello.address);
     if (connection?.isOld === true) return 'UPGRADE_REQUIRED';
-    // A restart at the same address does not wait for the old connection to time out.
+    // Only a different address suggests a duplicate process. So a peer that restarts in place need not wait for its old
+    // connection to time out.
     const refusal = admit?.(hello.from, hello, connection?.isHeard === true && hello.address !== member.address);
     return refusal ?? (hello.bootCounter < (connection?.bootCounter ?? 0) ? 'STALE_BOOT' : undefined);
   }

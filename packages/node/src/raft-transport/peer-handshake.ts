@@ -9,8 +9,8 @@ import { choice, integer, members, message, text, textOrNull, variants, versione
 const FRAME_BYTES_MAX = 2_048;
 
 /**
- * `append` carries entries. `control` carries votes, heartbeats, acks and read rounds, which must not wait behind
- * entries.
+ * The two Raft channels to a peer. `append` carries entries. `control` carries votes, heartbeats, acks and ReadIndex
+ * messages, which must not wait behind entries.
  */
 export type LaneName = 'control' | 'append';
 export const laneNames: readonly LaneName[] = ['control', 'append'];
@@ -20,11 +20,11 @@ export interface PeerHello extends PeerClaim {
   readonly clusterId: string;
   readonly from: NodeId;
   readonly to: NodeId;
-  /** Recovery epoch. */
+  /** The recovery epoch, which `holdfast recover` raises. */
   readonly epoch: number;
-  /** Log index of the newest configuration the opener knows. */
+  /** The log index of the newest configuration that the dialer knows. */
   readonly configurationIndex: number;
-  /** Where the opener listens; null when it does not know. */
+  /** The dialer's advertised address; null if unknown. */
   readonly address: string | null;
 }
 
@@ -43,7 +43,8 @@ const refusals = [
   // The dialer was removed, but a majority has not persisted that yet. It keeps running, because its vote may be
   // needed.
   'LEAVING',
-  // A process of an earlier start, or a data directory put back to an older state.
+  // The dialer's boot counter is outdated: it is an earlier process, or its data directory was restored from an old
+  // copy.
   'STALE_BOOT',
   // The dialer's disk has lost data that it acknowledged, so the node must be replaced.
   'ROLLED_BACK',

@@ -135,7 +135,7 @@ export class PeerLane {
       if (typeof response === 'string') void stream.close();
       else this.#channel = stream.detach();
     } catch (error) {
-      // This aborts the signal, and with it the stream.
+      // `#failed` aborts the signal, which also closes the stream.
       if (!signal.aborted) this.#failed(error);
       return;
     }

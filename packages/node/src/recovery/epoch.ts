@@ -6,7 +6,10 @@ interface ClusterEpoch {
   readonly epoch?: number;
 }
 
-/** Identifies a cluster in peer queries and gossip. To every release, another epoch is then another cluster. */
+/**
+ * The cluster ID plus its recovery epoch, for peer queries and gossip. Even old releases thus reject nodes of another
+ * epoch.
+ */
 export function qualifiedClusterId({ clusterId, epoch = 0 }: ClusterEpoch): string {
   return epoch === 0 ? clusterId : `${clusterId}@${epoch}`;
 }
@@ -20,7 +23,7 @@ export function compareEpoch(qualifiedId: string, own: ClusterEpoch): 'unrelated
   return difference > 0 ? 'newer' : 'older';
 }
 
-/** @param address of a member of the recovered cluster */
+/** The error for a node that a recovery has left out. @param address where a member of the recovered cluster runs */
 export function superseded(address: string): RequestError {
   return invalid(
     `the cluster was recovered without this node, and now runs at ${address}`,

@@ -8,8 +8,8 @@ import { systemClock } from '../system-clock.ts';
 import { compareEpoch, qualifiedClusterId, superseded } from './epoch.ts';
 
 /**
- * Refuses a recovery while any node of the cluster responds. Even one may belong to a quorum that is not visible from
- * here, or hold newer data. The survivor's own address counts too: the directory may be a copy.
+ * Refuses a recovery while any node of the cluster responds: it may belong to a quorum that is not visible from here,
+ * or hold newer data. This node's own address is probed too, because the directory may be a copy.
  * @param members further members to probe, besides those in `record`
  * @throws {RequestError} VALIDATION
  */

@@ -8,10 +8,10 @@ import type { RpcStream } from '../rpc/stream.ts';
 import { qualifiedClusterId } from './epoch.ts';
 
 /**
- * Keeps two survivors that were both recovered from serving as two clusters. Each announces itself before it looks for
- * the other, so of two simultaneous starts at least one is refused. The refusal is durable: otherwise a supervisor would
- * restart this node until the other's next restart let it in.
- * @param join more addresses at which to look
+ * Prevents a split cluster after `holdfast recover` was run on two nodes. Each answers probes before it probes the
+ * other, so of two simultaneous starts at least one is refused. The refusal is persisted: otherwise a supervisor would
+ * restart this node until it happened to find the other one down.
+ * @param join more addresses to probe
  * @throws {RequestError} VALIDATION
  */
 export async function refuseRivalRecovery(
@@ -28,10 +28,10 @@ export async function refuseRivalRecovery(
   const origin = qualifiedClusterId({ clusterId, epoch: fromEpoch });
   const protocol = probeProtocol('/holdfast/recovered/2');
   serveProbe({ host, clock }, protocol, origin);
-  // A survivor of release 0.2.0 probes only by whether this protocol ID is served.
+  // A recovered node of release 0.2.0 detects another one only by whether this protocol ID is served.
   const oldProtocol = { ...protocol, id: `/holdfast/recovered/${origin}` };
   host.handle(oldProtocol.id, (channel) => void channel.close());
-  // The operator has chosen this survivor by adding members.
+  // Skip the check once other nodes have joined: the operator has then chosen this recovered node as the one to keep.
   if (members.length > 1) return;
 
   const wasMember = ({ channel }: RpcStream): boolean => retired.some(({ peerId }) => peerId === channel.remote.peerId);

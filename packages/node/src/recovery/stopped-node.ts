@@ -29,14 +29,14 @@ interface RecoverOptions extends StoppedNodeOptions {
   readonly dropSessions: boolean;
   /** The first log entry to drop. */
   readonly until?: number | undefined;
-  /** Drops what is damaged, and the log from the first entry that cannot be applied. */
+  /** Recovers a damaged directory by dropping unreadable data, and the log from the first entry that cannot be applied. */
   readonly salvage?: boolean;
   /** Called before anything changes. Resolves to whether to proceed. */
   readonly confirm: (survivor: Survivor, plan: RecoveryPlan) => Promise<boolean>;
 }
 
 interface RecoveryOutcome {
-  /** The survivor's storage is already closed. */
+  /** The state that was read from the data directory. Its storage is already closed. */
   readonly survivor: Survivor;
   readonly plan: RecoveryPlan;
   readonly isRecovered: boolean;
@@ -108,7 +108,10 @@ function withOfflineHint(error: Error, path: string): Error {
   return new RequestError({ ...error.failure, hint }, { cause: error });
 }
 
-/** A mistyped path must not be created, and `sudo` must not leave files that the node cannot read. */
+/**
+ * Refuses a path without a node, which opening would create. Also refuses root in another user's directory, where it
+ * would leave files that the node cannot read.
+ */
 async function refuseForeignDirectory(path: string): Promise<void> {
   const file = join(path, 'node.json');
   const { uid } = await stat(file).catch((error: unknown) => {

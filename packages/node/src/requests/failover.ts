@@ -69,7 +69,7 @@ export class Failover implements FailoverSink {
       sinceMs: target.sinceMs,
       sender: target.sender,
       reply: (_number, operation, response) => target.reply(number, operation, response),
-      // A peer also returns OVERLOADED when it cannot queue the reply to a write that it has applied.
+      // After sending, OVERLOADED means an unknown outcome: the peer may have applied the write and dropped the reply.
       fail: (_number, failure) => target.fail(number, isSent && failure.code === 'OVERLOADED' ? unknown : failure),
     };
     remote.submitWrite(identity, operationCode, body, timeoutMs, forwarded, number);
@@ -107,13 +107,16 @@ export class Failover implements FailoverSink {
     return this.#isSuspect && this.#ports.isEnabled() ? this.#ports.remote.sink : undefined;
   }
 
-  /** The local attempt of a quick request is cut short, which leaves time for a peer to answer. */
+  /** The timeout of the local attempt. It is shortened for lookups and small writes, to leave time for a retry on a peer. */
   #localMs(timeoutMs: number, isQuickRequest: boolean): number {
     const isCut = isQuickRequest && this.#ports.isEnabled() && localAttemptMs.isExceededBy(timeoutMs);
     return isCut ? localAttemptMs.value : timeoutMs;
   }
 
-  /** A failure is passed on after the attempt to connect to a peer, so that the retry can use it. */
+  /**
+   * Wraps `target` to fail over if the replica is unavailable. The failure waits for the dial, so the retry can use the
+   * peer.
+   */
   #observe(target: ReplyTarget): ReplyTarget {
     return {
       sinceMs: target.sinceMs,

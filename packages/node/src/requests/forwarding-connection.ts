@@ -36,7 +36,7 @@ interface Pending {
   readonly timer: Timer;
 }
 
-/** Submits requests to one peer. Once that peer proves unavailable, it closes after the last reply. */
+/** Submits requests to one peer. If that peer proves unavailable, the connection closes after the last pending reply. */
 export class ForwardingConnection implements RequestSink, ReplyTarget {
   isUsable = true;
   readonly #channel: Channel;
@@ -134,7 +134,7 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
   }
 }
 
-/** Whether another member may succeed where one failed like this. */
+/** Whether the failure suggests that a node is unavailable, so that the request may succeed on another. */
 export function isUnavailable({ code }: Failure): boolean {
   return code === 'NOT_READY' || code === 'NO_QUORUM' || code === 'OUTCOME_UNKNOWN';
 }

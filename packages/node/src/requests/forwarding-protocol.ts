@@ -46,7 +46,7 @@ export interface ForwardedRequest {
   readonly operationCode: number;
   readonly body: Uint8Array;
   readonly timeoutMs: number;
-  /** The log time at which the timeout of a write began. */
+  /** When a write's timeout began, on the cluster-wide clock of the Raft log. */
   readonly sinceLogTimeMs?: number | null | undefined;
   /** The token scope that restricts a query's filter. */
   readonly scope?: Scope | null | undefined;
@@ -75,7 +75,7 @@ const requestFrame = message(
     validMs: parts.trailing(orNull(integer)),
   }),
 );
-/** Without an operation, the body is a failure. */
+/** If `operation` is null, `body` is an encoded failure. */
 const replyFrame = message(
   'the reply to a forwarded request',
   limits.frameBytesMax,
@@ -89,15 +89,16 @@ const replyFrame = message(
 );
 
 export function encodeRequest(clusterId: string, number: number, request: ForwardedRequest): Uint8Array {
-  // An appended field needs the ones before it.
+  // Optional fields are positional, so if one is sent, the missing ones before it must be sent as null.
   const { validMs, scope = validMs === undefined ? undefined : null, sinceLogTimeMs = scope && null } = request;
   const timeoutMs = Math.ceil(request.timeoutMs);
   return requestFrame.encode({ ...request, clusterId, number, timeoutMs, sinceLogTimeMs, scope, validMs });
 }
 
 /**
- * @param sinceMsOf when a write's timeout began by this node's clock. Undefined after a pause: only the sender knows
- *   whether the client still waits, so it must send the write again.
+ * Decodes a forwarded request and submits it to `sink`.
+ * @param sinceMsOf converts the start of a write's timeout to this node's clock. Undefined after this process was
+ *   paused, which refuses the write: only the sender knows whether the client still waits.
  * @throws for a malformed frame, or one from another cluster or recovery epoch
  */
 export function submitRequest(
@@ -125,7 +126,7 @@ export function submitRequest(
   }
 }
 
-/** After `untilMs`, only the node that forwarded the write knows whether its client still waits. */
+/** Keeps a write out of the log after `untilMs`, when only the forwarding node knows whether the client still waits. */
 function validUntil(untilMs: number): WriteSender {
   return { validity: (nowMs) => (nowMs < untilMs ? untilMs : 'never') };
 }

@@ -16,7 +16,10 @@ import {
   submitRequest,
 } from './forwarding-protocol.ts';
 
-/** Values of this size may fill only a share of the queue of replies, because all others wait behind them. */
+/**
+ * A value this large is refused once `LARGE_SHARE` of the reply queue is used, because other replies would wait behind
+ * it.
+ */
 const LARGE_BYTES = 65_536;
 const LARGE_SHARE = 1 / 64;
 
@@ -25,13 +28,13 @@ export interface ForwardingPorts {
   readonly clock: Clock;
   readonly logTimeMs: () => number;
   readonly pauses: PauseWatch;
-  /** Qualified by the recovery epoch. */
+  /** The cluster ID with its recovery epoch; see `qualifiedClusterId`. */
   readonly clusterId: string;
   readonly directory: MemberDirectory;
   readonly connectedPeers: () => readonly NodeId[];
   /** Serves the requests of peers, which are never forwarded again. */
   readonly local: RequestSink;
-  /** See `MemoryPressure`. */
+  /** A factor of at most 1 that lowers the queue limit on a node with little memory. */
   readonly queueScale?: number | undefined;
 }
 
@@ -95,7 +98,7 @@ export class Forwarding {
     const target: ReplyTarget = {
       reply: (number, operation, response) => {
         try {
-          // The sender treats OVERLOADED for a submitted write as an unknown outcome, and retries.
+          // Dropping a write's reply is safe: the sender treats OVERLOADED as an unknown outcome, and retries.
           const share = operation === 'get' && (response as Session).data.length >= LARGE_BYTES ? LARGE_SHARE : 1;
           if (channel.queuedBytes > share * queuedBytesMax) channel.send(encodeRefusal(number, congested));
           else channel.send(encodeReply(number, operation, response));

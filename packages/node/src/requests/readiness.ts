@@ -5,14 +5,14 @@ import type { Clock, Replica } from '@holdfast/replica';
 
 /** A probe's timeout, and how long its result is reused. Load balancers poll about once a second. */
 const PROBE_MS = 1_000;
-/** An application's request may span several commands, as from taking a session's lock to releasing it. */
+/** How long a drained node keeps its connections, so that applications can finish sequences such as lock, write, unlock. */
 const DRAIN_GRACE_MS = 5_000;
 
 export interface ReadinessPorts {
   readonly clock: Clock;
   /** Why this node refuses requests; undefined if it accepts them. */
   readonly notReady: () => Failure | undefined;
-  /** Why stores are refused now, although reads may work. */
+  /** Why writes that add data are refused now, although reads may work. */
   readonly storeRefusal: () => Failure | undefined;
   /** Resolves when an entry that this node proposed is committed and applied locally. */
   readonly commit: (timeoutMs: number) => Promise<void>;
@@ -63,7 +63,7 @@ export class Readiness {
     this.#drainedUntilMs = forMs === 0 ? null : this.#ports.clock.wallMs() + forMs;
   }
 
-  /** Unlike `problem` it sends no request, so it does not wait for an election. Full disks do not count. */
+  /** The node's state without a test request, so unlike `problem()` it never waits for an election. Ignores full disks. */
   get health(): Health {
     const { notReady, hasQuorum, hasOthers } = this.#ports;
     if (notReady() !== undefined) return 'not_ready';
@@ -79,7 +79,7 @@ export class Readiness {
     if (mustVote && !isVoter()) return 'this node is not a voter';
     // A drain is ignored if no other node could take the requests.
     if (this.drainedUntilMs !== null && hasOthers()) return 'this node is drained in preparation for shutdown';
-    // A lost quorum shows as soon as connections break. An election ends within a second, so the probe waits for it.
+    // Fail at once if a majority is unreachable. A mere election ends within a second, so the probe below waits for it.
     const { title, findings } = verdict();
     if (findings[0]?.code === 'no-majority') return title;
     const nowMs = clock.monotonicMs();

@@ -83,7 +83,10 @@ export class RequestRouter implements RequestSink {
     else this.#ports.replica.requests.submitView(query, timeoutMs, reply);
   }
 
-  /** A replica that is not ready does not know the version, and refuses the request itself. */
+  /**
+   * Whether the size limits of an old state machine version apply. False if the replica is not ready: it does not know
+   * its version yet, and refuses all requests anyway.
+   */
   #hasLegacyLimits(): boolean {
     const { replica } = this.#ports;
     return hasLegacyLimits(replica.machine.version) && replica.notReady === undefined;
@@ -108,6 +111,6 @@ export class RequestRouter implements RequestSink {
 
 function failureOf(error: unknown): Failure {
   if (!(error instanceof RequestError)) return { code: 'INTERNAL', problem: problemOf(error) };
-  // The caller sent a query, so it has no write whose outcome could be unknown.
+  // Report an internal command's unknown outcome as TIMEOUT, because the caller sent a query and not a write.
   return error.code === 'OUTCOME_UNKNOWN' ? { code: 'TIMEOUT', timeoutMs: COMMAND_TIMEOUT_MS } : error.failure;
 }

@@ -15,7 +15,10 @@ const lagging: Failure = { code: 'NOT_READY', problem: 'this node lags too far b
 
 /** The replica's token table, confirmed by a linearizable read. A peer serves that read while the replica lags. */
 export function tokenSourceOf({ replica }: MemberContext, failover: Failover): TokenSource {
-  /** The token IDs that the latest confirmation listed, and those that the replica had before it. */
+  /**
+   * `valid` has the token IDs from the latest linearizable read; `before` has the local replica's from just before that
+   * read.
+   */
   let confirmed: { readonly number: number; readonly valid: Set<string>; readonly before: Set<string> } | undefined;
   let started = 0;
   const localIds = (): Set<string> => new Set(replica.machine.tokens.list().map(idOf));
@@ -23,7 +26,8 @@ export function tokenSourceOf({ replica }: MemberContext, failover: Failover): T
     find(name) {
       const token = replica.machine.tokens.get(name);
       if (token === undefined || confirmed === undefined || confirmed.valid.has(idOf(token))) return token;
-      // The token is new or revoked; only another confirmation can tell. A new monitor token must work without one.
+      // The last `sync` did not list this token, so it is new or revoked. Until the next `sync`, accept it only if it
+      // is a new monitor token.
       return token.role === 'monitor' && !confirmed.before.has(idOf(token)) ? token : undefined;
     },
     nowMs: () => replica.clusterClock.nowMs(),
@@ -35,7 +39,7 @@ export function tokenSourceOf({ replica }: MemberContext, failover: Failover): T
       });
       if (number > (confirmed?.number ?? 0)) confirmed = { number, valid, before };
       const after = localIds();
-      // A valid token that this node does not know yet must not be refused as invalid.
+      // Fail with NOT_READY if the replica lacks a valid token, which would otherwise be refused as invalid.
       for (const id of valid) if (!before.has(id) && !after.has(id)) throw new RequestError(lagging);
     },
   };

@@ -24,7 +24,7 @@ export function dial(
   { id, dialTimeoutMs, frameBytesMax }: Endpoint,
   { address, peerId }: Target,
 ): Promise<Channel> {
-  // One signal may end the streams to many peers.
+  // Streams to many peers may share one signal, so disable Node's warning about too many listeners.
   if (signal !== undefined) setMaxListeners(0, signal);
   return withTimeout(clock, dialTimeoutMs, signal, async (signal) => {
     const channel = await host.dial(address, id, peerId === undefined ? { signal } : { peerId, signal });

@@ -141,7 +141,7 @@ export class PeerQueries {
     const { timeoutMs } = method;
     const untilMs = clock.monotonicMs() + timeoutMs;
     const endpoint = { ...peerQueryProtocol, dialTimeoutMs: timeoutMs };
-    // A host shares a connection only among dials that name the peer.
+    // Omitting the peer ID forces a new connection, because the transport reuses one only for dials with a peer ID.
     const target = isSeparate ? { address: member.address } : member;
     const stream = await connect(this.#options, endpoint, target).catch((cause: unknown) => {
       throw new RequestError(
@@ -158,7 +158,7 @@ export class PeerQueries {
       return await stream.call(method, { clusterId, query }, leftMs);
     } catch (cause) {
       if (cause instanceof RequestError) throw cause;
-      // An orderly close would wait for data that may never leave.
+      // Abort the stream, because a graceful close would wait for queued data that the network may never deliver.
       if (isSeparate) stream.abort(new PeerError('CLOSED', 'the query has failed'));
       if (cause instanceof PeerError) throw new RequestError({ code: 'TIMEOUT', timeoutMs }, { cause });
       throw new RequestError({ code: 'INTERNAL', problem: problemOf(cause) }, { cause });

@@ -8,12 +8,12 @@ export interface Method<Request, Response> {
   readonly timeoutMs: number;
 }
 
-/** A kind of stream between nodes, as its dialer needs to know it. */
+/** The settings needed to dial one kind of stream between nodes. */
 export interface Endpoint {
   /** The libp2p protocol ID. */
   readonly id: string;
   readonly dialTimeoutMs: number;
-  /** Raises the host's frame limit for the dialer, and for callers that are members. */
+  /** Overrides the transport's frame limit. The server applies it only to callers that are cluster members. */
   readonly frameBytesMax?: number;
 }
 

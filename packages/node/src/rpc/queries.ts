@@ -19,7 +19,7 @@ function query<Q, R>(timeoutMs: number, request: Part<Q>, response: Part<R>): Qu
 
 /** The node that Sentinels report as the master. */
 export interface MasterChoice {
-  /** Grows with every replacement. */
+  /** Incremented whenever a new master is chosen. The highest epoch wins. */
   readonly epoch: number;
   readonly nodeId: NodeId;
   readonly address: string;
@@ -80,23 +80,26 @@ export const queries = {
   'hashes-at': query(5_000, members({ index: integer }), members({ shardHashes: parts.texts })),
   /** Whether the peer's replicated state contains this member. */
   'confirm-member': query(2_000, members({ nodeId: integer, peerId: text }), confirmation),
-  /** The applied entries that follow an entry. */
+  /** The applied log entries after the one with `index` and `term`, up to `indexMax`. */
   'log-entries': query(
     5_000,
     members({ index: integer, term: integer, indexMax: integer }),
     members({ entries: list(members({ index: integer, term: integer, payload: bytes })) }),
   ),
-  /** Input for the health rules. */
+  /** The peer's `NodeInfo`, for the health checks. */
   facts: query(2_000, empty, members({ json: text })),
   /** Tests whether large packets pass in both directions. */
   echo: query(2_000, members({ padding: bytes }), members({ padding: bytes })),
-  /** The sender's `echo` queries get no response. The peer tries its own with the other members. */
+  /**
+   * Reports that the sender's `echo` queries time out. The peer responds whether `echo` works between it and a third
+   * member.
+   */
   'packet-loss': query(4_000, members({ isOutOfService: boolean }), members({ hasWorkingPath: boolean })),
   /** The peer's own slow log. */
   slowlog: query(1_000, members({ limit: integer, token: parts.textOrNull, reset: boolean }), members({ json: text })),
   /** A join, forwarded to the leader. */
   'allocate-member': query(12_000, joinRequest, mapped(bytes, joinReply.encode, joinReply.decode)),
-  /** The peer is about to be stopped. */
+  /** Tells the peer to send its clients elsewhere, because it is about to be stopped. */
   drain: query(4_000, members({ forMs: integer }), empty),
   /** Where the peer accepts the Redis clients of a node that is leaving. */
   'redis-port': query(1_000, empty, otherPort),
@@ -109,7 +112,7 @@ export const queries = {
   'publish-numbered': query(3_000, members({ messages: each(numbered) }), empty),
   /** The peer responds when it has forwarded the messages that it has accepted so far. */
   'flush-messages': query(2_000, empty, empty),
-  /** A request to the peer's `SharedState`. */
+  /** A request to the peer's `SharedState`, which holds the Redis state that is not in the Raft log. */
   'redis-state': query(1_000, members({ body: bytes }), bytes),
 };
 

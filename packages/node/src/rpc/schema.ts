@@ -102,7 +102,7 @@ export function variants<T, K extends string>(cases: Readonly<Record<K, Part<T>>
   };
 }
 
-/** A name, ID or address, which the receiver may retain. */
+/** A name, ID or address. Its length is limited because the receiver may keep it in memory. */
 export const shortText: Part<string> = {
   write: text.write,
   read(from, name) {

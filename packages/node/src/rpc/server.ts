@@ -6,15 +6,18 @@ import type { Member, MemberDirectory } from '../membership/member-directory.ts'
 import type { Callers, Protocol } from './protocol.ts';
 import { RpcStream } from './stream.ts';
 
-/** No request of a caller that is not a known member needs more. */
+/** The frame limit for callers that are not known members. All their legitimate requests fit. */
 const UNKNOWN_CALLER_FRAME_BYTES_MAX = 65_536;
 
 export interface ServerPorts<Request, C extends Callers> {
   readonly host: Host;
   readonly clock: Clock;
-  /** Without it, no caller is a member. */
+  /** If omitted, every caller is treated as a non-member. */
   readonly directory?: MemberDirectory;
-  /** Throws for a request to another cluster or node. Precedes the membership check, whose error would say less. */
+  /**
+   * Throws for a request meant for another cluster or node. Runs before the membership check, whose error is less
+   * specific.
+   */
   readonly checkRecipient?: (request: Request) => void;
   /** The stream is closed when this resolves, unless it was detached. An error is reported to the caller. */
   readonly handle: (request: Request, stream: RpcStream, from: C extends 'members' ? Member : undefined) => unknown;
@@ -45,7 +48,7 @@ function requireMember(directory: MemberDirectory | undefined, peerId: string): 
 export class RpcServer<Request, C extends Callers = 'anyone'> {
   readonly #protocol: Protocol<Request, C>;
   readonly #ports: ServerPorts<Request, C>;
-  /** Separate, so that a flood from other callers cannot lock members out. */
+  /** Members' streams are counted separately, so that a flood from other callers cannot lock members out. */
   readonly #streams = { members: new Set<RpcStream>(), others: new Set<RpcStream>() };
   #isClosed = false;
 

@@ -13,8 +13,8 @@ interface Waiting {
 }
 
 /**
- * Messages on a channel, with timeouts and backpressure. It takes over the channel's callbacks. One read and one
- * `drained` may wait at a time.
+ * Messages on a channel, with timeouts and backpressure. It takes over the channel's callbacks. At most one call of
+ * `next` and one of `drained` may be pending.
  */
 export class RpcStream {
   readonly channel: Channel;
@@ -57,7 +57,8 @@ export class RpcStream {
   }
 
   /**
-   * Hands the channel over after a handshake. The caller must set its callbacks in the same turn.
+   * Hands the channel over after a handshake. The caller must set the channel's callbacks before yielding to the event
+   * loop.
    * @throws {PeerError} if the channel has closed, or if the peer sent more before the handshake was complete
    */
   detach(): Channel {

@@ -2,12 +2,12 @@ import { Threshold } from '@holdfast/base';
 
 const handOversMax = new Threshold('node.slowHandOversMax', 3, [3, 3]);
 const WINDOW_MS = 300_000;
-/** The minimum interval between hand-overs. It outlasts a failed leadership transfer. */
+/** The minimum interval between leadership transfers. It is longer than a failed transfer takes. */
 const PAUSE_MS = 2_500;
 
 /**
- * Limits the hand-overs of slow leaders in the whole cluster, because slowness may follow the leadership, and writes wait
- * during each attempt. Members exchange the times with their pings, so the limit outlives the restart of one.
+ * Limits how often slow leaders transfer leadership, cluster-wide: each new leader may become slow too, and writes wait
+ * during each transfer. Members share the transfer times in their pings, so a restart does not reset the limit.
  */
 export class HandOverLimit {
   /** The latest hand-overs, in cluster time, newest first. */

@@ -7,7 +7,10 @@ import { type OwnWaits, slowWaitMs } from './slow-rule.ts';
 
 /** Pings cost CPU, so they are frequent only while some member has seen a delay. */
 const intervalsMs = { idle: 1_000, serving: 250, delayed: 100 } as const;
-/** If the process used this much of a core meanwhile, a timer was late because of its own work. */
+/**
+ * If the process used this share of a core while a timer was pending, the timer's lateness is blamed on the node's own
+ * work.
+ */
 const BUSY_SHARE = 0.25;
 const TIMER_RESOLUTION_MS = 1;
 
@@ -62,7 +65,7 @@ export class LatencyMonitor {
     }
     // Keeps a node's total ping rate from growing with the cluster, since pings add to the delays that they measure.
     intervalMs = Math.min(intervalsMs.idle, intervalMs * Math.max(1, this.pingers.size / 2));
-    // A fixed interval could keep step with the period of a CPU quota.
+    // Randomize the interval. A fixed one could align with the period of a cgroup CPU quota, and bias the measurement.
     const waitMs = Math.round(intervalMs * (0.5 + random()));
     const [startMs, startCpuMs] = [clock.monotonicMs(), clock.cpuMs?.() ?? 0];
     this.#pingTimer = clock.after(waitMs, () => {
@@ -80,8 +83,8 @@ export class LatencyMonitor {
     this.#secondTimer = clock.after(1_000, () => this.#endSecond());
     this.#followPeers();
     for (const waits of [this.#syncs, this.#lag, this.#busyLag, ...this.pingers.values()]) waits.endSecond();
-    // Reports are a second old. When all disks slow down or recover together, no node may find itself the only slow
-    // one, so it judges its own disk by the lower value, and reports the higher.
+    // A node judges its own disk by the lower of two latencies, and reports the higher. Otherwise, when all disks slow
+    // down or recover together, its peers' second-old reports could make it seem the only slow node.
     const { isFresh, medianMs, latestMs } = this.#syncs;
     const diskMs = isFresh ? Math.min(medianMs, latestMs) : 0;
     onMeasured({ diskMs, lagMs: this.#lag.meanMs, busyLagMs: this.#busyLag.meanMs });

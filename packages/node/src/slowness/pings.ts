@@ -13,7 +13,7 @@ import { RecentWaits } from './recent-waits.ts';
 const SILENCE_MS = 4_000;
 /** The shortest round trip in this window is the baseline, which is attributed to distance and not to slowness. */
 const DISTANCE_SECONDS = 60;
-/** The round trip to a distant member varies more. */
+/** Only time beyond this multiple of the baseline round trip counts as delay, because distant members have more jitter. */
 const JITTER_FACTOR = 1.5;
 
 export interface PingReport {
@@ -24,7 +24,7 @@ export interface PingReport {
   readonly canLead: boolean;
   /** How often the sender wants all members to ping. */
   readonly intervalMs: number;
-  /** When slow leaders last handed over, in cluster time, newest first. */
+  /** When slow leaders last tried to transfer leadership, in cluster time, newest first. */
   readonly handOversAtMs: readonly number[];
 }
 

@@ -1,10 +1,10 @@
-/** The median of five seconds ignores a stall that affects only two of them. */
+/** With five one-second samples, the median ignores a stall that affects only two. */
 const WINDOW_SECONDS = 5;
 
 /**
- * How long one kind of wait has recently been. Each second is summarized by the root mean square of the waits that ended
- * in it, which gives the tail more weight than a mean does. Seconds without any are skipped, so that a freeze counts
- * once however long it was, and a cluster with little traffic is still measured.
+ * Tracks recent latencies, such as those of fsyncs. Each second is summarized by the root mean square of its samples,
+ * which gives the tail more weight than a mean does. Seconds without samples are skipped, so that a freeze counts once
+ * however long it was, and a cluster with little traffic is still measured.
  */
 export class RecentWaits {
   #secondsMs: readonly number[] = new Array(WINDOW_SECONDS).fill(0);

@@ -11,10 +11,10 @@ import { HandOverLimit } from './hand-over-limit.ts';
 import { LatencyMonitor, type LatencyMonitorPorts } from './latency-monitor.ts';
 import { type OwnWaits, type Slowness, slownessOf } from './slow-rule.ts';
 
-/** A node that has lost its clients shows its fault less often, so it does not take them back at once. */
+/** How long a slow node must look healthy before clients may return. Without their load, its fault shows less often. */
 const recoveredAfterMs = new Threshold('node.slowRecoveredAfterMs', 20_000, [3_000, 10_000]);
 const REPORTED_FOR_MS = 60_000;
-/** Members whose round trips differ by less are equally near. */
+/** Any candidate whose round trip is within this margin of the shortest may be chosen as the new leader. */
 const NEAR_MS = 5;
 
 export interface SlowNodePorts extends Omit<LatencyMonitorPorts, 'leadership' | 'onMeasured'> {
@@ -22,12 +22,12 @@ export interface SlowNodePorts extends Omit<LatencyMonitorPorts, 'leadership' | 
   readonly meters: Meters;
   readonly replica: Replica;
   readonly electionTimeoutMs: number;
-  /** False: a slow node is only reported. */
+  /** Whether this node sends leadership and clients away while it is slow. If false, slowness is only reported. */
   readonly isAvoided: boolean;
   readonly isServing: () => boolean;
   /** Whether this node serves requests and is not drained. */
   readonly isReady: () => boolean;
-  /** Called every second. The cause is undefined while clients may stay. */
+  /** Called every second with the reason why clients should leave this node, or undefined if they may stay. */
   readonly adviseClients: (cause: SlowCause | undefined) => void;
 }
 
@@ -44,7 +44,7 @@ export class SlowNode {
     this.#monitor = new LatencyMonitor({
       ...ports,
       leadership: () => ({
-        // A leader without disk space would hand leadership back.
+        // Disk space is required, because a leader without it would transfer leadership away again.
         canLead: !this.#isSlow && isReady() && replica.diskState === 'ok',
         handOversAtMs: this.#limit.timesMs,
       }),
@@ -79,7 +79,7 @@ export class SlowNode {
     const [atMs, wasSlow] = [clock.monotonicMs(), this.#isSlow];
     const self = { ...own, nodeId: replica.raft.id, wasSlow };
     const found = isServing() && slownessOf(self, replica.machine.conf.voters, (id) => pingers.get(id)?.report);
-    // Leadership and clients that move to another member pay the round trip to it, so that must be the shorter wait.
+    // Moving leadership or clients to a peer helps only if the round trip to it is shorter than this node's delay.
     const better = found ? found.faster.filter((id) => this.roundTripMs(id) < found.waitMs) : [];
     if (found && better.length > 0) {
       this.#last = { ...found, atMs };
@@ -106,10 +106,12 @@ export class SlowNode {
     if (target === undefined || !this.#limit.take(replica.clusterClock.nowMs())) return;
     log('warn', 'transferring leadership because this node is slow', { to: directory.get(target)?.name ?? target });
     const outcome = await replica.transferLeadership(target, electionTimeoutMs);
-    // Unless the target has failed, this node is too slow to bring it up to date, and another attempt would end the same.
+    // A timeout with the target still connected means that this node is too slow to bring it up to date. A retry would
+    // fail too, so step down instead.
     if (outcome !== 'timeout' || !replica.raft.isLeader || !this.#ports.peers().includes(target)) return;
     log('warn', 'leadership transfer timed out: stepping down');
-    // The request to campaign arrives after the entries in transit, so the target can usually win.
+    // `stepDown` tells the target to campaign. That message follows the entries in transit, so the target can usually
+    // win.
     replica.raft.stepDown(target);
   }
 }

@@ -1,6 +1,7 @@
 /**
- * A node is slow if a majority of the voters, without it, waits much longer for it than for each other. So only a minority
- * can be slow, and a cluster whose members are all slow is left alone.
+ * Decides whether this node is slow, from ping delays and fsync latencies. Each other voter has a latency limit:
+ * `SLOW_FACTOR` times its latency to a quorum without this node, and at least `slowWaitMs`. This node is slow if,
+ * averaged over a majority of voters, its latency reaches the limit. If all nodes are equally slow, none is flagged.
  */
 import { Threshold } from '@holdfast/base';
 import type { SlowCause } from '@holdfast/protocol';
@@ -9,9 +10,12 @@ import type { PingReport } from './pings.ts';
 
 export const slowWaitMs = new Threshold('node.slowWaitMs', 20, [10, 20]);
 const SLOW_FACTOR = 4;
-/** Each voter of the majority must see this much of the limit, so that one bad path makes neither end slow. */
+/** A voter counts only if this node's latency reaches this share of its limit. So one bad link cannot make a node slow. */
 const LIMIT_SHARE_MIN = 0.4;
-/** A ping waits for several turns of a busy event loop, and a timer for half of one. */
+/**
+ * Converts timer lag to ping delay: a ping waits for several iterations of a busy event loop, but a timer for half of
+ * one.
+ */
 const BUSY_FACTOR = 4;
 
 export interface OwnWaits {
@@ -20,11 +24,11 @@ export interface OwnWaits {
   /** How late this node's timers fire. */
   readonly lagMs: number;
   /**
-   * The part of `lagMs` caused by the node's own work. It is excused, since the work would move with leadership and
-   * clients.
+   * The part of `lagMs` caused by the node's own work. It does not count as slowness, since any node that took over
+   * leadership and clients would have the same work.
    */
   readonly busyLagMs: number;
-  /** A node that was slow stays slow down to half of the limit, so that the verdict does not flicker. */
+  /** A node that was slow stays slow until its latency falls below half the threshold, so that the verdict does not flap. */
   readonly wasSlow: boolean;
 }
 
@@ -47,7 +51,7 @@ export function slownessOf(
     from === to ? 0 : reportOf(from)?.delays.find(({ nodeId }) => nodeId === to)?.delayMs;
   const ownDelayMs = (from: NodeId): number =>
     Math.max(0, (delayMs(from, self.nodeId) ?? 0) - BUSY_FACTOR * self.busyLagMs);
-  /** How long `from` waits for this node, as a multiple of the limit. */
+  /** This node's latency as the voter `from` sees it, divided by the latency at which a node counts as slow. */
   const excessOf = (from: NodeId): number => {
     const waitMs = (to: NodeId): number => (delayMs(from, to) ?? Number.MAX_VALUE) + (reportOf(to)?.diskMs ?? 0);
     const quorumMs = others.map(waitMs).sort((a, b) => a - b)[quorum - 1] ?? Number.MAX_VALUE;
@@ -55,7 +59,8 @@ export function slownessOf(
       (self.diskMs + ownDelayMs(from)) / Math.max(slowWaitMs.value, SLOW_FACTOR * Math.max(quorumMs, waitMs(from)))
     );
   };
-  // TCP repairs a loss much sooner on a busy connection than on a quiet one, so the limit applies to the mean.
+  // Judge the mean over the voters, not each one: under packet loss, TCP recovers much sooner on busy connections than
+  // on quiet ones, so their delays differ widely.
   const faster = others.filter((from) => excessOf(from) >= LIMIT_SHARE_MIN);
   const meanOf = (measure: (from: NodeId) => number): number =>
     faster.reduce((sum, from) => sum + measure(from), 0) / faster.length;
@@ -64,7 +69,7 @@ export function slownessOf(
   return { cause: causeOf(self, pingMs), waitMs: Math.round(self.diskMs + pingMs), faster };
 }
 
-/** A process that waits for a core is also late for pings and for the results of fsyncs, so the CPU comes first. */
+/** Tests for CPU starvation first, because it also inflates the measured ping and fsync latencies. */
 function causeOf({ diskMs, lagMs, busyLagMs }: OwnWaits, pingMs: number): SlowCause {
   if (3 * Math.min(lagMs - busyLagMs, pingMs) >= Math.max(diskMs, pingMs)) return 'cpu';
   return diskMs >= pingMs ? 'disk' : 'network';

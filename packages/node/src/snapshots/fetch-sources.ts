@@ -9,7 +9,10 @@ interface FetchSourcesPorts {
   readonly random: () => number;
 }
 
-/** The members to fetch a snapshot or entries from: connected members from a random start, then the leader. */
+/**
+ * The members to fetch a snapshot or entries from, in order: connected followers, starting at a random one, then the
+ * leader.
+ */
 export function fetchSources(
   { directory, selfNodeId, isPeerConnected, random }: FetchSourcesPorts,
   lead: NodeId,

@@ -39,7 +39,8 @@ export async function fetchLostState(
   const untilMs = clock.monotonicMs() + FETCH_TIMEOUT_MS;
   log('warn', 'this node has lost its state; requesting a snapshot from the other members', { members: others.length });
   for (;;) {
-    // Decided first, because one failed transfer can outlast the timeout before another member has been asked.
+    // Check the deadline before the attempt. Otherwise one long failed transfer could end the loop before another
+    // member is tried.
     const isLastAttempt = clock.monotonicMs() >= untilMs;
     try {
       return await take(await fetchSnapshot(options, others, { indexMin, signal }));

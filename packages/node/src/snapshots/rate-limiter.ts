@@ -1,13 +1,13 @@
 import type { Clock } from '@holdfast/replica';
 
-/** Unused allowance accumulates for at most this long, so only short pauses are made up. */
+/** Unused allowance accumulates for at most this long, which bounds the burst after a pause. */
 const BURST_MS = 250;
 
 /** Limits the combined bytes per second of all its callers. */
 export class RateLimiter {
   readonly #clock: Clock;
   readonly #bytesPerMs: number;
-  /** The time at which the rate limit covers all bytes sent so far. */
+  /** When all bytes counted so far would have been sent at exactly the allowed rate. */
   #paidUntilMs: number;
 
   /** @param bytesPerSecond 0 for no limit */

@@ -23,7 +23,7 @@ const STALL_MS = 10_000;
 /** How long, and at what interval, to try to resume after a stream breaks. */
 const RESUME_MS = 20_000;
 const RESUME_AGAIN_MS = 500;
-/** The server retains chunks until they are acknowledged. */
+/** How often to acknowledge chunks, which lets the server free them. */
 const CHUNKS_PER_ACKNOWLEDGEMENT = 4;
 
 export interface SnapshotDownloadOptions {
@@ -174,7 +174,7 @@ class SnapshotDownload {
   }
 }
 
-/** Any other error counts as a broken connection: CLOSED. */
+/** Wraps any error that is not a `PeerError` as CLOSED, so that it counts as a broken connection. */
 function asPeerError(error: unknown): PeerError {
   if (error instanceof PeerError) return error;
   return new PeerError('CLOSED', problemOf(error), { cause: error });

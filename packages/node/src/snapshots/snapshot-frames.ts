@@ -11,7 +11,7 @@ const CONF_IDS_MAX = 1_024;
 export const snapshotFrames = { ask: 1, offer: 2, chunk: 3, received: 4, footer: 5, done: 6, failed: 7 } as const;
 /** Precedes the bytes of a chunk, in the same frame. */
 export const chunkHead = new Uint8Array([snapshotFrames.chunk]);
-/** The requester has everything. */
+/** Sent by the requester when it has received the whole snapshot. */
 export const doneFrame = new Uint8Array([snapshotFrames.done]);
 
 export interface SnapshotRequest {
@@ -27,7 +27,10 @@ export interface SnapshotRequest {
   readonly chunks: number;
 }
 
-/** Decoding a frame of another kind throws `failureOf` that frame. */
+/**
+ * Defines a frame of one kind. Its decoder throws the peer's error for a `failed` frame, and MALFORMED for any other
+ * kind.
+ */
 function frame<T>(kind: keyof typeof snapshotFrames, part: Part<T>): Message<T> {
   const body = message('the snapshot frame', 65_536, part);
   return {
@@ -67,7 +70,7 @@ const request = members<SnapshotRequest>({
 export const snapshotOffer: Method<SnapshotRequest, { readonly transferId: number; readonly meta: SnapshotMeta }> = {
   request: frame('ask', versioned(null, 1, request)),
   response: frame('offer', members({ transferId: integer, meta: members({ index: integer, term: integer, conf }) })),
-  // The server first writes what it has applied to its engine.
+  // The timeout is long because the server flushes its applied state to the storage engine before it responds.
   timeoutMs: 60_000,
 };
 /** The number of chunks that have arrived. */

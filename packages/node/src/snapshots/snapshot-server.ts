@@ -10,7 +10,7 @@ import { RateLimiter } from './rate-limiter.ts';
 import { type SnapshotRequest, snapshotOffer, snapshotProtocol } from './snapshot-frames.ts';
 import { SnapshotUpload } from './snapshot-upload.ts';
 
-/** Each upload holds a frozen view of the engine, which costs disk space while it lasts. */
+/** The limit on concurrent uploads. Each pins a point-in-time view of the storage engine, which costs disk space. */
 const UPLOADS_MAX = 2;
 /** How long a transfer can be resumed after its stream breaks. */
 const LINGER_MS = 30_000;
@@ -48,7 +48,7 @@ export class SnapshotServer {
       checkRecipient: (request) => this.#checkRecipient(request),
       handle: (request, stream, from) => this.#serve(request, stream, from),
       onError(error, _remote, request) {
-        // The requester asks another member, or asks again: there is nothing to repair.
+        // BUSY is not worth a warning, because the requester simply retries, here or at another member.
         const level = error instanceof PeerError && error.code === 'BUSY' ? 'info' : 'warn';
         options.log(level, 'failed to send a snapshot', { node: request?.from ?? null, problem: problemOf(error) });
       },

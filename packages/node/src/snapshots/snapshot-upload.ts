@@ -59,7 +59,7 @@ export class SnapshotUpload {
     return streaming;
   }
 
-  /** Releases the frozen view. Nothing can be sent afterwards. */
+  /** Releases the storage engine's snapshot. Nothing can be sent afterwards. */
   async release(): Promise<void> {
     if (this.#isReleased) return;
     this.#isReleased = true;
@@ -95,7 +95,7 @@ export class SnapshotUpload {
     }
   }
 
-  /** The next chunk of the view; undefined at its end. */
+  /** Reads the next chunk of the snapshot; undefined at its end. */
   async #read(): Promise<Uint8Array | undefined> {
     if (this.#isRead) return undefined;
     const { done, value } = await this.#chunks.next();

@@ -6,7 +6,7 @@ import type { NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
 import type { NameAndAddress } from './name-and-address.ts';
 
-/** What the steps of a start share, once the node listens. */
+/** The values shared by the startup steps that run after the node's port is open. */
 export interface StartContext {
   readonly platform: Platform;
   readonly config: NodeConfig;

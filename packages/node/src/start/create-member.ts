@@ -9,7 +9,10 @@ import { processInfo } from '../status/process-info.ts';
 import { VERSION } from '../version.ts';
 import type { StartContext } from './context.ts';
 
-/** With the memory backend, a deletion frees memory only after it has filled the event log and been compacted. */
+/**
+ * Headroom for deletions with the memory backend. They first use more memory, for change events, until compaction frees
+ * it.
+ */
 const DELETION_RESERVE_BYTES = 48 * 1_048_576;
 
 export function createMember(
@@ -73,8 +76,9 @@ export function createMember(
 }
 
 /**
- * A node that bootstraps alone ignores `holdUpgrade`: it has no release to roll back to, and must leave the first state
- * machine version. Nodes that bootstrap together start at their common version.
+ * Whether this start creates a single-node cluster. It then ignores `holdUpgrade`: there is no release to roll back to,
+ * and it would be stuck at the first state machine version. Nodes that bootstrap together start at their common
+ * version.
  */
 function isLoneBootstrap({ bootCounter, configurationIndex }: NodeRecord): boolean {
   return bootCounter === 1 && configurationIndex === 0;

@@ -12,7 +12,7 @@ const REPAIRS_SPAN_MS = 600_000;
 /** How often a node with a full disk tries to restart. */
 const NO_SPACE_RETRY_MS = 2_000;
 
-/** Gives up when the signal aborts. */
+/** Starts the node once. Gives up when the signal aborts. */
 type Start = (signal: AbortSignal | undefined) => Promise<NodeIncarnation>;
 
 interface RepairOptions {
@@ -92,7 +92,7 @@ class EngineRepairs {
     this.#log = log;
   }
 
-  /** Starts again if the start itself finds damage. */
+  /** Starts the node, and retries if the attempt finds a damaged storage engine. */
   async start(signal: AbortSignal | undefined): Promise<NodeIncarnation> {
     for (;;) {
       try {

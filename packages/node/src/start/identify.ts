@@ -24,7 +24,8 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
   const listen = host.address ?? defaults.listen;
   if (known !== undefined) {
     await refuseRivalRecovery(clock, known, config.join, host, directory);
-    // With `expect`, every start lists all nodes. One node of a foreign cluster must not keep the others from starting.
+    // Skip this check with `expect`: `--join` then lists all nodes, so one node of a foreign cluster would block all
+    // the others.
     if (config.expect === undefined) await refuseOtherCluster(context, known);
     const record = {
       ...known,
@@ -38,7 +39,8 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
     await directory.writeNode(record);
     return record;
   }
-  // Checked before any agreement or join: a node that cannot load its engine module must not become a member.
+  // Check the backend before bootstrapping or joining: a node that cannot load its engine module must not become a
+  // member.
   const backend = backendName(config.backend ?? defaults.backend);
   await checkBackend(backend);
   const name = chosen.name ?? `node-${host.peerId.slice(-8)}`;

@@ -6,7 +6,10 @@ import { describeStorageFailure, readKeyFile, StorageError } from '@holdfast/sto
 
 const POLL_MS = 5_000;
 
-/** Checks that the node could restart with its key file. The keys are in memory, so nothing else would notice a bad one. */
+/**
+ * Checks that the node could restart with its key file. The keys are cached, so a broken file would otherwise go
+ * unnoticed.
+ */
 export class KeyFileWatch {
   problem: string | undefined;
   readonly #file: string;
@@ -46,7 +49,7 @@ export class KeyFileWatch {
   }
 
   async #check(): Promise<string | undefined> {
-    // A pipe can be read only once.
+    // Skip special files such as pipes, which can be read only once.
     const stats = await stat(this.#file).catch(() => undefined);
     if (stats !== undefined && !stats.isFile() && !stats.isDirectory()) return undefined;
     const keys = await readKeyFile(this.#file);

@@ -7,9 +7,9 @@ import { isMatch, probeProtocol, serveProbe } from '../rpc/probe.ts';
 const protocol = probeProtocol('/holdfast/process/2');
 
 /**
- * Finds another process that holds this node's key. It dials under a throwaway key and sends the random ID of this
- * process. A peer that authenticates with our key and does not have that ID is another process, however many addresses
- * lead to this one.
+ * Detects another process that holds this node's key. It dials with a throwaway key and sends this process's random ID.
+ * A responder with our key but a different ID is another process. The ID is needed because several addresses may lead
+ * to this process.
  */
 export class KeyProbe {
   readonly #platform: Platform;
@@ -36,7 +36,7 @@ export class KeyProbe {
         isMatch(stream, this.#processId),
       ));
     } catch (error) {
-      // This process serves the protocol, and earlier releases do not.
+      // A responder with our key but without this protocol must be another process, of an earlier release.
       return isUnsupported(error);
     } finally {
       await prober.close();
@@ -44,7 +44,10 @@ export class KeyProbe {
   };
 }
 
-/** Where the node of this directory ran last, and where the cluster knew it: they differ until a move is committed. */
+/**
+ * This node's last advertised address, and its address in the member list. They differ until an address change is
+ * committed.
+ */
 export function previousAddresses(record: NodeRecord | undefined): string[] {
   if (record === undefined) return [];
   const last = record.advertise ?? record.listen;

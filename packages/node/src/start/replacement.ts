@@ -77,7 +77,10 @@ export class SelfReplacement {
     return this.#complete({ ...begun, granted: begun.granted });
   }
 
-  /** A recorded loss that peers reported, and that the data itself does not show. */
+  /**
+   * The recorded data loss, if peers detected it. A rolled-back directory looks intact, so opening it would not reveal
+   * the loss.
+   */
   async reportedLoss(): Promise<DataLoss | undefined> {
     const { disk, directory } = this.#ports;
     const begun = await readReplacement(disk, directory);

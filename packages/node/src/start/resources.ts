@@ -23,14 +23,14 @@ export function createResources({ clock, process }: Platform, config: NodeConfig
   });
 }
 
-/** The full size of the session cache. The budget may shrink it. */
+/** The maximum size of the session cache. Under memory pressure, the node shrinks the cache. */
 export function sessionCacheBytes({ process }: Platform, config: MemoryConfig): number {
   const limitBytes = limitOf(process, config);
   if (config.sessionMemoryBytes !== undefined) {
     return Math.min(config.sessionMemoryBytes, (2 / 3) * (limitBytes ?? Number.POSITIVE_INFINITY));
   }
   const totalBytes = limitBytes ?? process.machineMemoryBytes();
-  // The runtime takes much of a small container.
+  // Use a smaller share below 1 GiB, where Node.js itself takes much of the memory.
   return Math.floor(Math.min(defaults.sessionMemoryBytes, totalBytes / (totalBytes < 1_024 * 1_048_576 ? 6 : 3)));
 }
 

@@ -22,7 +22,7 @@ export function refuseChanges({ backend, shards, dataDirectory }: NodeConfig, kn
   }
 }
 
-/** The backend name to store. A path must name the same module from any working directory. */
+/** The backend name to store. A module path is made absolute, so that it works from any working directory. */
 export function backendName(backend: string): string {
   return isBuiltIn(backend) ? backend : engineModuleName(backend);
 }

@@ -12,7 +12,7 @@ const HEALTHY_EVERY_MS = 30_000;
 const FAILING_EVERY_MS = 5_000;
 /** Delays the first probe of a member that is down. After a start, members usually connect within this time. */
 const DOWN_FIRST_AFTER_MS = 2_000;
-/** A single failure may be a restart or a lost packet. */
+/** An address counts as unreachable after this many failures in a row. One may be just a restart or a lost packet. */
 const FAILURES_MIN = 2;
 
 export interface AddressProbesPorts {
@@ -33,7 +33,8 @@ interface Probe {
 
 /**
  * Checks each member's advertised address. A running member may be unreachable there, because Raft also works over
- * connections that the member opened itself. At the address of one that is down, a node without its data may be running.
+ * connections that the member opened itself. If a member is down, the probe detects whether another node has its
+ * address.
  */
 export class AddressProbes {
   readonly #ports: AddressProbesPorts;

@@ -9,9 +9,9 @@ import { RateHistory } from './rate-history.ts';
 import { SAMPLE_EVERY_MS, SampleRing } from './sample-ring.ts';
 import { Since } from './since.ts';
 
-/** A learner this close to the commit index could vote. */
+/** A learner within this many entries of the commit index counts as caught up. */
 const CAUGHT_UP_ENTRIES = 64;
-/** Users notice this fsync latency, because writes wait for the disk. */
+/** A disk counts as slow from this p99 fsync latency, at which users notice the delay of writes. */
 const SLOW_FSYNC_MS = 250;
 
 /** A member, with its metrics if they are current. */
@@ -22,7 +22,7 @@ export interface MeasuredNode extends SeenNode {
 
 type Latency = 'readP99Ms' | 'writeP99Ms';
 
-/** Keeps the history of the cluster's metrics, and the time at which each node's conditions began. */
+/** Keeps the history of the cluster's metrics, and tracks since when each node has had a problem such as a slow disk. */
 export class ClusterHistory {
   readonly #clock: Clock;
   readonly #lag = new LagWatch();

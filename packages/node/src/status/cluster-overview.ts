@@ -222,7 +222,7 @@ export class ClusterOverview {
       drainedUntilMs: last?.drainedUntilMs ?? null,
       occupant: this.#addresses.occupantOf(nodeId),
       info: node.info,
-      // Stale gossip is no evidence of a stalled backup.
+      // Clear `runningMs` if the node's gossip is stale. Otherwise its backup would wrongly appear stalled.
       backup: backup === null || node.isFresh ? backup : { ...backup, runningMs: null },
       backupEveryMs: last?.backupEveryMs ?? null,
     };

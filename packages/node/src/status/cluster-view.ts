@@ -6,7 +6,7 @@ import type { MemberIdentity } from '../member/identity.ts';
 import type { MemberDirectory } from '../membership/member-directory.ts';
 import type { NodeDescriptor, NodeDescriptors, NodeView } from './node-descriptors.ts';
 
-/** n2 before n10. Nodes of one name stay in the order of their ids. */
+/** Sorts names numerically: n2 before n10. Nodes with the same name stay in ID order. */
 const byName = new Intl.Collator('en', { numeric: true });
 
 type Role = NodeDescriptor['role'];
@@ -93,7 +93,10 @@ export class ClusterView {
   }
 }
 
-/** From a stale descriptor, uses only the version and the timestamped backup status, which backup scheduling needs. */
+/**
+ * If a node's gossip is stale, only its version and backup status are used. The latter is timestamped, and schedulers
+ * need it.
+ */
 export function nodeStatus({ member, descriptor, isFresh, isUp, role }: SeenNode, commitIndex: number): NodeStatus {
   const fresh = isFresh ? descriptor : undefined;
   return {

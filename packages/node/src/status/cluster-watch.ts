@@ -7,7 +7,10 @@ import { Since } from './since.ts';
 
 /** Shorter disconnections are not reported. */
 const DOWN_REPORTED_AFTER_MS = 2_000;
-/** A backup this recent counts as just completed, rather than as found at startup. */
+/**
+ * A newly seen backup is reported as just completed if it is this recent. An older one may just have been found at
+ * startup.
+ */
 const NEW_BACKUP_MS = 60_000;
 
 export interface ClusterWatchPorts {
@@ -41,14 +44,14 @@ export class ClusterWatch {
     this.#ports = ports;
   }
 
-  /** Called every second, and whenever another node leads. */
+  /** Called every second, and whenever the leader changes. */
   poll(): void {
     const { nodes, isServing } = this.#ports;
     const seen = new Map(nodes().map((node) => [node.member.nodeId, node]));
     for (const [nodeId, node] of seen) {
       const before = this.#seen.get(nodeId);
       this.#compareUp(node, before);
-      // During startup, changes come from replaying old log entries.
+      // Report no changes during startup, when they come from replaying old log entries.
       if (!isServing() || this.#seen.size === 0) continue;
       if (before === undefined) this.#reportMember('info', node, 'joined');
       else this.#compare(node, before);
@@ -71,7 +74,7 @@ export class ClusterWatch {
       this.#leaderlessSinceMs ??= nowMs;
       return;
     }
-    // A node that bootstraps leads before the state has its name. A later poll reports it.
+    // During a bootstrap, the leader is not in the member list yet. A later poll reports it.
     if (!this.#seen.has(nodeId)) return;
     const before = this.#leader;
     const pauseMs = this.#leaderlessSinceMs === undefined ? 0 : Math.round(nowMs - this.#leaderlessSinceMs);

@@ -14,7 +14,7 @@ export interface MemberMeterPorts {
   readonly meters: Meters;
   readonly replica: Pick<Replica, 'gauges' | 'clusterClock' | 'raft' | 'machine' | 'storeRefusal'>;
   readonly view: ClusterView;
-  /** Infinite if it is not known. */
+  /** The round trip to a peer; infinite if unknown. */
   readonly roundTripMs: (nodeId: NodeId) => number;
   readonly isPeerConnected: (nodeId: NodeId) => boolean;
   readonly clients: Pick<ClientHandler, 'connections' | 'proxies' | 'openRequests' | 'waitingReplyBytes'>;
@@ -78,7 +78,10 @@ export class MemberMeter {
     };
   }
 
-  /** A node that is catching up, or has no leader, may have missed a step of the clocks. */
+  /**
+   * Undefined while this node is not serving or has no leader, because it may have missed a correction of the cluster's
+   * time.
+   */
   #clockErrorMs(): number | undefined {
     const { clock, replica, isServing } = this.#ports;
     if (!isServing() || replica.raft.lead === NONE) return undefined;

@@ -10,19 +10,28 @@ import { mapLargeBuffers, releaseFreeMemory } from '../libc.ts';
 import { oldGenerationLimitBytes } from './memory-limits.ts';
 import { anonymousMemoryBytes, residentMemoryBytes } from './process-gauges.ts';
 
-/** V8 lets 64 MiB of dead buffers and a multiple of the live heap accumulate, whatever the limit of the container. */
+/**
+ * More garbage than this forces a collection. V8 alone would allow 64 MiB of dead buffers and a multiple of the live
+ * heap, whatever the container's limit.
+ */
 const GARBAGE_SHARE = 1 / 16;
-/** Garbage that fills memory which the allocator has kept costs nothing, so more is tolerated until the process grows. */
+/**
+ * Replaces `GARBAGE_SHARE` while the process is not growing, since garbage then only reuses memory that is already
+ * resident.
+ */
 const REUSING_GARBAGE_SHARE = 1 / 8;
 const GROWTH_SHARE = 1 / 128;
-/** Below this share of the limit, V8's own schedule is good enough. */
+/** Below this share of the limit, no collection is forced. */
 const COLLECT_FROM = 0.5;
-/** Below this share, full collections may take only a part of the time. Large replies can call for one in every turn. */
+/**
+ * Below this share, forced collections are rate-limited. Large replies could otherwise force one per event loop
+ * iteration.
+ */
 const URGENT_FROM = 0.75;
 /** From this share on, only half as much garbage is tolerated. */
 const CRITICAL_FROM = 0.88;
 const PAUSE_PER_COLLECTION_MS = 20;
-/** Below this limit, memory is worth more than the page faults that a mapping for each large buffer costs. */
+/** With a memory limit below this, large buffers use mmap, which returns freed memory at once but costs page faults. */
 const SMALL_LIMIT_BYTES = 1_024 * 1_048_576;
 /** From this share on, the allocator's free pages are returned whenever the process has grown by `GARBAGE_SHARE / 2`. */
 const RELEASE_FROM = 0.65;
@@ -75,7 +84,8 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
     survivedBytes = Math.min(survivedBytes, sizeBytes);
     return sizeBytes - liveBytes > garbageBytesMax && sizeBytes - survivedBytes > garbageBytesMax / 4;
   };
-  // A full heap ends the process too, however much other memory is free.
+  // A full V8 heap also ends the process. So scale the heap's fill ratio to `limitBytes`, and report that if it is
+  // higher.
   const orHeapShare = (sizeBytes: number): number =>
     Math.max(sizeBytes, Math.floor((limitBytes * getHeapStatistics().used_heap_size) / heapLimitBytes));
   return {
@@ -96,8 +106,8 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
 }
 
 /**
- * Measures resident memory without mapped files. Where the system does not report that, it is estimated from what V8
- * holds, and what else the process held before the storage engine mapped its files.
+ * Measures resident memory without mapped files. If the system does not report that, the estimate is V8's current
+ * memory plus the process's other memory from before the storage engine mapped its files.
  */
 function processMeter(): () => number {
   const managedBytes = (): number => {

@@ -6,7 +6,7 @@ import { getHeapStatistics } from 'node:v8';
 import { resourceLimits } from 'node:worker_threads';
 
 const MEBIBYTE = 1_048_576;
-/** Where V8 divides the heap itself, the young generation gets less than a tenth. */
+/** The old generation's share of the heap limit. By default, V8 gives the young generation less than a tenth. */
 const OLD_GENERATION_SHARE = 0.9;
 
 let machineBytes: number | undefined;
@@ -43,7 +43,7 @@ export function cgroupLimitBytes(root: string): number {
     for (let depth = 0; depth <= names.length; depth += 1) {
       const directory = join(mountPoint, ...names.slice(0, depth));
       limits.push(read(directory, isVersion2 ? 'memory.max' : 'memory.limit_in_bytes'));
-      // Version 1 also tells the limits of ancestors that are not mounted.
+      // With cgroup v1, `memory.stat` also has the limits of ancestors that are not mounted.
       limits.push(/^hierarchical_memory_limit (\d+)/m.exec(read(directory, 'memory.stat'))?.[1]);
     }
   }

@@ -4,7 +4,7 @@ import type { Gossip } from '@holdfast/transport';
 import type { MemberDirectory } from '../membership/member-directory.ts';
 import { decodeMetrics, encodeMetrics, type MetricsMessage, type NodeMetrics } from './node-metrics.ts';
 
-/** Three publishing intervals. */
+/** A report is stale after this long, which is three publishing intervals. */
 const STALE_AFTER_MS = 6_000;
 
 export interface MetricsExchangePorts {
@@ -46,7 +46,7 @@ export class MetricsExchange {
     this.#ports.gossip?.subscribe(this.#topic, (message, from) => this.#receive(message, from));
   }
 
-  /** The last report of a node, however old: only for values that do not change by themselves. */
+  /** The last report of a node, however old. Use it only for values that stay valid, such as settings. */
   lastOf(nodeId: NodeId): NodeMetrics | undefined {
     return this.#reports.get(nodeId)?.metrics;
   }

@@ -54,7 +54,10 @@ export interface NodeDescriptorsOptions {
   /** This node's descriptor as of now. */
   readonly own: () => NodeDescriptor;
   readonly isPeerConnected: (nodeId: NodeId) => boolean;
-  /** A copy of a connected member signs with the same key, and must not redirect its address. */
+  /**
+   * Detects gossip from a copy of a connected member. A copy has the same key, and could otherwise change the member's
+   * address.
+   */
   readonly isOtherProcess: (nodeId: NodeId, bootCounter: number) => boolean;
 }
 

@@ -16,7 +16,7 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 /** Fills a packet of any common MTU, including that of jumbo frames. */
 const padding = new Uint8Array(16_384);
 const CHECK_EVERY_MS = 1_000;
-/** One failed exchange may be a pause of either process. */
+/** A path counts as lossy after this many failed exchanges in a row. One failure may be just a paused process. */
 const FAILURES_MIN = 2;
 /** How long a peer's report is shown. A peer repeats its report every few seconds while the fault lasts. */
 const REPORT_LIFETIME_MS = 12_000;
@@ -35,9 +35,12 @@ type Outcome = 'passed' | 'dropped' | 'unreachable';
 
 export class PacketLoss {
   readonly #ports: PacketLossPorts;
-  /** Consecutive dropped exchanges, for each member whose last exchange was dropped. */
+  /** For each peer whose last large `echo` query timed out, the number of consecutive timeouts. */
   #failures = new Map<NodeId, number>();
-  /** Peers' reports about their path to this node. Their regular status responses may be too large to arrive. */
+  /**
+   * The packet loss that peers have reported to this node. It is kept here because their `NodeInfo` may be too large to
+   * arrive.
+   */
   readonly #reports = new Map<NodeId, { readonly isOutOfService: boolean; readonly untilMs: number }>();
   #isOutOfService = false;
   #timeouts: number;
@@ -99,12 +102,15 @@ export class PacketLoss {
     if (hasPassed || failures.size === 0) this.#setOutOfService(false);
     const responses = await Promise.all(this.#lossy().map(({ nodeId }) => this.#report(nodeId)));
     if (hasPassed) return;
-    // Without any answer, the node stays as it is.
+    // Leave service if a peer can exchange large packets with a third member. If no peer answered, change nothing.
     if (responses.includes(true)) this.#setOutOfService(true);
     else if (responses.includes(false)) this.#setOutOfService(false);
   }
 
-  /** A dropped packet blocks its TCP connection for good, so each exchange has a connection of its own. */
+  /**
+   * Echoes a large message on a new connection, because a packet that is always dropped blocks its TCP connection for
+   * good.
+   */
   async #exchange(nodeId: NodeId): Promise<Outcome> {
     try {
       await this.#ports.queries.querySeparately(nodeId, { kind: 'echo', padding });

@@ -19,7 +19,10 @@ interface Polled {
   last?: { readonly info: NodeInfo; readonly atMs: number };
 }
 
-/** Polls the other members' `NodeInfo`. It describes security settings, so it uses peer queries and not gossip. */
+/**
+ * Polls the other members' `NodeInfo`. It includes security settings, so it is sent in members-only queries, not by
+ * gossip.
+ */
 export class PeerInfo {
   readonly #ports: PeerInfoPorts;
   #polled = new Map<NodeId, Polled>();

@@ -3,7 +3,7 @@ import { electionTimeoutMs } from '@holdfast/replica';
 import type { NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
 
-/** Measuring memory reads files, and the health rules run for every readiness probe. */
+/** The result is cached, because measuring memory reads files, and every readiness probe needs it. */
 const CACHE_MS = 1_000;
 
 /** Memory use and settings, for the health rules. */

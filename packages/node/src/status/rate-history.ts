@@ -4,11 +4,11 @@ import { SAMPLE_EVERY_MS, SampleRing } from './sample-ring.ts';
 
 type Counter = 'reads' | 'writes' | 'redisCommands';
 
-/** One node's share of one interval. */
+/** One node's contribution to the count of one sampling interval. */
 interface Share {
   count: number;
   coveredMs: number;
-  /** Stands in until the node's next report covers a part of the interval. */
+  /** The node's last reported rate, which is used while `coveredMs` is 0. */
   readonly lastPerSecond: number;
 }
 
@@ -50,7 +50,7 @@ export class RateHistory {
     this.#previous = reports;
   }
 
-  /** Undefined across a restart. */
+  /** The counter's rate between two reports. Undefined if a total is missing, or the node restarted between them. */
   #increasePerMs(previous: MetricsReport, report: MetricsReport): number | undefined {
     const before = previous.metrics[`${this.#counter}Total`] ?? null;
     const after = report.metrics[`${this.#counter}Total`] ?? null;
