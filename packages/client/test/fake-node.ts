@@ -168,7 +168,7 @@ export class FakeNode {
   }
 
   /** Tells its clients that another node leads. */
-  tellLeader(address: string | null): void {
+  sendLeader(address: string | null): void {
     this.leader = address;
     for (const channel of this.channels) channel.send(encodeLeader(address));
   }

@@ -91,14 +91,14 @@ describe('writes to the leader', () => {
 
   it('follow the leader as nodes tell of it', async () => {
     await writeUntil(leader);
-    leader.tellLeader(follower.address);
-    follower.tellLeader(follower.address);
+    leader.sendLeader(follower.address);
+    follower.sendLeader(follower.address);
     await tick();
     const before = leader.sequences.length;
     for (let i = 0; i < 3; i += 1) await client.store('a', i);
     assert.equal(leader.sequences.length, before);
-    leader.tellLeader(leader.address);
-    follower.tellLeader(leader.address);
+    leader.sendLeader(leader.address);
+    follower.sendLeader(leader.address);
     await writeUntil(leader);
   });
 

@@ -41,18 +41,18 @@ describe('a pending write on a node that the client leaves, and that answers eve
         await client.get('b');
         await sleep(200);
         assert.deepEqual(next.sequences, []);
-        next.tellLeader(next.address);
+        next.sendLeader(next.address);
       }),
     ));
 
   it('follows from the connection to a leader that has stepped down', () =>
-    assertFollows([next], () => old.tellLeader(null)));
+    assertFollows([next], () => old.sendLeader(null)));
 
   it('follows at once from the connection to a leader that has handed over because it is slow', () =>
     withThresholds({ 'client.lagMs': 60_000 }, async () => {
       await assertFollows([next], () => {
         old.advise('slow');
-        old.tellLeader(null);
+        old.sendLeader(null);
       });
       await until(() => old.channels.size === 0);
     }));

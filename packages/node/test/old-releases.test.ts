@@ -123,7 +123,7 @@ describe('a node beside a running node older than 0.6.0', () => {
     const hello = { clusterId: 'cluster', from: 2, to: 1, epoch: 0, address: null, configurationIndex: 1 };
     for (const bootCounter of [1, 1, 2]) {
       const response = await withStream(caller, { id: '/holdfast/raft-control/1', dialTimeoutMs: 1 }, n1, (stream) =>
-        stream.call(peerHandshake, { ...hello, bootCounter, life: 1, term: 1, lastIndex: 1 }),
+        stream.call(peerHandshake, { ...hello, bootCounter, incarnation: 1, term: 1, lastIndex: 1 }),
       );
       assert.equal(response, 'UPGRADE_REQUIRED');
       await clock.pass(10);

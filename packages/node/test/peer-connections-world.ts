@@ -48,7 +48,7 @@ export class TestNode {
       host: world.network.host(peerId, address),
       clock: world.clock,
       random: () => 0.5,
-      self: { clusterId: 'cluster', nodeId, bootCounter, life: bootCounter, term: 1, lastIndex: 1, epoch: 0 },
+      self: { clusterId: 'cluster', nodeId, bootCounter, incarnation: bootCounter, term: 1, lastIndex: 1, epoch: 0 },
       directory: this.directory,
       frameInfo: () => ({ logTimeMs: 1_000 + nodeId, wallMs: world.clock.wallMs() }),
       log: silentLog,

@@ -137,7 +137,7 @@ describe('peer connections', () => {
       host,
       clock: world.clock,
       random: () => 0.999,
-      self: { clusterId: 'cluster', nodeId: 1, bootCounter: 1, life: 1, term: 1, lastIndex: 1, epoch: 0 },
+      self: { clusterId: 'cluster', nodeId: 1, bootCounter: 1, incarnation: 1, term: 1, lastIndex: 1, epoch: 0 },
       directory,
       frameInfo: () => ({ logTimeMs: 0, wallMs: 0 }),
       log: silentLog,
@@ -251,7 +251,7 @@ describe('peer connections', () => {
       to: 1,
       epoch: 0,
       bootCounter: 1,
-      life: 1,
+      incarnation: 1,
       term: 1,
       lastIndex: 1,
       configurationIndex: 1,
@@ -274,8 +274,8 @@ describe('peer connections', () => {
     it('a peer that is not admitted for what it says of itself, in both directions and before any message', async () => {
       const claims: object[] = [];
       const one = world.start(1, [1, 2], {
-        admit: (nodeId, { bootCounter, life: incarnation, term, lastIndex }) => {
-          claims.push({ nodeId, bootCounter, life: incarnation, term, lastIndex });
+        admit: (nodeId, { bootCounter, incarnation, term, lastIndex }) => {
+          claims.push({ nodeId, bootCounter, incarnation, term, lastIndex });
           return 'ROLLED_BACK';
         },
       });
@@ -284,7 +284,7 @@ describe('peer connections', () => {
       assert.ok(two.events.includes('refused by 1: ROLLED_BACK'), two.events.join());
       assert.ok(claims.length >= 2, 'asked by the channels that each of them opens');
       for (const claim of claims)
-        assert.deepEqual(claim, { nodeId: 2, bootCounter: 3, life: 3, term: 1, lastIndex: 1 });
+        assert.deepEqual(claim, { nodeId: 2, bootCounter: 3, incarnation: 3, term: 1, lastIndex: 1 });
       one.connections.send([message({ type: 'MsgHeartbeat', from: 1, to: 2 })]);
       two.connections.send([message({ type: 'MsgVote', from: 2, to: 1 })]);
       await world.clock.pass(500);

@@ -98,7 +98,7 @@ describe('peer frames have the bytes of 0.6.0, and may gain fields', () => {
   check('bootstrap candidate', bootstrapPoll.response, { authCode: null, ...candidate, agreement: null });
   check('bootstrap agreement', bootstrapPoll.response, { authCode: null, ...candidate, agreement });
 
-  const claim = { bootCounter: 5, life: 2 ** 40, term: 6, lastIndex: 900, configurationIndex: 8 };
+  const claim = { bootCounter: 5, incarnation: 2 ** 40, term: 6, lastIndex: 900, configurationIndex: 8 };
   const route = { clusterId: 'cluster', from: 2, to: 3, epoch: 1 };
   check('raft hello', peerHandshake.request, { ...route, ...claim, address });
   check('raft welcome', peerHandshake.response, claim);

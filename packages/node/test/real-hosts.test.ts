@@ -57,7 +57,7 @@ describe('the network half over real hosts', () => {
       host,
       clock,
       random: Math.random,
-      self: { clusterId: 'cluster', nodeId, bootCounter: 1, life: 1, term: 1, lastIndex: 1, epoch: 0 },
+      self: { clusterId: 'cluster', nodeId, bootCounter: 1, incarnation: 1, term: 1, lastIndex: 1, epoch: 0 },
       directory: directoryOf(members),
       frameInfo: () => ({ logTimeMs: clock.wallMs(), wallMs: clock.wallMs() }),
       log,

@@ -74,9 +74,9 @@ export function renderCommandPage(): string {
 /** A command, and its subcommands that need a different permission. */
 function entriesOf(command: Command): Entry[] {
   if (command.kind !== 'connection') return [[command.name, command.access]];
-  const { name, access, allowsUnauthenticated: isForAnyone, subcommandAccess = [] } = command;
+  const { name, access, allowsUnauthenticated, subcommandAccess = [] } = command;
   const subcommands = [...subcommandAccess].map(([word, permission]): Entry => [`${name} ${word}`, permission]);
-  return [[name, isForAnyone ? 'none' : access], ...subcommands];
+  return [[name, allowsUnauthenticated ? 'none' : access], ...subcommands];
 }
 
 /** Wraps after a comma, within 120 columns. */

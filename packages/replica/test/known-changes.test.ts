@@ -4,7 +4,7 @@ import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { KnownChanges } from '../src/members/known-changes.ts';
 import { store, TestClient } from './test-client.ts';
 
-const claim = { bootCounter: 9, life: 9, term: 0, lastIndex: 0 };
+const claim = { bootCounter: 9, incarnation: 9, term: 0, lastIndex: 0 };
 
 describe('what is known of a change of members', () => {
   let machine: { appliedIndex: LogIndex; conf: ConfState; removedMemberIds: readonly number[] };

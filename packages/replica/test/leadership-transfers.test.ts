@@ -25,11 +25,11 @@ describe('leadership transfers (Raft thesis §3.10)', () => {
       raft.lead = id;
       transfers.onLeader(id);
     }
-    return { transfers, clock, asked: requested, leads };
+    return { transfers, clock, requested, leads };
   }
 
   it('are done when the target leads', async () => {
-    const { transfers, clock, asked: requested, leads } = start();
+    const { transfers, clock, requested, leads } = start();
     const outcome = transfers.transfer(2);
     assert.deepEqual(requested, [2]);
     leads(0);
@@ -39,13 +39,13 @@ describe('leadership transfers (Raft thesis §3.10)', () => {
   });
 
   it('are done before they begin when the target leads already', async () => {
-    const { transfers, asked: requested } = start(2);
+    const { transfers, requested } = start(2);
     assert.equal(await transfers.transfer(2), 'done');
     assert.deepEqual(requested, []);
   });
 
   it('are rejected without a leader, and for whom no majority could elect', async () => {
-    const { asked: requested, transfers } = start();
+    const { requested, transfers } = start();
     assert.equal(await transfers.transfer(4), 'rejected');
     assert.equal(await transfers.transfer(9), 'rejected');
     assert.equal(await start(0).transfers.transfer(2), 'rejected');
@@ -64,7 +64,7 @@ describe('leadership transfers (Raft thesis §3.10)', () => {
   });
 
   it('are given up after a second, or the time given; the leader goes on at once', async () => {
-    const { transfers, clock, asked: requested } = start();
+    const { transfers, clock, requested } = start();
     const slow = transfers.transfer(2);
     const quick = transfers.transfer(3, 200);
     await clock.pass(200);

@@ -7,7 +7,7 @@ import { message } from '../../raft/test/message.ts';
 import { OwnPromise, PeerMemory } from '../src/members/peer-memory.ts';
 import { PeerMemoryFile } from '../src/members/peer-memory-file.ts';
 
-const first = { bootCounter: 5, life: 1, term: 3, lastIndex: 10 };
+const first = { bootCounter: 5, incarnation: 1, term: 3, lastIndex: 10 };
 const own = { term: 3, commit: 15 };
 
 /** A memory of peer 2, in its fifth incarnation, which has promised the log of term 3 up to 20, of which 15 are committed. */
@@ -19,7 +19,7 @@ function remembering(): PeerMemory {
 }
 
 describe('the memory of peers', () => {
-  const again = { bootCounter: 6, life: 2, term: 3, lastIndex: 20 };
+  const again = { bootCounter: 6, incarnation: 2, term: 3, lastIndex: 20 };
 
   it('admits whoever is new, and the same process again', () => {
     const memory = new PeerMemory();

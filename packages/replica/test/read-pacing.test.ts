@@ -132,11 +132,11 @@ describe('a view for the single reads of several clients', () => {
       const waits = { forTime: () => assert.fail(), forCounts: () => assert.fail() };
       views.serve({ query, deadlineMs: 1e9, target, number: 0 }, query, node.machine.logTimeMs + 100, waits);
     };
-    return { clock, timers, counted, pacer, answers: responses, serve };
+    return { clock, timers, counted, pacer, responses, serve };
   }
 
   it('leaves out, uncounted, the sessions for which it would have to wait', async () => {
-    const { counted, pacer, answers: responses, serve } = await setUp();
+    const { counted, pacer, responses, serve } = await setUp();
     pacer.spend(4 * MEBIBYTE);
     const ids = ['small', 'missing', 'unread', 'expiring', 'medium'];
     serve(true, (view) => ids.filter((id) => view.tryReadValue(id, MEBIBYTE) !== undefined));
@@ -144,7 +144,7 @@ describe('a view for the single reads of several clients', () => {
   });
 
   it('overtakes slow views without starving them', async () => {
-    const { clock, timers, answers: responses, serve } = await setUp();
+    const { clock, timers, responses, serve } = await setUp();
     for (const name of ['script', 'script', 'script', 'batch', 'batch']) {
       serve(name === 'batch', () => {
         clock.nowMs += 20;

@@ -26,7 +26,7 @@ export class Members {
     const { term } = log.initialState().hardState;
     this.trust = new PeerTrust({
       file: peerMemory,
-      claim: { bootCounter, life: incarnation, term, lastIndex: log.lastIndex() },
+      claim: { bootCounter, incarnation, term, lastIndex: log.lastIndex() },
       removedIds: () => machine().removedMemberIds,
       areMembersKnown,
       own: () => ({ term: raft.term, commit: raft.commitIndex }),

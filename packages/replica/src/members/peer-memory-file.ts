@@ -72,8 +72,8 @@ export class PeerMemoryFile {
 
 async function write({ disk, directory, hashBytes }: PeerMemoryFilePorts, peers: RememberedPeer[]): Promise<void> {
   const text = JSON.stringify(
-    peers.map(({ nodeId, bootCounter, life, term, index, committed }) => {
-      return [nodeId, bootCounter, life, term, index, committed];
+    peers.map(({ nodeId, bootCounter, incarnation, term, index, committed }) => {
+      return [nodeId, bootCounter, incarnation, term, index, committed];
     }),
   );
   const body = new TextEncoder().encode(text);
@@ -89,7 +89,7 @@ async function read({ disk, directory, hashBytes }: PeerMemoryFilePorts): Promis
   const head = new TextDecoder().decode(bytes.subarray(0, Math.max(0, end)));
   if (head !== `${FORMAT} ${hashBytes(body, 0) >>> 0}`) return [];
   const rows = JSON.parse(new TextDecoder().decode(body)) as [number, number, number, number, number, number][];
-  return rows.map(([nodeId, bootCounter, life, term, index, committed]) => {
-    return { nodeId, bootCounter, life, term, index, committed };
+  return rows.map(([nodeId, bootCounter, incarnation, term, index, committed]) => {
+    return { nodeId, bootCounter, incarnation, term, index, committed };
   });
 }

@@ -9,7 +9,7 @@ export interface PeerClaim {
   /** Raised durably at every start. */
   readonly bootCounter: number;
   /** Random for each start. Two different values with the same boot counter reveal a copied directory. */
-  readonly life: number;
+  readonly incarnation: number;
   /** The term and last log index on the node's disk at startup. */
   readonly term: Term;
   readonly lastIndex: LogIndex;
@@ -30,7 +30,7 @@ export type ClaimRefusal =
 export interface RememberedPeer extends Promised {
   readonly nodeId: NodeId;
   readonly bootCounter: number;
-  readonly life: number;
+  readonly incarnation: number;
   /** The peer has acknowledged committed entries up to this index, so no leader will ever make it drop them. */
   readonly committed: LogIndex;
 }
@@ -58,9 +58,9 @@ export class PeerMemory {
   }
 
   /** Whether `claim` comes from the same process as the last admitted connection of this peer. */
-  isCurrent(nodeId: NodeId, { bootCounter, life }: PeerClaim): boolean {
+  isCurrent(nodeId: NodeId, { bootCounter, incarnation }: PeerClaim): boolean {
     const known = this.#peers.get(nodeId);
-    return known?.bootCounter === bootCounter && known.life === life;
+    return known?.bootCounter === bootCounter && known.incarnation === incarnation;
   }
 
   /**
@@ -73,17 +73,17 @@ export class PeerMemory {
   admit(nodeId: NodeId, claim: PeerClaim): ClaimRefusal | undefined {
     const known = this.#peers.get(nodeId);
     if (known === undefined) {
-      const { bootCounter, life } = claim;
-      this.#peers.set(nodeId, { nodeId, term: 0, index: 0, committed: 0, bootCounter, life });
+      const { bootCounter, incarnation } = claim;
+      this.#peers.set(nodeId, { nodeId, term: 0, index: 0, committed: 0, bootCounter, incarnation });
       this.#changes += 1;
       return undefined;
     }
     if (claim.bootCounter < known.bootCounter) return 'STALE_BOOT';
-    if (claim.bootCounter === known.bootCounter) return claim.life === known.life ? undefined : 'ROLLED_BACK';
+    if (claim.bootCounter === known.bootCounter) return claim.incarnation === known.incarnation ? undefined : 'ROLLED_BACK';
     const hasLessOfTerm = claim.term === known.term && claim.lastIndex < known.index;
     if (claim.term < known.term || hasLessOfTerm || claim.lastIndex < known.committed) return 'ROLLED_BACK';
     known.bootCounter = claim.bootCounter;
-    known.life = claim.life;
+    known.incarnation = claim.incarnation;
     this.#changes += 1;
     return undefined;
   }

@@ -66,7 +66,7 @@ class Copy {
     let outcome: 'was refused' | 'ran' | 'did not start' = 'did not start';
     const onMember = (copy: MemberInternals): void => {
       outcome = 'ran';
-      world.copyIncarnations.add(copy.replica.trust.claim.life);
+      world.copyIncarnations.add(copy.replica.trust.claim.incarnation);
     };
     const platform = platformOf(world, hardware, incarnation, { onMember, isCopy: true, report: () => {} });
     const config = { ...configOf(world, hardware), name: this.#original.name, join: [], log: () => {} };

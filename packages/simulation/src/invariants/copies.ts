@@ -14,7 +14,7 @@ export function watchCopies(
 ): void {
   const admit = trust.admit.bind(trust);
   trust.admit = (nodeId, claim, isConnectedElsewhere) => {
-    if (!copyIncarnations.has(claim.life)) return admit(nodeId, claim, isConnectedElsewhere);
+    if (!copyIncarnations.has(claim.incarnation)) return admit(nodeId, claim, isConnectedElsewhere);
     if (isConnectedElsewhere !== true) return 'DUPLICATE';
     const refusal = admit(nodeId, claim, isConnectedElsewhere);
     if (refusal !== undefined) onRefused();

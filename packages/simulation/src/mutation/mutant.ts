@@ -21,11 +21,11 @@ export interface SourceFile {
 
 /** Mutates up to `count` distinct random sites, each with a random replacement. */
 export function drawMutants(sources: readonly SourceFile[], count: number, random: Random): readonly Mutant[] {
-  const all = sources.flatMap((from) => findSites(from.source).map((site) => ({ from, place: site })));
+  const all = sources.flatMap((from) => findSites(from.source).map((site) => ({ from, site })));
   const mutants: Mutant[] = [];
   while (mutants.length < count && all.length > 0) {
     const [drawn] = all.splice(random.below(all.length), 1);
-    if (drawn !== undefined) mutants.push(mutate(drawn.from, drawn.place, random.pick(drawn.place.replacements)));
+    if (drawn !== undefined) mutants.push(mutate(drawn.from, drawn.site, random.pick(drawn.site.replacements)));
   }
   return mutants;
 }
