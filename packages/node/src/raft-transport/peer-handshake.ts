@@ -55,7 +55,13 @@ const refusals = [
 ] as const;
 export type PeerRefusal = (typeof refusals)[number];
 
-const claim = { bootCounter: integer, incarnation: integer, term: integer, lastIndex: integer, configurationIndex: integer };
+const claim = {
+  bootCounter: integer,
+  incarnation: integer,
+  term: integer,
+  lastIndex: integer,
+  configurationIndex: integer,
+};
 const hello = members<PeerHello>({
   clusterId: text,
   from: integer,

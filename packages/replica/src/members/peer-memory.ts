@@ -79,7 +79,8 @@ export class PeerMemory {
       return undefined;
     }
     if (claim.bootCounter < known.bootCounter) return 'STALE_BOOT';
-    if (claim.bootCounter === known.bootCounter) return claim.incarnation === known.incarnation ? undefined : 'ROLLED_BACK';
+    if (claim.bootCounter === known.bootCounter)
+      return claim.incarnation === known.incarnation ? undefined : 'ROLLED_BACK';
     const hasLessOfTerm = claim.term === known.term && claim.lastIndex < known.index;
     if (claim.term < known.term || hasLessOfTerm || claim.lastIndex < known.committed) return 'ROLLED_BACK';
     known.bootCounter = claim.bootCounter;
