@@ -10,7 +10,7 @@ import { print, seconds } from '../stress-tests/output.ts';
 import { type Kind, kinds, largeCommands, type Sender } from './large-commands.ts';
 import { Tally } from './load.ts';
 import { startProxies } from './proxies.ts';
-import type { Setup } from './scenarios.ts';
+import type { Setup } from './setup.ts';
 import { encodeCommand, RedisConnection, type Result } from './targets.ts';
 
 const CONNECTIONS = isSmoke ? 4 : 30;

@@ -9,7 +9,8 @@ import { addThreeNodes } from '../redis-node.ts';
 import { assertSpeed, isSmoke } from '../stress-tests/criteria.ts';
 import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { print } from '../stress-tests/output.ts';
-import { type Setup, scenarios } from './scenarios.ts';
+import { scenarios } from './scenarios.ts';
+import type { Setup } from './setup.ts';
 
 const { seconds, only, commands, sizes } = integerOptions({ seconds: 30 }, ['only', 'commands', 'sizes']);
 const selected = chosen('only', only, scenarios);

@@ -10,6 +10,7 @@ import { largeResults } from './large-results.ts';
 import { closedLoop, openLoop, Tally } from './load.ts';
 import type { LogoutTimes } from './logouts-worker.ts';
 import { compareRoutes, largeValues, type Noise } from './proxies.ts';
+import type { Setup } from './setup.ts';
 import {
   counterTarget,
   encodeCommand,
@@ -20,21 +21,6 @@ import {
   redisTarget,
   type Target,
 } from './targets.ts';
-
-export interface Setup {
-  /** The followers come first. */
-  readonly addresses: readonly string[];
-  readonly redisPorts: readonly number[];
-  readonly processIds: readonly number[];
-  /** Of an overload. */
-  readonly seconds: number;
-  /** For `large-results`: the names of its commands, separated by commas. Default: all. */
-  readonly commands: string | undefined;
-  /** For `large-results`: `1` or `8`, in MiB. Default: both. */
-  readonly sizes: string | undefined;
-  /** The codes of the findings of `holdfast doctor`. */
-  readonly doctor: () => Promise<string[]>;
-}
 
 const overloadFactor = 3;
 const goodputMin = 0.7;
