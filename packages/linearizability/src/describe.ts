@@ -115,7 +115,7 @@ function describeWait(
 }
 
 function valueHeld(order: readonly PreparedOperation[], { writer }: SessionState, key: KeyHistory): string {
-  // `writer` is no valid index if nobody read or expected the value. Then use the last write in the order.
+  // The state does not record the writer of a value that nobody read or expected, so fall back to the last write.
   const written = key.operations[writer] ?? order.findLast(({ source, isRefused }) => isWrite(source) && !isRefused);
   return written !== undefined && isWrite(written.source) ? quote(written.source.value) : 'a value written before';
 }

@@ -28,7 +28,7 @@ export interface PreparedOperation {
   /** The revision in the response; null if unknown. */
   rev: number | null;
   readonly deleted: number | null;
-  /** No higher revision may be created before this operation; null means no bound. */
+  /** The revision that this operation returned or expected, or null. No higher one may be created before it. */
   readonly revisionAtMost: number | null;
 }
 
@@ -143,14 +143,14 @@ function writesByValue(sources: readonly Operation[]): Map<string, WriteOperatio
   return writes;
 }
 
-/** The value that must have been there for the operation to end as it did. */
+/** The value that the operation returned, or that a `cas` must have found in order to succeed. */
 function valueRead({ source, isRefused }: PreparedOperation): string | undefined {
   if (isRefused) return undefined;
   if (source.op === 'get' || source.op === 'delete') return source.output?.value;
   return source.op === 'cas' ? source.expect : undefined;
 }
 
-/** Sets `sees` for each `cas` that was refused or has an unknown outcome, since its result depends on that value too. */
+/** Points `sees` of each refused or unknown `cas` at the write that it expected, because its result depends on it. */
 function matchExpectations(
   operations: readonly PreparedOperation[],
   writes: ReadonlyMap<string, WriteOperation>,

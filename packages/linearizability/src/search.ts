@@ -62,7 +62,7 @@ class Search {
   /** Required operations not yet ordered, as a linked list by call time. Index `#operations.length` is the sentinel. */
   readonly #following: Int32Array;
   readonly #previous: Int32Array;
-  /** Optional operations, grouped by equal effect. Within a group, it suffices to try the earliest unused call. */
+  /** The operations that an order may omit, grouped by equal effect. Only a group's earliest unused one needs trying. */
   readonly #optional: readonly (readonly PreparedOperation[])[];
   readonly #optionalUsed: number[];
   readonly #classOf: ReadonlyMap<PreparedOperation, number>;
@@ -74,7 +74,7 @@ class Search {
   readonly #tried: TriedConfigurations;
   readonly #order: Move[] = [];
   #state: SessionState;
-  /** No operation can take effect before the latest call so far. */
+  /** The latest call time among the ordered operations. The next operation cannot take effect before it. */
   #fromNs = -Infinity;
   #requiredLeft: number;
   #furthest: PartialOrder | undefined;

@@ -8,7 +8,7 @@ import { SessionModel, type Tolerance } from './session-model.ts';
 export interface SmallestViolation {
   /** The operations whose responses contradict each other. */
   readonly certain: readonly Operation[];
-  /** The other operations that were kept, because they may have written the values that `certain` observed. */
+  /** Writes that may have produced the values that `certain` observed. Nothing is assumed about their outcome. */
   readonly assumed: readonly Operation[];
   readonly key: KeyHistory;
   /** The longest valid order; undefined if an observed value was never written. */

@@ -8,8 +8,8 @@ interface Tried {
 }
 
 /**
- * The visited configurations of a search. Each is a set of ordered operations, a state, and counts of optional
- * operations.
+ * The configurations that a search has visited. Each consists of the required operations that are ordered so far, the
+ * resulting state, and counts of the optional operations used, such as writes of unknown outcome.
  */
 export class TriedConfigurations {
   /** One bit per operation, set if the operation is ordered or optional. */

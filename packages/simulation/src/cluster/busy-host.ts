@@ -31,7 +31,7 @@ export class BusyHost {
     this.#world = world;
   }
 
-  /** Wraps a clock so that reading it may advance virtual time. Code can observe its own slowness only at those readings. */
+  /** Wraps a clock so that reading it may stall the process. Only by reading a clock can code notice that it was slow. */
   slowDown(clock: Clock): Clock {
     const { scheduler, profile, random } = this.#world;
     let lastYieldAtMs = 0;

@@ -23,7 +23,7 @@ import { configOf, DATA_DIRECTORY, platformOf } from './platform.ts';
 const RESTART_MS = 200;
 const repairs = ['resumedSnapshots', 'lostStates', 'lostLogs', 'engineRepairs', 'slowHandOvers'] as const;
 
-/** How a node finds its cluster; undefined: it must not be started now. */
+/** The options with which a node finds its cluster. Undefined if the node must not be started now. */
 export type StartArguments = Pick<NodeConfig, 'join' | 'expect'> | undefined;
 
 /** One machine, on which a supervisor runs the product's node. */
@@ -92,7 +92,7 @@ export class Machine extends Hardware {
     if (startArguments === undefined) return;
     const world = this.#world;
     const incarnation = this.#newIncarnation();
-    // All simulated nodes share this cache, and a miss takes virtual time. A new process has compiled nothing.
+    // Start with no compiled scripts. All simulated nodes share this cache, and its misses affect virtual time.
     lua.images.clear();
     const log: Logger = (level, message, fields) => incarnation.isAlive && this.#log(level, message, fields);
     const machineNameOf = (id: NodeId) => this.#machines().find(({ member }) => member?.nodeId === id)?.name;
@@ -239,7 +239,7 @@ export class Machine extends Hardware {
   get isInDoubt(): boolean {
     const { node } = this;
     if (this.#isRolledBack && node !== undefined && node.replica.raft.lead !== NONE) {
-      // A peer that has not reconnected yet may still detect the rollback.
+      // The doubt ends only when all peers have reconnected, because any of them may still detect the rollback.
       const peers = this.#machines().flatMap((other) => (other === this ? [] : (other.member ?? [])));
       if (peers.every(({ nodeId }) => node.isPeerConnected(nodeId))) this.#isRolledBack = false;
     }

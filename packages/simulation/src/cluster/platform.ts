@@ -22,7 +22,7 @@ const endOfTurn = Promise.resolve();
 /** Pretends that `touch` needs the newest state machine version, so that native clients meet refusals before an upgrade. */
 const ofCommand = (code: number, body: Uint8Array): number =>
   code === operationCodes.touch ? MACHINE_VERSION_MAX : versionNeededBy(code, body);
-/** Few shards: their hashes are compared after every entry. */
+/** The number of state machine shards. It is small, because their hashes are compared after every entry. */
 const SHARDS = 4;
 const MEBIBYTE = 1_048_576;
 const KEY_BYTES = 8;
@@ -68,7 +68,7 @@ export function platformOf(world: World, hardware: Hardware, incarnation: Incarn
   const { network, profile, random } = world;
   const storage = storagePorts(world, hardware, incarnation, hooks.report);
   const { disk, randomBytes, yieldTurn } = storage;
-  // Other seeds get no CPU clock, so that simulated stalls count toward the time limits of scripts.
+  // Only `even-slowness` gets a CPU clock. Without one, simulated stalls count toward script time limits, as intended.
   const cpuClock = profile.faults.has('even-slowness') && { cpuMs: () => incarnation.cpuMs };
   const clock = world.host.slowDown({ ...hardware.clock.of(incarnation), ...cpuClock });
   const peerIdOf = (key: Uint8Array): string => `peer-${Buffer.from(key).toString('hex')}`;

@@ -32,7 +32,7 @@ export class SimulatedEngine implements Engine {
   readonly kind = 'disk';
   readonly keyIds = [];
   #onFailure: (error: StorageError) => void = () => {};
-  /** Renewed by `clear`, as in the real engine. */
+  /** Signals an engine failure. `clear` replaces this promise, as in the real engine. */
   failed = this.#nextFailure();
   readonly #ports: EnginePorts;
   readonly #values = new Map<string, Uint8Array>();

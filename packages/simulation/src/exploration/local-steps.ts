@@ -152,7 +152,7 @@ export class LocalSteps {
     }
   }
 
-  /** Queues a disk write, unless no response waits for it and it changes only the commit index, which is not stored. */
+  /** Queues a disk write. The commit index is not stored, so a write with no other change and no responses is skipped. */
   #queueWrite({ writes, disk }: Draft, work: Message): void {
     const last = writes.findLast(({ term }) => term > 0);
     const { term, vote } = last ?? { term: disk.durableTerm, vote: disk.durableVote };

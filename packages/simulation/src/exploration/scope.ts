@@ -26,7 +26,7 @@ export interface Scope {
   readonly applyLater: boolean;
   /** Disk writes complete synchronously, so a crash never loses a pending write. */
   readonly writeAtOnce: boolean;
-  /** Also distinguishes states by messages that can no longer have an effect. */
+  /** Keeps messages that can no longer have an effect. By default they are dropped, which leaves fewer states. */
   readonly keepAll: boolean;
   /** Gives up after so many states. */
   readonly statesMax: number;

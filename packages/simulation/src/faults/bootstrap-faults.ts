@@ -29,10 +29,7 @@ export async function bootstrapUnderFaults(target: Target): Promise<void> {
   nemesis.stop();
 }
 
-/**
- * Wipes a node that has agreed to bootstrap. Its peers must replace it, or cancel the agreement if no cluster exists
- * yet.
- */
+/** Wipes a node that has agreed to bootstrap. Its peers must replace it, or withdraw if no cluster exists yet. */
 async function wipeAfterPromise({ world, operator }: Target, machine: Machine): Promise<void> {
   const { scheduler, random, counts } = world;
   while (!machine.disk.paths().includes(`${DATA_DIRECTORY}/founding.json`)) {

@@ -8,7 +8,7 @@ const jumpsMs = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HOU
 const STEP_RECORDED_MS = 15_000;
 /** The faults that set wall clocks. */
 const wallClockFaults = ['clock-jump', 'crash-after-step', 'skewed-start'] as const;
-/** Faults that may leave the machine with a wrong clock as the only voter. */
+/** Faults that can remove voters. They could leave a wrong clock without a majority of correct ones to outvote it. */
 const shrinkingFaults = ['membership', 'removals', 'stalled-change'] as const;
 
 /** Until this time, no further multi-stage clock fault begins, so that the current one can finish. */

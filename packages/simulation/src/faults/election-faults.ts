@@ -6,7 +6,7 @@ import type { Fault, Target } from './fault.ts';
 
 /** The `deposal` fault ends after this many election timeouts, enough to silence the leader and elect a successor. */
 const DEPOSAL_TIMEOUTS = 4;
-/** The old leader's delayed messages arrive within this time of its successor's first append, before that commits. */
+/** The old leader's delayed messages arrive this soon after its successor's first append, before it can commit. */
 const LATE_MS_MAX = 1;
 
 const hasEntries = ({ type, entries }: Message): boolean => type === 'MsgApp' && entries.length > 0;

@@ -50,7 +50,7 @@ const moves = {
   someThresholds: ['client.lagMs'],
 } as const;
 const alone = { nodes: 1, seconds: 3, faults: [], fixed: quick(80) } as const;
-/** A single-node run can check three times as many requests as a cluster in the same CPU time. */
+/** A single node under heavy load. It checks three times as many requests as a cluster in the same CPU time. */
 const busy = {
   ...alone,
   faults: ['stream-reset', 'slow-disk', 'pause', 'clock-drift'],

@@ -33,11 +33,11 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...slowFaults,
 };
 
-/** Maximum delays from a trigger, such as a write, to its fault. They hit that action, its fsync or its round trips. */
+/** Maximum delays from a trigger, such as a write, to its fault. They aim at the write, its fsync or its replication. */
 const delaysMs = [0, 0.2, 2, 6];
 const AWAIT_MS = 300;
 const RARITY = 5;
-/** The most faults aimed at each of `recoverySteps`. Without a limit, endless recoveries could starve all requests. */
+/** The most faults aimed at each of `recoverySteps`. Each causes another recovery, so more could starve all requests. */
 const SECOND_FAULTS_MAX = 2;
 /** Maximum delays from a recovery action, such as an election, to the fault that is meant to interrupt it. */
 const secondDelaysMs = [0.2, 3, 20, 200];

@@ -48,8 +48,8 @@ export const networkFaults = {
   },
 
   /**
-   * Drops the leader's Raft messages to a follower. Once it forwards client requests to a peer, breaks the forwarding
-   * too.
+   * Drops the leader's Raft messages to a follower, so that the follower forwards its clients' requests to a peer. Then
+   * breaks that forwarding connection too.
    */
   forwarding: (target) => {
     const { world, cluster } = target;

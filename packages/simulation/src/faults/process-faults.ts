@@ -18,7 +18,7 @@ export const processFaults = {
       Object.assign(machine, { memoryShare, retainsMemory });
     };
     for (const machine of machines) set(machine, share);
-    // If this buffer limit is lowered, memory use must fall again, or the node would disconnect clients forever.
+    // Never retain memory if this limit on client buffers is lowered, or the node would disconnect clients forever.
     const mayRetain = !('frontend.clientBytesMin' in target.world.profile.thresholds) && nemesis.chance(0.5);
     return () => {
       for (const machine of machines) {

@@ -103,7 +103,7 @@ export interface ProfileOptions {
   readonly faultEveryMs?: number | undefined;
 }
 
-/** Most runs are short, which tries more fault combinations per minute. Some scenarios need a long one. */
+/** Run lengths by workload. Most are short, to try more fault combinations per minute, but some checks need longer. */
 const durationsInSeconds: Partial<Record<WorkloadKind, readonly number[]>> = {
   overload: [1, 2, 3],
   tokens: [4, 4, 20],
@@ -111,7 +111,7 @@ const durationsInSeconds: Partial<Record<WorkloadKind, readonly number[]>> = {
   'late-writes': [30],
 };
 const presetSeconds = [2, 2, 3, 3, 3, 5, 5, 15];
-/** Run lengths for the remaining specialized workloads. They are short, because their cost grows with the length. */
+/** Run lengths for workloads that are neither presets nor in `durationsInSeconds`. Longer runs would cost too much. */
 const busySeconds = [2, 3, 4];
 /** The most voters in a cluster. Each voter adds a response to every commit. */
 export const NODES_MAX = 7;
@@ -165,11 +165,11 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const isAimed = options.workload !== undefined || options.faults !== undefined;
   const focus: Focus = isAimed ? { workload: options.workload ?? 'mix' } : focusOf(seed);
   const { workload } = focus;
-  // Long runs and the other workloads cost too much on more nodes.
+  // Enlarge the cluster only for a mixed workload without idle periods. Other runs would cost too much CPU time.
   const mayGrow = focus.nodes === 3 && isPreset(workload) && focus.faults?.includes('idle') !== true;
   const isEnlarged = mayGrow && new Random(seed, 'size').chance(ENLARGED_CHANCE);
   const nodes = options.nodes ?? (isEnlarged ? 5 : (focus.nodes ?? drawn));
-  // `breadth` scales the random extra faults and thresholds. It is mostly small, or they would mask `focus.faults`.
+  // `breadth` scales the random extra faults and thresholds. It is usually small, so they do not mask `focus.faults`.
   const breadth =
     focus.faults === undefined ? 1 : new Random(seed, 'breadth').pick([0, 0, 0.05, 0.1, 0.1, 0.2, 0.2, 1]);
   const share = breadth * random.pick([0.1, 0.2, 0.2, 0.5]);

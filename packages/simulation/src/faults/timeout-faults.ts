@@ -10,7 +10,7 @@ import { type Fault, installed, type Target, victim } from './fault.ts';
 const lagsMs = [150, 600, 1_500, 1_500, 2_500, 6_000];
 /** Outage lengths, just above the timeouts of a Redis command and of an HTTP request. */
 const outagesMs = [3_500, 3_500, 5_500];
-/** The `timeout` fault hits one of this many next replica requests, about as many as one client command can cause. */
+/** The `timeout` fault picks among this many upcoming replica requests. One client command causes up to about as many. */
 const FOLLOW_UPS_MAX = 6;
 const REQUEST_WAIT_MS = 2_000;
 

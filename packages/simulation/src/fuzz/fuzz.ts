@@ -20,10 +20,7 @@ export interface FuzzFinding {
   readonly problem: string;
 }
 
-/**
- * Tests one mutation, determined by `seed` and `number`. Returns a finding if the reader mishandles it, and updates
- * `tally`.
- */
+/** Tests the mutation given by `seed` and `number`, and updates `tally`. Returns a finding if it was mishandled. */
 export async function fuzzOnce(
   reader: FuzzReader,
   seed: number,

@@ -21,7 +21,7 @@ import type { FuzzReader } from './reader.ts';
 
 const PATH = 'chunks';
 const SESSIONS = 40;
-/** Enough for a tree of several pages. */
+/** Enough members for a collection to be stored in several pages. */
 const MEMBERS = 12;
 const PAGE_BYTES = 128;
 const options: SessionMachineOptions = {

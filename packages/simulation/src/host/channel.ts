@@ -11,7 +11,7 @@ export interface ChannelPorts {
   readonly nowMs: () => number;
   /** Bytes that the far end accepts before it has read any. The rest counts as queued. */
   readonly windowBytes: () => number;
-  /** Sees every frame that arrives. False: the stream breaks instead. */
+  /** Called for every frame that arrives. If it returns false, the stream breaks and the frame is not delivered. */
   readonly carry: (frame: Uint8Array) => boolean;
 }
 

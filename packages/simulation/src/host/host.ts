@@ -16,7 +16,7 @@ export interface Fabric extends Medium {
   listenerAt(address: string): SimulatedHost | undefined;
   /** Whether a dial to an address without a listener fails at once. Otherwise it times out. */
   refusesDial(): boolean;
-  /** A client or proxy opens a connection after its first. */
+  /** Called when a client or proxy opens any connection after its first. */
   onReconnect(machineName: string): void;
   channelPorts(protocol: string): ChannelPorts;
   unregister(host: SimulatedHost): void;

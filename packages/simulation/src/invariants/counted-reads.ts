@@ -28,8 +28,8 @@ export class CountedReads {
   /** The IDs of the requests seen so far, so that a retry is not counted twice. */
   readonly #requests = new Set<string>();
   /**
-   * IDs created by `regenerate`. These sessions, and all created up to `#inheritedRevision`, may inherit an access
-   * count.
+   * The IDs of sessions created by `regenerate`, whose access count may start above zero. The same is true of all
+   * sessions created up to `#inheritedRevision`, for example by a restore.
    */
   readonly #regenerated = new Set<string>();
   #inheritedRevision = 0;

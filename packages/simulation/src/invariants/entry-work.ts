@@ -14,17 +14,17 @@ import { type Applied, type LogEntry, requireNativeData, type SessionMachine } f
 import { Violation } from './violation.ts';
 
 const LOOKUP_BYTES = 1_024;
-/** Allowed passes over all data: one write and one deletion may overrun the budget, and each may read and write it all. */
+/**
+ * How many times an entry may process all stored data, on top of its work budgets. One write and one deletion may start
+ * within budget and run to completion, and each of them may read and write everything once.
+ */
 const PASSES_MAX = 4;
 /** An allowance for lookups of absent sessions and of pages. */
 const SLACK_BYTES = 64 * LOOKUP_BYTES;
 /** The work, in bytes, that parsing one field or one value counts as, whatever its size. */
 const [FIELD_BYTES, VALUE_BYTES] = [256, 64];
 
-/**
- * Checks that applying an entry costs at most the work budgets plus a few passes over the data, not a pass per
- * operation.
- */
+/** Checks that applying an entry costs at most its work budgets plus a few passes over the data, not one per operation. */
 export class WorkBound {
   /** The peak size of all data. It bounds `reclaim`, which reads the pages of collections that are already deleted. */
   #dataBytes = 0;

@@ -47,10 +47,7 @@ export class Identities {
     this.#removed.add(nonce);
   }
 
-  /**
-   * Checks that a node that rejoins under a new ID was not removed, unless a recovery (a new epoch) may have undone
-   * that.
-   */
+  /** Checks that a removed node does not rejoin under a new ID. Only a recovery (a new epoch) may undo a removal. */
   replaced(former: Identity, { epoch, nodeId }: Identity): void {
     if (!this.#removed.has(former.nonce) || epoch !== former.epoch) return;
     throw new Violation('a removed node stays removed', `node ${former.nodeId} has rejoined as node ${nodeId}`);

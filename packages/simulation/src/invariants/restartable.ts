@@ -1,7 +1,6 @@
 /**
  * Writing or removing files in the wrong order does harm only if the power fails at that moment, which random faults
- * seldom hit. So after some disk operations, this check simulates a power cut on a copy of the disk, and opens the
- * copy.
+ * seldom hit. So after some disk operations, this check copies the disk as a power cut would leave it, and opens that.
  */
 import { problemOf } from '@holdfast/protocol';
 import { openStorage, type StorageBootPorts } from '@holdfast/replica';
@@ -19,8 +18,8 @@ import { Violation } from './violation.ts';
 
 const steps: ReadonlySet<DiskOperation> = new Set(['write', 'truncate', 'rename', 'remove']);
 /**
- * The nth disk operation of a kind is checked with chance `WEIGHT / n`, or `SLOW_WEIGHT / n` during a slow fsync
- * elsewhere.
+ * The nth disk operation of a kind is checked with chance `WEIGHT / n`. `SLOW_WEIGHT` applies instead if the operation
+ * overtakes a slow fsync in another directory.
  */
 const WEIGHT = 0.25;
 const SLOW_WEIGHT = 4;
@@ -47,7 +46,7 @@ export class RestartCheck {
     this.#random = new Random(world.seed, `restarts of ${hardware.name}`);
   }
 
-  /** A disk operation takes effect in this event. */
+  /** Called when a disk operation takes effect. Sometimes schedules a check for just after it. */
   onStep(operation: DiskOperation, path: string): void {
     if (!steps.has(operation) || this.#isDue || this.#copiedBytes > COPIED_BYTES_MAX) return;
     if (this.#promised() === undefined) return;
@@ -86,10 +85,7 @@ export class RestartCheck {
     this.#world.counts.checkedRestarts += 1;
   }
 
-  /**
-   * Copies the disk as after a power cut. Usually picks the worst case: unsynced changes survive only in
-   * `changedDirectory`.
-   */
+  /** Copies the disk as after a power cut. Usually only `changedDirectory` keeps its unsynced changes: the worst case. */
   #cutPower(changedDirectory: string): DiskCopy {
     const isWorst = this.#random.chance(0.7);
     const copy = this.#hardware.disk.copyAfterCrash(this.#random.next, (directory) =>

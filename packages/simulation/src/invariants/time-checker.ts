@@ -13,7 +13,7 @@ const WRONG_MS = 1_000;
 const SLEW_MAX = 0.1;
 /** Replaces `SLEW_MAX` if a machine's clocks may run at twice their speed. */
 const DRIFTING_SLEW_MAX = 1.2;
-/** How early and late sessions may expire. Leaders take their time from inexact wall clocks, or from delayed messages. */
+/** How early or late sessions may expire, because leaders take their time from inexact clocks or delayed messages. */
 const EARLY_MS_MAX = 2 * WRONG_MS;
 const LATE_MS_MAX = 5_000;
 /** Extra tolerance if machines are suspended, since nodes measure a suspension only to about a second. */
@@ -76,7 +76,10 @@ export class TimeChecker {
   #earlyMs = 0;
   #lateMs = 0;
   #isInDoubt = false;
-  /** For the first leader after a full restart: a function that resamples the clock errors until it has chosen its time. */
+  /**
+   * The first leader after a full restart reads the wall clocks shortly after its election. Its function here records
+   * the clocks' errors until it has chosen its time, because a jump until then can affect that choice.
+   */
   readonly #clockReaders = new Map<Replica, () => void>();
 
   /** Whether wrong clocks at a full restart may have shifted the cluster's time, which makes expiry unpredictable. */
@@ -99,10 +102,7 @@ export class TimeChecker {
     this.#last = { aheadMs, atMs: realMs, entryMs, steps: this.#history.length, starts: [] };
   }
 
-  /**
-   * Call when a node learns of a leader. Records a full restart if a quorum of the processes never saw the previous
-   * leader.
-   */
+  /** Call when a node learns of a leader. Records a full restart if a quorum of processes never saw the previous one. */
   noteLeader(replica: Replica, incarnation: Incarnation): void {
     const { raft, machine } = replica;
     const own = this.#processes.get(raft.id);
@@ -175,7 +175,8 @@ export class TimeChecker {
     const trueMs = WALL_START_MS + realMs;
     const offsetsMs = this.#history.slice(steps - 1).map(({ offsetMs }) => offsetMs);
     const recentMs = allThresholds().find(({ name }) => name === 'sessions.recentStepMs')?.value ?? 0;
-    // If the clocks recently jumped back, the cluster may mistake downtime for their correction, and not count it.
+    // If the clocks recently jumped back, the cluster may mistake downtime for their correction. It then ignores that
+    // downtime, up to the size of the jump.
     const mayForgive = this.#hasRunVersion5 || entryMs - this.#steppedBackAtMs < recentMs;
     const highestMs = Math.max(...offsetsMs, ...(mayForgive ? this.#history.map(({ offsetMs }) => offsetMs) : []));
     let [leastMs, mostMs] = [aheadMs, aheadMs];

@@ -103,10 +103,7 @@ export class LateWrites implements Scenario {
     client.close();
   }
 
-  /**
-   * Sends writes just before and after pausing some nodes, so that writes get stuck at every stage on their way to the
-   * log.
-   */
+  /** Sends writes just before and after pausing some nodes, so that they get stuck at every stage before the log. */
   async #freeze(): Promise<void> {
     const { scheduler, network, triggers, proxies } = this.#world;
     const random = this.#random;
@@ -217,8 +214,8 @@ export class LateWrites implements Scenario {
     const steps: string[] = [];
     let machine = first;
     /**
-     * The proxy processes at which a save was given up. Only they can block that save, so the check is skipped if one
-     * dies.
+     * The proxy processes at which the client abandoned a save. Only that process can keep the save from undoing the
+     * logout, so the check is skipped if it dies.
      */
     const fencers: (Incarnation | undefined)[] = [];
     for (const action of ['save', 'logout'] as const) {
@@ -269,10 +266,7 @@ export class LateWrites implements Scenario {
     return isAcknowledged === true;
   }
 
-  /**
-   * Sends a random form of the write, to cover both paths: a plain SET is proposed directly, and others run on the
-   * leader.
-   */
+  /** Sends a random form of the write, because a plain SET is proposed directly while other forms run on the leader. */
   #sendRedis(machine: RedisServer, id: string, action: 'save' | 'logout'): Sent {
     const redis = connectRedis(machine);
     const set = ['SET', id, 'ann'];
@@ -295,10 +289,7 @@ export class LateWrites implements Scenario {
     return { acknowledged: reply.then(isDone), close: redis.end };
   }
 
-  /**
-   * Submits a write as the HTTP listener does. A large one may share its log entry with a second client that keeps
-   * waiting.
-   */
+  /** Submits a write as the HTTP listener does. A large one may share its log entry with a client that stays connected. */
   #sendHttp({ incarnation, node }: Machine, id: string, action: 'save' | 'logout'): Sent {
     let onClose = (): void => {};
     const isLarge = this.#random.chance(0.3);

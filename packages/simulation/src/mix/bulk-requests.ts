@@ -35,8 +35,8 @@ function list(inputs: Inputs, id: string, ttlMs: number | null): Request {
 }
 
 /**
- * Sends FLUSHALL or FLUSHDB, which is not atomic. Every key in scope must be gone, unless written meanwhile. @throws
- * {Violation}
+ * Sends FLUSHALL or FLUSHDB, which is not atomic. Every key in scope must be gone, unless written meanwhile.
+ * @throws {Violation}
  */
 export async function flush({ world, machines, inputs: { random }, principal, token }: CallerPorts): Promise<void> {
   const client = connectRedis(world.proxies.route(chooseMachine(machines, random)));

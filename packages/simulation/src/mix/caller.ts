@@ -29,10 +29,7 @@ export interface Caller {
   abandon?(): boolean;
 }
 
-/**
- * Call when a request is sent. Call the returned function on its reply, to get the range of states that it may have
- * seen.
- */
+/** Call when a request is sent, and call the result on its reply to get the range of states that it may have seen. */
 export function beginWindow(world: World): () => Window {
   const { leader, model } = world;
   const from = model.history.position;

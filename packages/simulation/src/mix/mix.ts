@@ -298,8 +298,8 @@ export class Mix implements Scenario {
   }
 
   /**
-   * Waits between waves, to spread the budget of log entries over the run. An election, restart or forward may end it
-   * early.
+   * Waits between waves, to spread the budget of log entries over the run. An election, restart or forwarded request
+   * may end the wait early, so that the new leader, process or route gets requests at once.
    */
   async #rest(): Promise<void> {
     const { triggers, profile, counts } = this.#world;

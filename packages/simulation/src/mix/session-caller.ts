@@ -96,8 +96,7 @@ export class SessionCaller implements Caller {
   /** Sends and checks the requests. Resolves to true if fewer than half ended in a retryable failure. */
   async run(requests: readonly Request[], requestId?: string): Promise<boolean> {
     const calls = await Promise.all(requests.filter(isValid).map((request) => this.#call(request, requestId)));
-    // A native client's request must take effect after its earlier writes to the same session, so track their
-    // positions.
+    // The position of each session's last write. A native client's later requests must take effect after it.
     const written = new Map<string, Position>();
     for (const call of calls) {
       if (call === undefined) continue;
@@ -150,10 +149,7 @@ export class SessionCaller implements Caller {
     return `${this.#idPrefix}:${++this.#sequence}`;
   }
 
-  /**
-   * Sends a request, and may retry an unknown outcome. Sends nothing and returns undefined if an identical write is
-   * pending.
-   */
+  /** Sends a request, and may retry an unknown outcome. Returns undefined instead if an identical write is pending. */
   async #call(given: Request, givenId: string | undefined): Promise<Call | undefined> {
     const { world, inputs, principal, name } = this.#ports;
     const request = given.type === 'watch' ? { ...given, from: this.#cursor } : given;
@@ -255,7 +251,7 @@ export class SessionCaller implements Caller {
       : failure.code === 'FORBIDDEN' && principal.role === 'root';
     if (isUnjustified) throw new Violation('valid writes succeed', `${show(request)} fails with ${show(failure)}`);
     if (failure.code !== 'VALIDATION') return verdicts.includes(failure.code);
-    // Older versions refuse some inputs.
+    // Older state machine versions refuse some inputs that the model accepts, so do not compare those failures.
     const mayBeOutdated = !isCalm && world.profile.firstVersion < sinceVersion.exactText;
     return isWrite(request) && createdInFutureMs(failure) === undefined && !mayBeOutdated;
   }

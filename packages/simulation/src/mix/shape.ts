@@ -27,10 +27,7 @@ export interface Shape {
   readonly abandonChance: number;
 }
 
-/**
- * Sometimes narrows a caller to a few kinds of request, so that it is less likely to repair a fault's damage by
- * accident.
- */
+/** Sometimes limits a caller to a few kinds of request, so that it is less likely to repair a fault's damage. */
 export function drawHabits(random: Random, shape: Shape): Shape {
   if (random.chance(0.6)) return shape;
   const few = <T>(all: readonly T[]): T[] => Array.from({ length: random.pick([1, 2, 5]) }, () => random.pick(all));

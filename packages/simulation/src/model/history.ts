@@ -5,7 +5,7 @@ import { keyOf } from '@holdfast/redis/values';
 export interface Session {
   /** The value as native clients read it. */
   readonly data: Uint8Array;
-  /** Set for a collection that is stored as a tree. */
+  /** Set for a collection that the product stores in pages rather than as one value. */
   readonly tree?: { readonly kind: CollectionKind; readonly members: readonly CollectionMember[] } | undefined;
   readonly createdAt: number;
   readonly expiresAt: number | null;

@@ -20,7 +20,10 @@ import type { Expected } from './session-writes.ts';
 
 /** One execution of a request in the log. */
 export interface Application {
-  /** The history position after the request. Redis requests that are logged together get ascending fractions up to it. */
+  /**
+   * The history position after the request. Redis requests that are logged together share one position, so they get
+   * ascending fractional values up to it, which preserve their order.
+   */
   readonly order: number;
   readonly hasWritten: boolean;
   /** The model's result, if the request was a native command. */
@@ -32,10 +35,7 @@ export interface Application {
   readonly writtenBefore?: readonly string[];
 }
 
-/**
- * Tracks all calls of an identical request. Only one may be pending, so that executions in the log can be attributed to
- * it.
- */
+/** Tracks all calls of an identical request. Only one may be pending, so each logged execution has a known caller. */
 export class Account {
   isPending = false;
   /** The executions since the latest call began. */

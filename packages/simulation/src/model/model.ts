@@ -241,17 +241,14 @@ export class Model {
       ?.apply({ order, hasWritten: write.changes.size > 0, expected, isPartial: left > 0 });
   }
 
-  /**
-   * Drops the last `left` keys, which a partial deletion did not reach. The Redis listener deletes them with another
-   * command.
-   */
+  /** Drops the last `left` keys, which a partial deletion did not reach. The Redis listener deletes them separately. */
   #withoutLast(command: ClientCommand | RefreshCommand, left: number): ClientCommand | RefreshCommand {
     if (command.type === 'delete-unchanged') return { ...command, sessions: command.sessions.slice(0, -left) };
     if (command.type !== 'delete') return command;
     const rest = { type: 'delete', ids: command.ids.slice(-left) } as const;
     const name = nameOfCommand(rest);
-    // Create the account now, or the node's follow-up could count as a duplicate of a client's later, identical
-    // request.
+    // The node deletes the rest with a follow-up request, which needs an `Account` now. Otherwise, if a client sent an
+    // identical request first, the follow-up would count as its duplicate.
     if (this.#accounts.has(nameOfCommand(command)) && !this.#accounts.has(name))
       this.#accounts.set(name, new Account(() => show(rest)));
     this.#accounts.get(name)?.allowOneMore();
@@ -323,8 +320,7 @@ export class Model {
       );
       if (first === undefined || version !== 2 || isForeign) return undefined;
       const { requester, database } = first;
-      // The model cannot run a batch that spans databases. A node forwards such batches to poll for its blocked
-      // clients.
+      // The model cannot run a batch that spans databases, which a node forwards to poll for its blocked clients.
       if (calls.some((call) => call.database !== database)) return undefined;
       const principal = this.tokens.get(requester.principal.name) ?? requester.principal;
       units.push({ principal, database, commands, isTransaction: watched !== undefined });

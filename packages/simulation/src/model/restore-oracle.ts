@@ -6,8 +6,7 @@
  *   flush, within its scope), even of a session that exists only in the backup.
  * - Every other session of the backup comes back. A merge leaves existing sessions alone, and a replacement drops them.
  *
- * Either result is accepted in ambiguous cases, such as after a write that found its session missing or has an unknown
- * outcome.
+ * In ambiguous cases, as after a write that found no session or has an unknown outcome, a session may return or not.
  */
 import { sinceVersion } from '@holdfast/protocol';
 import { tombstoneRetention } from '@holdfast/sessions';
@@ -16,7 +15,7 @@ import { show } from './compare.ts';
 import { covers, type Deletion } from './deletions.ts';
 import { type History, isLive, type Position, type Session } from './history.ts';
 
-/** A first TTL that is set within this time of creating a key without a user counts as part of the creation. */
+/** A key without a user or TTL counts as new for this long. Expiring a new key may leave no tombstone: see `written`. */
 const CREATION_MS = 1_000;
 
 /** One run of the restore command. */
@@ -99,10 +98,7 @@ export class RestoreOracle {
     for (const deletion of this.#flushes) this.#logged.push({ position: this.#history.position, deletion });
   }
 
-  /**
-   * Records acknowledged deletions, and checks that no restore has undone them while they were in flight. @throws
-   * {Violation}
-   */
+  /** Records acknowledged deletions, and checks that no restore undid them while in flight. @throws {Violation} */
   acknowledged(deletions: readonly Deletion[], window: Window): void {
     if (this.restores.size === 0) return;
     for (const deletion of deletions) {

@@ -163,10 +163,7 @@ export class Write {
     return this.#put(id, kept === undefined ? this.#restarted(session) : session);
   }
 
-  /**
-   * Stores the collection `source` with `changes` applied. Reads it from the old state, since the command may have
-   * renamed it.
-   */
+  /** Stores the collection `source` with `changes` applied. Reads the old state, as the command may have renamed it. */
   #storeTree(store: RequestOf<'store'>, kind: CollectionKind, source: string | null, changes: Iterable<MemberChange>) {
     const members = source === null ? [] : (this.#state.get(source)?.tree?.members ?? []);
     return this.#store(store, changeTree(kind, members, changes));
@@ -283,7 +280,7 @@ export class Write {
     return metadataOf(after);
   }
 
-  /** Compares data too, because an earlier operation of the transaction may already have set the revision. */
+  /** Whether `after` changes the session. Operations of one transaction share a revision, so the data is compared too. */
   #differs(id: string, after: Session): boolean {
     const before = this.#get(id);
     return before?.revision !== after.revision || before.data !== after.data;

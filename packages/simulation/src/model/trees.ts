@@ -1,4 +1,4 @@
-/** Collections that the product stores as trees of pages, as plain arrays. */
+/** Models collections as plain arrays. The product stores them as trees of pages. */
 import {
   type CollectionKind,
   type CollectionMember,

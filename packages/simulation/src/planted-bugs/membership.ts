@@ -121,13 +121,13 @@ export const membershipBugs: readonly PlantedBug[] = [
           "    if (yes > this.config.voters.size / 2) return 'VoteWon';\n" +
           '    return jointVote(this.config.voters, this.config.votersOutgoing, (id) => this.#votes.get(id));',
       },
-      // Otherwise, nodes that know of the removal would ignore the removed node.
+      // Without this patch, nodes that know of the removal would ignore the removed node, and mask the bug.
       {
         file: 'packages/replica/src/replica.ts',
         find: '    if (this.trust.isRemoved(from)) return;\n',
         replace: '',
       },
-      // Otherwise, they would disconnect from the removed node.
+      // Without this patch, they would disconnect from the removed node.
       {
         file: 'packages/node/src/member.ts',
         find: 'replace(machine.members, machine.removedMemberIds,',

@@ -12,9 +12,12 @@ const MOVES = 3;
 const FAILURES = 2;
 const DELIVERY_MS = 5_000;
 const POLL_MS = 20;
-/** The wait before a late subscription, which could otherwise validly get messages from up to a round trip earlier. */
+/** A new subscriber may validly get messages from up to a round trip earlier. `subscribeLate` waits this long first. */
 const EARLIER_MS = 1_500;
-/** A proxy holds a PUBLISH for a pending SUBSCRIBE for up to a second, so delivery is required only if it returns sooner. */
+/**
+ * A proxy delays a PUBLISH until a pending SUBSCRIBE is in effect, but for a second at most. If a PUBLISH takes longer
+ * than this, the new subscriber is therefore allowed to miss the message.
+ */
 const SUBSCRIBING_MS = 900;
 const LOSSLESS = 'planned moves lose no message';
 
@@ -61,8 +64,8 @@ export async function moveMessages(target: Target): Promise<void> {
 }
 
 /**
- * Checks that a proxy delivers no old messages when it subscribes at a restarted node, and then moves to one with a
- * backlog.
+ * Subscribes through a new proxy at a restarted node, which knows no earlier messages. The proxy then moves to a node
+ * that still has them in its backlog, and must not deliver them.
  */
 async function subscribeLate(target: Target): Promise<void> {
   const { world, cluster } = target;

@@ -41,10 +41,7 @@ export class ProxyMachine implements ProxyServer {
     return this.#proxy?.counters;
   }
 
-  /**
-   * @param acceptQueued if given, the proxy inherits its listening socket, and this callback opens the queued
-   *   connections
-   */
+  /** @param acceptQueued makes the proxy inherit its listening socket, and opens the connections queued on it */
   start(acceptQueued?: () => void): void {
     if (this.incarnation !== undefined) return;
     const world = this.#world;

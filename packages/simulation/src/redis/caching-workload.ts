@@ -44,7 +44,7 @@ export class CachingWorkload implements Scenario {
       return client;
     };
     this.#target = { ...target, connect };
-    // A drifting clock runs at half speed at worst.
+    // Double the bound with clock drift, because a drifting clock may run at half speed.
     const slowdown = faults.has('clock-drift') ? 2 : 1;
     const busyMs = 2 * (stallMsMax + turnMsMax + yieldMsMax);
     this.#boundMs = slowdown * ((thresholds['redis.changeLagMs'] ?? LAG_MS) + HOLD_MS) + busyMs;
@@ -166,10 +166,7 @@ export class CachingWorkload implements Scenario {
     return true;
   }
 
-  /**
-   * Fails if an entry has been stale for too long. A paused server cannot invalidate, so the time restarts when it
-   * resumes.
-   */
+  /** Fails if an entry is stale for too long. A paused server cannot invalidate, so the time restarts when it resumes. */
   #check(): void {
     for (const client of this.#clients) {
       const { cache, mode, machine } = client;

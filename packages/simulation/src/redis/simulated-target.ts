@@ -9,7 +9,7 @@ import { connectRedis } from './simulated-socket.ts';
 
 /** All clients send at the start of a period, so that few commands make many races. */
 const PERIOD_MS_MIN = 400;
-/** If several workloads run together, the period grows so that the run has at most this many, which bounds its cost. */
+/** The most periods in a run with several workloads. Periods are lengthened to fit, which bounds the run's cost. */
 const SHARED_PERIODS = 8;
 const SPREAD_MS = 8;
 

@@ -154,7 +154,7 @@ export class StreamWorkload implements Scenario {
     }
   }
 
-  /** Never resolves after a loss of data, which ends the round without a check. */
+  /** Sends commands. If the cluster has lost data, this never resolves, so that the caller's checks are skipped. */
   async #send(redis: ReconnectingClient, ...commands: readonly string[]): Promise<RedisOutcome> {
     this.#waiting.set(redis, commands.join());
     const outcome = await redis.send(...commands.map((command) => command.split(' ')));

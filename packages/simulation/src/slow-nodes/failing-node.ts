@@ -8,7 +8,10 @@ import { TimedClients, type Timing } from './timed-clients.ts';
 
 const FAILURE_MS = 4_000;
 const REQUEST_MS_MAX = 5_000;
-/** A request that ends this soon was served by a healthy node. Earlier requests must then end within `FOLLOW_MS`. */
+/**
+ * A request that ends within `FAST_MS` shows that its client has found a healthy node. The client's earlier requests
+ * must then move there too, and end within `FOLLOW_MS`.
+ */
 const FAST_MS = 50;
 const FOLLOW_MS = 1_200;
 const REQUESTS_PER_SECOND = 12;

@@ -20,7 +20,7 @@ const FLUSH_CHANCE = 0.015;
 const LOGOUT_CHANCE = 0.5;
 const CHAINS_KEPT = 3;
 const PAUSE_MS_MAX = 150;
-/** A command is killed this long after the faults end, because it may be stuck behind an abandoned restore. */
+/** A backup or restore that still runs this long after the faults is killed. An abandoned restore may be blocking it. */
 const FINISH_MS = 10_000;
 /** If these thresholds are lowered, the cluster may abandon a backup or restore that is merely slow. */
 const impatient = ['sessions.restoreIdleMs', 'sessions.restoreAbandonedMs', 'replica.backupIdleMs'];

@@ -66,8 +66,8 @@ export class TokenWorkload implements Scenario {
   #names = 0;
   #isCutOff = false;
   /**
-   * Set while a node is cut off from only the leader. A new token would make it distrust its token table, masking
-   * revocation bugs.
+   * Set while a node is cut off from the leader but still reaches a follower. If that follower had a token that the
+   * node lacks, the node would stop trusting its token table, which would mask revocation bugs.
    */
   #isIssuingPaused = false;
   #isOver = false;
@@ -145,7 +145,7 @@ export class TokenWorkload implements Scenario {
     this.#holders.push(...holders.map((holder) => holder.catch((error) => this.#world.fail(error))));
     await scheduler.sleep(random.between(0, USE_MS_MAX));
     if (validMs !== null) return false;
-    // Partition only if `tokens` is the main workload, because the partition would outlast most others.
+    // Partition only if `tokens` is the main workload, because most other runs end before the partition would.
     if (this.#world.profile.workload === 'tokens' && this.#world.profile.faults.size > 0 && random.chance(0.5))
       this.#cutOff(machine);
     token.state = 'ending';
@@ -160,10 +160,7 @@ export class TokenWorkload implements Scenario {
     return false;
   }
 
-  /**
-   * Partitions a node for longer than it trusts its token table. Clients still reach it. Another fault may heal it
-   * early.
-   */
+  /** Cuts a node off from peers (not clients) for longer than it trusts its token table. Other faults may heal it early. */
   #cutOff({ name }: Machine): void {
     if (this.#isCutOff || this.#isOver) return;
     const { network, scheduler, trace } = this.#world;
@@ -291,10 +288,7 @@ export class TokenWorkload implements Scenario {
     );
   }
 
-  /**
-   * Uses the token through a native client. Reads are stale ones, which need no quorum, so only the token check can
-   * stop them.
-   */
+  /** Uses the token through a native client. Its stale reads need no quorum, so only the token check can stop them. */
   #overNative(client: ClientProcess): Use {
     return async (id, isWrite) => {
       const request = isWrite

@@ -24,10 +24,7 @@ const verdicts = ['CONFLICT', 'NOT_FOUND', 'USER_LIMIT', 'QUOTA_EXCEEDED'];
 /** A write's outcome: a response, `fail` (certainly not applied) or `info` (unknown). */
 export type Submitted = Outcome | 'fail' | 'info';
 
-/**
- * An application that uses the native client. It trusts the reported outcomes, and retries writes whose outcome is
- * unknown.
- */
+/** An application that uses the native client. It trusts the reported outcomes, and retries writes of unknown outcome. */
 export class WorkloadClient {
   readonly number: number;
   /** The last write failure that was not a result of the state machine. */

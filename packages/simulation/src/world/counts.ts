@@ -16,7 +16,7 @@ export function newCounts() {
     repeatedRequests: 0,
     /** Requests that were refused as not executed, because of overload. */
     shedNative: 0,
-    /** How often a node began to use a peer for HTTP and Redis requests, and the requests and replies between them. */
+    /** How often a node began to forward HTTP and Redis requests to a peer. `forwardedFrames` counts that traffic. */
     failovers: 0,
     forwardedFrames: 0,
     /** Redis clients of ordinary proxies, and of the proxy that treats everyone as root. */
@@ -24,7 +24,7 @@ export function newCounts() {
     compromisedProxyClients: 0,
     proxyCrashes: 0,
     proxyPartitions: 0,
-    /** Writes that a proxy stopped retrying because their clients had gone, and all whose outcome it did not learn. */
+    /** Writes that a proxy stopped retrying because their clients had gone. The next field counts all unknown outcomes. */
     abandonedProxyWrites: 0,
     unknownProxyWrites: 0,
     /** Keyspace notifications and messages that subscribers got. */
