@@ -69,7 +69,7 @@ export class LoadSampler {
     // Count timeouts only since the last leader change, so that an outage that has ended causes no warning.
     const underThisLeader = this.#samples.find(({ leaderChanges }) => leaderChanges === now.leaderChanges) ?? now;
     const elapsedMs = now.atMs - before.atMs;
-    // Divides by at least a full window, so that one command or the startup is not exaggerated.
+    // Divide by at least a full window. Otherwise, just after a start, one command would appear as a large share.
     const shareOf = (amountMs: number): number =>
       Math.round((100 * Math.max(0, amountMs)) / Math.max(elapsedMs, SHORT_WINDOW * 1_000)) / 100;
     const abortedScripts = now.abortedScripts - minuteAgo.abortedScripts;
@@ -127,10 +127,7 @@ function resourceInfo({ memory, connections: { listeners, descriptorsMax } }: Me
   };
 }
 
-/**
- * Groups the entries since `fromMs` by token and command or script. Returns the latest of the group that took the most
- * time.
- */
+/** Finds the pair of token and command (or script) that took the most time since `fromMs`. Returns its last entry. */
 function costliestOf(entries: readonly SlowRecord[], fromMs: number): SlowRecord | undefined {
   const totalsMs = new Map<string, number>();
   let costliest: { readonly entry: SlowRecord; readonly totalMs: number } | undefined;

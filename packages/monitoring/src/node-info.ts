@@ -43,7 +43,7 @@ const fieldTypes = {
   /** The names of the members that refuse requests because they lose large packets, as far as this node knows. */
   outOfService: 'strings',
 
-  /** Set for a minute after this node was much slower than its peers: a `SlowCause`, and how long they waited. */
+  /** Why this node was much slower than its peers (a `SlowCause`), and its latency. Reported for a minute. */
   slowCause: 'string',
   slowWaitMs: 'number',
   /** The node is still slow. */
@@ -51,7 +51,7 @@ const fieldTypes = {
   /** The node runs with `--slow-node-policy avoid`, so it sends leadership and clients away while it is slow. */
   slowAvoided: 'boolean',
 
-  /** See `OffsiteReports`. */
+  /** The latest report of the off-site backup job; see `OffsiteReports`. */
   offsiteReportedAtMs: 'number',
   offsiteCopiedAtMs: 'number',
   offsiteProblem: 'string',

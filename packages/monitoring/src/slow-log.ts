@@ -5,11 +5,11 @@ import type { Caller } from './traffic.ts';
 export const slowReasons: readonly SlowReason[] = ['execution', 'size', 'latency'];
 
 /**
- * The entries kept per `SlowReason`, so that a slow script's entry is not displaced by the many requests that it
- * delayed.
+ * The entries kept per `SlowReason`. With one shared limit, the many requests that a slow script delays would displace
+ * the entry of the script itself.
  */
 export const SLOW_ENTRIES_MAX = 128;
-/** The entries logged per second, token and reason. Slow executions are exempt, because only a few fit into a second. */
+/** The limit on new entries per second, for each token and reason. Slow executions are too few to need it. */
 const PER_SECOND_MAX = 5;
 const LARGE_BYTES = 256 * 1_024;
 const EXECUTION_MS = 10;
@@ -133,8 +133,8 @@ function reasonOf(sizeBytes: number): 'size' | 'latency' {
 }
 
 /**
- * A session ID is a credential, so at most half of it is kept. The prefixes for Redis databases and binary keys are
- * removed.
+ * Shortens a key for the log. A session ID is a credential, so at most half of it is kept. The internal prefixes that
+ * mark Redis databases and binary keys are removed.
  */
 function shortened(id: string | undefined): Pick<SlowEntry, 'key' | 'database'> {
   if (id === undefined) return { key: null, database: 0 };

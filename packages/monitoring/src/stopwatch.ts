@@ -44,7 +44,7 @@ export class Stopwatch {
     return tookMs - this.#eventLoop.stallMs(this.#startedAtMs, nowMs, busyMs);
   }
 
-  /** How much of the event loop's idle time so far fell within an operation. */
+  /** The total time for which the event loop was idle while an operation was in progress. */
   waitedMs(idleMs: number): number {
     return this.#waitedMs + (this.#startedAtMs === undefined ? 0 : idleMs - this.#startIdleMs);
   }

@@ -12,7 +12,7 @@ const measures = [
   'executionMsPerSecond',
 ] as const;
 
-/** A client has its own row if it ranks this high by any measure. */
+/** A client has its own row if it is among this many busiest clients by any measure. */
 const TOP = 10;
 
 export function isClientTraffic(value: unknown): value is ClientTraffic {

@@ -9,8 +9,8 @@ export class UnsupportedCommands {
   readonly #reportedAtMs = new Map<string, number>();
 
   /**
-   * Counts the calls, and returns whether to log the command now. @param name if undefined, it is only counted, as
-   * `other`
+   * Counts the calls, and returns whether to log the command now.
+   * @param name if undefined, the calls are counted as `other` and never logged
    */
   add(name: string | undefined, calls: number, nowMs: number): boolean {
     const label = name !== undefined && (this.calls.has(name) || this.calls.size < NAMES_MAX) ? name : 'other';

@@ -4,8 +4,8 @@ import { duration } from './wording.ts';
 
 const EXPIRING_MS_MAX = 14 * 86_400_000;
 /**
- * An expiry warning starts with at most this share of the lifetime left. Automatic renewal is usually earlier, at a
- * third.
+ * No expiry warning is given while more than this share of the lifetime is left. Automatic renewal usually happens with
+ * a third left, so a short-lived certificate that is renewed on time causes no warning.
  */
 const EXPIRING_SHARE = 0.2;
 const listeners = { http: 'HTTP', redis: 'Redis' } as const;

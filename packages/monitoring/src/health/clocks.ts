@@ -3,10 +3,7 @@ import { isUp, isVoter, type JudgedCluster, type JudgedNode } from './cluster.ts
 import { isIsolated } from './network.ts';
 import { duration, milliseconds } from './wording.ts';
 
-/**
- * A clock error of this size causes a warning. One wrong clock affects log timestamps and certificate checks, but not
- * expiry.
- */
+/** A clock error this large causes a warning. One wrong clock affects logs and certificate checks, but not expiry. */
 const CLOCK_OFF_MS = 1_000;
 /** The threshold for a client's clock is higher, because that comparison includes the latency of a reply. */
 const CLIENT_CLOCK_OFF_MS = 3_000;
@@ -49,7 +46,10 @@ export function clientClockFinding(clientAheadMs: number, nodes: readonly Releas
   return warning('client-clock-differs', "the cluster's time differs from this machine's", text, ENABLE_NTP);
 }
 
-/** Advises keeping the cluster running, because a restart would mistake an unrecorded clock correction for downtime. */
+/**
+ * The advice for correcting a clock. The cluster must keep running until it has recorded the correction. Otherwise its
+ * next start would mistake the clock's jump for downtime.
+ */
 function howToCorrect(nodes: readonly Released[]): string {
   const steps = 'NTP while the cluster runs, and keep it running for 15 s after the clock is set.';
   if (!nodes.some(({ version }) => /^0\.[345]\./.test(version ?? ''))) return `Enable ${steps}`;
@@ -63,10 +63,7 @@ function clusterTimeOff(aheadMs: number): TitledFinding {
   return warning('cluster-time-off', "the cluster's time is out of sync", text);
 }
 
-/**
- * Warns if no majority of the clocks agrees. The cluster's time may then follow a wrong clock, so a correct one looks
- * wrong.
- */
+/** Warns if no majority of the voters' clocks agrees, in which case nobody can tell which clock is wrong. */
 function disagreement(cluster: JudgedCluster): TitledFinding[] {
   const voters = cluster.nodes.filter(isVoter);
   const errorsMs = voters.filter(isUp).flatMap((node) => errorMsOf(node, cluster) ?? []);

@@ -23,7 +23,7 @@ function unsupported(cluster: JudgedCluster): TitledFinding[] {
   return [notice('commands-unsupported', text)];
 }
 
-/** Skipped in the first minute after an abort, when the CPU check reports the script. */
+/** Reports a script that was aborted in the last hour. For the first minute, the CPU check reports it instead. */
 function abortedScript({ name, info }: JudgedNode): TitledFinding[] {
   if (info?.lastAbortedScript === undefined || info.abortedScripts) return [];
   const text =

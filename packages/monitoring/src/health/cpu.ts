@@ -7,7 +7,10 @@ import { milliseconds, percent } from './wording.ts';
 const BUSY_SHARE = 0.9;
 const DELAY_MS = 100;
 const BUSY_AFTER_MS = 120_000;
-/** Slow commands cause a warning at this share of the time. It is low because scripts are throttled to about a third. */
+/**
+ * Slow commands cause a warning if they take this share of the thread's time. The threshold must be low, because
+ * throttling keeps slow scripts to about a third of the time.
+ */
 const SLOW_EXECUTION_SHARE = 0.15;
 /** A thread that is on a core for less than this share of its busy time is starved by the host. */
 const STARVED_SHARE = 0.6;

@@ -41,10 +41,7 @@ function limitsOf(quota: QuotaInfo): Limit[] {
   return limits;
 }
 
-/**
- * Warns of a full or nearly full quota. A quota that evicts sessions is meant to be nearly full, so it warns only when
- * full.
- */
+/** Warns of a full or nearly full quota. Being nearly full is normal, and ignored, if the quota evicts sessions. */
 function nearLimit(quota: QuotaInfo): TitledFinding[] {
   const limits = limitsOf(quota);
   const full = limits.find(({ isFull }) => isFull);

@@ -61,8 +61,8 @@ function heldUpgrade(cluster: JudgedCluster): TitledFinding[] {
 }
 
 /**
- * Warns of members that block the next state machine version. If one of them is up, as in a rolling upgrade, the other
- * findings suffice, unless the current version refuses Redis writes.
+ * Warns of members that block the next state machine version. If the current version refuses Redis writes, it always
+ * warns. Otherwise it warns only if all of them are down, because other findings cover a rolling upgrade.
  */
 function waitingUpgrade(cluster: JudgedCluster): TitledFinding[] {
   const current = activeVersion(cluster);

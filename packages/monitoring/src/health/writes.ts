@@ -10,8 +10,8 @@ import { names } from './wording.ts';
 const FAILURES_MIN = 3;
 const FAILED_SHARE = 0.01;
 /**
- * With this many writes in progress, the cluster counts as at capacity. One backlogged native client keeps twice as
- * many.
+ * With this many writes in progress, the cluster is reported as being at capacity. A single native client with a
+ * backlog reaches it, because it keeps twice as many writes in flight.
  */
 const SATURATED_WRITES = 512;
 const CLIENTS = 'holdfast clients';
@@ -62,10 +62,7 @@ function failures(cluster: JudgedCluster): TitledFinding[] {
   return [warning('writes-refused', 'some writes fail', text, command)];
 }
 
-/**
- * Infers overload from the writes in progress, because no node can count the requests that native clients shed
- * themselves.
- */
+/** Infers overload from the writes in progress, since nodes cannot see the requests that native clients shed. */
 function saturation(cluster: JudgedCluster): TitledFinding[] {
   const pending = sumOf(cluster, 'writesPending');
   if (pending < SATURATED_WRITES) return [];
