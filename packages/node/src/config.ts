@@ -26,9 +26,8 @@ export interface NodeConfig {
   /** Addresses of members of the cluster to join. */
   readonly join: readonly string[];
   /**
-   * Number of empty nodes to wait for before bootstrapping a cluster. `join` must list all of them, including this
-   * one. Ignored if the node is already a member. Without `expect` and `join`, the node bootstraps a single-node
-   * cluster.
+   * Number of empty nodes to wait for before bootstrapping a cluster. `join` must list them all, including this one.
+   * Ignored if the node is already a member. Without `expect` and `join`, the node bootstraps a single-node cluster.
    */
   readonly expect?: number | undefined;
   /**
@@ -153,7 +152,7 @@ const COMPRESSION_THRESHOLD_BYTES_MAX = 16 * 1_048_576;
 const MEMORY_BYTES_MIN = 192 * 1_048_576;
 const SESSION_MEMORY_BYTES_MIN = 1_048_576;
 const LOG_KEEP_BYTES_MIN = 1_048_576;
-/** At a lower rate, the wait for a 256 KiB chunk would look like a stalled stream. */
+/** The lowest snapshot rate limit. Below it, the wait for a 256 KiB chunk would look like a stalled stream. */
 const SNAPSHOT_BYTES_PER_SECOND_MIN = 1_048_576;
 /** The minimum for `uncommittedBytesMax` and `unappliedBytesMax`. */
 const WAITING_BYTES_MIN = 4 * 1_048_576;

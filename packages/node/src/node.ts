@@ -70,10 +70,7 @@ export async function startNodeOn(platform: Platform, given: NodeConfig): Promis
   }
 }
 
-/**
- * Wraps the application's callbacks, so that an error, as from a logger with a full disk, cannot end the node or
- * process.
- */
+/** Wraps the application's callbacks, so that their errors (such as a logger's full disk) cannot end the node. */
 function withSafeCallbacks(config: NodeConfig): NodeConfig {
   const log: NodeConfig['log'] = (...entry) => {
     try {
@@ -125,8 +122,7 @@ async function start(
   const lock = watchLock(directory, clock);
   opened.push(async () => lock.stop());
   let isDamaged = false;
-  // Moves a damaged engine aside once it is closed. Otherwise the next start would reopen it without noticing the
-  // damage.
+  // Once a damaged engine is closed, move it aside. The next start would otherwise reopen it as if it were intact.
   opened.push(async () => {
     if (isDamaged) await setEngineAside(directory.engineDirectory);
   });
@@ -156,7 +152,7 @@ async function start(
   const listen = config.listen ?? known?.listen ?? defaults.listen;
   checkToken(config, listen, known?.hasToken === true);
   const { handshakesMax, connectionsMax } = gateways.requests.resources.connections;
-  // Scale the stream timeout with the election timeout, which also determines how long a busy leader may stay silent.
+  // Streams must not time out while a busy leader is silent. That silence may grow with the election timeout.
   const slowness = Math.max(1, electionTimeoutMs(config.tickMs) / electionTimeoutMs());
   const streamTimeoutMs = Math.round(slowness * defaultHostLimits.streamTimeoutMs);
   const limits = { pendingConnectionsMax: handshakesMax, connectionsMax, streamTimeoutMs };

@@ -12,7 +12,7 @@ import { checkExpect } from './config-checks.ts';
 import { findCluster } from './find-cluster.ts';
 import { type Candidate, isSame } from './rules.ts';
 
-/** Bounds each attempt to join, so that the problem is reported while a cluster has no quorum. */
+/** The timeout of one attempt to join. It lets the node log why it waits while the cluster has no quorum. */
 const JOIN_ATTEMPT_MS = 10_000;
 
 /** The fields of a node record that describe the cluster and the node's membership. */
@@ -79,8 +79,8 @@ function membershipIn({ clusterId, shards, founders: initialMembers }: Agreement
 }
 
 /**
- * Refuses a single-node bootstrap if this node has agreed to bootstrap with others, since that could create a second
- * cluster.
+ * Refuses a single-node bootstrap if this node has agreed to bootstrap with others. They may rely on that agreement, so
+ * the result could be two clusters.
  */
 export async function refuseLoneBootstrap(directory: DataDirectory): Promise<void> {
   const agreement = await directory.readAgreement();

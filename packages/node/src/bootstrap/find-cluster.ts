@@ -76,10 +76,7 @@ function neighboursIn(found: readonly PollResult[]): Neighbour[] {
   return [...byKey.values()];
 }
 
-/**
- * Whether each `--join` address led to a distinct node. After a node moves, its DNS name may briefly lead to another
- * node.
- */
+/** Whether each `--join` address led to a distinct node. Stale DNS records can make two lead to the same one. */
 function isComplete(found: readonly PollResult[]): boolean {
   const nodes = new Set(found.flatMap(({ node: polled }) => nodeAt(polled) ?? []));
   return nodes.size === new Set(found.map(({ name }) => name)).size;

@@ -46,7 +46,7 @@ export type Step =
   | { readonly kind: 'promise'; readonly agreement: Agreement | null }
   | { readonly kind: 'wait' };
 
-/** IDs begin at 2, because every release takes node 1 to have bootstrapped its cluster alone. */
+/** Initial members are numbered from 2, because all releases assume that node 1 bootstrapped its cluster alone. */
 const FIRST_ID = 2;
 
 /** @param propose chooses the ID and shard count of a new cluster */

@@ -65,7 +65,7 @@ export function waitReason(
   return `waiting for ${expect} empty nodes to bootstrap a cluster; discovered ${met}, including this one${problems}`;
 }
 
-/** Describes names that resolve to the same node, because they may hide another node. */
+/** Describes `--join` names that resolve to the same node. One of them may be meant for a node that is missing. */
 function namesakes(found: readonly PollResult[]): string {
   const names = new Map<string, string>();
   let text = '';

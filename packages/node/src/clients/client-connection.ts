@@ -48,7 +48,7 @@ const openRequestsMax = new Threshold('node.openRequests', 4_096, [2, 8]);
 const openBytesMax = new Threshold('node.openRequestBytes', 16 * 1_048_576, [128, 8_192]);
 /** Above this backlog of replies, the node stops reading from the client. */
 const QUEUED_BYTES_MAX = 4 * 1_048_576;
-/** Above this backlog of replies, replies to queries, which are safe to retry, are replaced by OVERLOADED. */
+/** Above this backlog of replies, further queries are answered with OVERLOADED. They are safe to retry. */
 const queuedQueryBytesMax = new Threshold('node.queuedQueryReplyBytes', 16 * 1_048_576, [256, 8_192]);
 /** A frame of replies is sent at this size. Each failure counts as `FAILURE_BYTES`. */
 const replyFrameBytes = new Threshold('node.replyFrameBytes', 2 * 1_048_576, [64, 4_096]);
@@ -68,8 +68,8 @@ export interface ClientConnectionPorts extends HandshakePorts {
 }
 
 /**
- * Applies to a connection in a slot reserved for operators. It is closed after `RESTRICTED_MS`, or on a disallowed
- * operation.
+ * The limits of a connection that was admitted beyond the connection limit, in a slot reserved for operators. The
+ * connection is closed after `RESTRICTED_MS`, or when it sends an operation that is not allowed.
  */
 interface Restriction {
   readonly allows: (operationCode: number) => boolean;
@@ -297,8 +297,8 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   }
 
   /**
-   * A proxy's writes come from different Redis connections. So once its queue is full, each further write gets its own
-   * queue, and with it one connection's share of the node's write capacity.
+   * Chooses a request's queue. Each queue gets one connection's share of the node's write capacity. A proxy stands for
+   * many Redis connections, so once its queue is full, each further write gets a queue of its own.
    */
   #queueOf({ extensions }: AcceptedClient, { sequence }: WireRequest): WriteQueue {
     const needsOwnShare = extensions.proxy !== undefined && sequence > 0 && !this.#writes.hasCapacity;

@@ -80,8 +80,8 @@ export class ClientHandler {
   }
 
   /**
-   * Warns clients of a long read, so that they do not consider this node frozen and block the next node with the same
-   * read.
+   * Tells clients that a long read will block this node. Otherwise they would consider the node frozen and retry the
+   * read on another node, blocking that one too.
    */
   announceStall(durationMs: number): void {
     for (const connection of this.#connections) connection.announceStall(durationMs);

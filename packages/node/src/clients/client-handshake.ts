@@ -146,8 +146,8 @@ export class ClientHandshake {
   }
 
   /**
-   * The handshake of clients before 0.2.0. The node sends its auth code first, so only the current root secret can be
-   * used.
+   * The handshake of clients before 0.2.0. The node must prove that it knows a secret before it learns which one the
+   * client has, so only the current root secret can be used.
    */
   #basic(hello: Hello, transcript: HandshakeTranscript): void {
     const { clusterId, nodeNonce: nonce } = transcript;

@@ -17,10 +17,7 @@ export interface LocalEndpoint {
   readonly accept: (channel: Channel) => void;
 }
 
-/**
- * Tells `EmbeddedClients` to forget it when it closes. Otherwise an application that opens a client per request would
- * leak.
- */
+/** Unregisters from `EmbeddedClients` on closing. Otherwise, opening a client per request would leak memory. */
 class EmbeddedClient extends Client {
   readonly #onClosing: () => void;
 

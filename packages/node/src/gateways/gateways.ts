@@ -269,8 +269,8 @@ export class Gateways {
   #masterAddress(nodeAddress: string): string | null {
     if (this.#redis === undefined || this.#health() !== 'ready') return null;
     const { address } = this.#redis;
-    // In a loopback cluster, keep a wildcard host (0.0.0.0): a Sentinel replaces it with the address that its client
-    // used.
+    // If the node is on loopback, keep a wildcard host (0.0.0.0) in the address. A Sentinel replaces the wildcard with
+    // the address at which its client reached it.
     return (
       this.#config.redis?.advertise ?? (isLoopback(hostOf(nodeAddress)) ? address : reachedAt(address, nodeAddress))
     );
@@ -279,10 +279,11 @@ export class Gateways {
   #topology(ownAddress: string): Topology {
     const topology = this.#current.member?.sentinels.topology() ?? { master: undefined, sentinels: [] };
     const { master } = topology;
-    // While this node is not ready, never name its address, even if a master on another host has the same loopback
-    // address.
+    // Never send clients to this node while it is not ready. That could happen even if the master is on another host,
+    // because both may listen on the same loopback address.
     if (master === ownAddress && this.#health() !== 'ready') return { ...topology, master: undefined };
-    // A lone Sentinel need not match the answers of others, so it keeps a wildcard host (0.0.0.0) in its own address.
+    // If this node is the master and the only Sentinel, return its own address, even with a wildcard host (0.0.0.0). A
+    // fixed host is needed only so that several Sentinels give the same answer.
     const { node } = this.#current;
     const isOwn = node !== undefined && master === this.#masterAddress(node.advertised);
     return isOwn && topology.sentinels.length === 0 ? { ...topology, master: ownAddress } : topology;
@@ -316,8 +317,7 @@ export class Gateways {
     this.#shared.stop();
     await this.#current.member?.sentinels.exchange();
     await this.#sentinel?.close();
-    // Keep listening while clients leave. Otherwise a load balancer's health check would fail, and it would cut them
-    // off.
+    // Keep listening while clients leave, or a load balancer's health check would fail and cut their connections.
     if (this.#graceMs !== undefined) await this.#redis?.sendClientsAway(this.#graceMs);
     await this.#redis?.close();
   }

@@ -3,12 +3,12 @@ import type { NodeId } from '@holdfast/raft';
 import type { NumberedPublication } from '@holdfast/redis';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 
-/** A batch of this size plus the longest message still fits into one query. */
+/** A batch is full at this size. It still fits into one peer query if the largest message is added last. */
 const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 256;
 /** How long to retry without a connection. A member that has just started may serve proxies before it connects. */
 const DISCONNECTED_RETRY_MS = 2_000;
-/** How long to retry while connected, because queries to a very busy member time out. */
+/** How long to retry a batch while the member is connected. Queries to a very busy member can time out. */
 const CONNECTED_RETRY_MS = 10_000;
 const RETRY_EVERY_MS = 100;
 

@@ -14,10 +14,7 @@ const FLUSH_MS = 2_000;
 
 /** The Redis port of this node. */
 export interface OwnRedisPort extends OwnListeners, Pick<ExecutionEnvironment, 'info'> {
-  /**
-   * The address to which a stopping peer may redirect its clients. Null if there is no listener, or it is out of
-   * service.
-   */
+  /** The address to which a stopping peer may send its clients. Null without a listener, or while out of service. */
   readonly offer: () => OtherPort | null;
   readonly shared: SharedState;
 }
@@ -33,7 +30,7 @@ export class RedisPeers {
   readonly #queries: PeerQueries;
   readonly #own: OwnRedisPort | undefined;
   readonly #outboxes = new Map<NodeId, MessageOutbox>();
-  /** The peers that have forwarded messages, but no final empty batch. If one goes down, messages may have been lost. */
+  /** The peers that have forwarded messages and not announced a clean stop. If one goes down, messages may be lost. */
   readonly #senders = new Set<NodeId>();
 
   constructor(ports: RedisPeersPorts, own: OwnRedisPort | undefined, queueScale = 1) {

@@ -50,10 +50,7 @@ export class SentinelGroup {
   readonly #ports: SentinelGroupPorts;
   readonly #peers = new Map<NodeId, Peer>();
   #master: MasterChoice | undefined;
-  /**
-   * Ticks to wait before choosing a master after a start or partition, because the existing master may not have
-   * connected yet.
-   */
+  /** Ticks until a master may be chosen. After a start or partition, the existing master needs time to connect. */
   #settlingTicks = DOWN_AFTER_TICKS;
   #wasInService = false;
   #timer: Timer | undefined;
@@ -81,7 +78,10 @@ export class SentinelGroup {
     this.#timer?.cancel();
   }
 
-  /** Updates `#wasInService`, so that the next tick detects this drain even if an earlier one ended since the last tick. */
+  /**
+   * Call it before a drain begins. A tick detects a drain as a change from `#wasInService`, which is outdated if an
+   * earlier drain has ended since the last tick.
+   */
   beforeDrain(): void {
     this.#wasInService ||= this.#endpoints().redis !== null;
   }

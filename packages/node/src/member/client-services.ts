@@ -106,9 +106,9 @@ export class ClientServices {
 }
 
 /**
- * The creation time for a native client's ID. It must be right at once: the cluster refuses IDs that are too old or
- * from the future, and a write with an unknown outcome must be retried under the same ID. While the node starts, its
- * clock may be wrong, so the client's clock is an upper bound.
+ * The creation time for a native client's ID. The cluster refuses IDs that are too old or from the future. The client
+ * cannot simply take a new ID then, because a write with an unknown outcome must be retried under the same one. While
+ * the node starts, its clock may be wrong, so the client's clock is an upper bound.
  */
 function clientCreationTimeMs({ replica, isServing }: MemberContext, clientWallMs: number | undefined): number {
   const { clusterClock, machine } = replica;

@@ -116,8 +116,8 @@ export class PeerNetwork {
   }
 
   /**
-   * Handles a peer's claim that this node is a copy, outdated or removed, which may stop it. Other refusals are
-   * transient.
+   * Handles a peer's refusal of this node. If the peer says that this node is a copy, outdated or removed, the node may
+   * have to stop. All other refusals are transient.
    */
   #onRefused(by: NodeId, refusal: PeerRefusal): void {
     if (refusal === 'DUPLICATE') this.#onDuplicate(by);

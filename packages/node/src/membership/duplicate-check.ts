@@ -18,7 +18,8 @@ export function duplicateCheck(
     const other = await queries.query(refusedBy, query).catch(() => null);
     if (other === null) return;
     const { address } = other.member;
-    // If both processes already serve, only the copy must stop. A copied directory has the original's address stored.
+    // If both processes already serve, only the one with the copied data directory must stop. It recognizes itself by
+    // finding the other's address among its stored addresses.
     if (!isServing() || parts.addresses.remembered.includes(address)) await parts.copyGuard.check([address]);
   }
 

@@ -4,7 +4,7 @@ import type { Clock, Timer } from '@holdfast/replica';
 import type { ClusterEvents } from '../status/cluster-events.ts';
 import type { MemberDirectory } from './member-directory.ts';
 
-/** The quorum counts as lost after this long without a leader. An election is shorter. */
+/** The quorum counts as lost after this long without a leader. A normal election ends sooner. */
 const LOST_AFTER_MS = 3_000;
 const PROGRESS_EVERY_MS = 10_000;
 const HELP =
@@ -41,7 +41,7 @@ export class MajorityWatch {
     this.#ports = ports;
   }
 
-  /** False once too many connections are down, or after three seconds without a leader, which is longer than an election. */
+  /** False if too few voters are connected, or if there has been no leader for `LOST_AFTER_MS`. */
   get hasQuorum(): boolean {
     return !this.#isLossReported && this.#isConnected;
   }

@@ -83,7 +83,7 @@ export class MemberAdmission {
     };
   }
 
-  /** A node that lacks the cluster's state machine version would stop at its first snapshot, and remain a learner. */
+  /** Refuses a node that lacks the cluster's state machine version. It would stop at its first snapshot as a learner. */
   #refuseOutdated({ machineVersion = 0 }: JoinRequest): void {
     const { version } = this.#ports.machine();
     if (machineVersion >= version) return;
@@ -92,8 +92,8 @@ export class MemberAdmission {
   }
 
   /**
-   * Keeps a removed node from rejoining automatically after data loss. It may rejoin if its key is still a member's
-   * under a newer ID, as when it was restored from an old disk image.
+   * Keeps a removed node from rejoining automatically after data loss. The exception is a node whose key belongs to a
+   * current member: it may have been restored from a disk image that has its earlier, removed ID.
    */
   #refuseRemoved({ peerId, formerNodeId: formerId }: JoinRequest): void {
     const { directory } = this.#ports;
@@ -102,7 +102,8 @@ export class MemberAdmission {
   }
 
   /**
-   * A joiner replaces the member whose key it has. That member must be down, and the name must not be another member's.
+   * Refuses a joiner with the key or address of a running member. With the key of a member that is down, the joiner
+   * replaces that member, and must not take the name of a different one.
    * @throws {RequestError} NOT_READY for the key of a running member; VALIDATION
    */
   #refuseConflicts({ peerId, name, address }: JoinRequest): void {

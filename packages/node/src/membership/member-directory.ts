@@ -3,7 +3,7 @@ import type { NodeId } from '@holdfast/raft';
 
 export interface Member {
   readonly nodeId: NodeId;
-  /** The Ed25519 identity every connection of this member proves. */
+  /** The Ed25519 identity with which this member authenticates its connections. */
   readonly peerId: string;
   /** `host:port` where it listens. */
   readonly address: string;
@@ -43,7 +43,7 @@ export class MemberDirectory {
     return this.#configurationIndex;
   }
 
-  /** Replicated state changed. `configurationIndex` is the log index of the entry that changed it. */
+  /** Replaces the members after the replicated state has changed, in the log entry at `configurationIndex`. */
   replace(members: Iterable<Member>, removedIds: Iterable<NodeId>, configurationIndex: number): void {
     const replicated = new Map<NodeId, Member>();
     for (const member of members) {

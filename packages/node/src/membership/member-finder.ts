@@ -93,8 +93,7 @@ export class MemberFinder {
   async #poll(): Promise<boolean> {
     const { host, self, directory, remembered, given, resolveAddress } = this.#ports;
     const missing = this.#missing();
-    // Probe the `--join` addresses once even if no member is missing, so that working ones are saved for the next
-    // start.
+    // Probe the `--join` addresses once even if no member is missing, to save the working ones for the next start.
     const endpoints = new Set(this.#unprobed);
     this.#unprobed = [];
     if (missing.length > 0) {

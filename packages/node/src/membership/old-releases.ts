@@ -19,8 +19,8 @@ const WAYS_TO_UPGRADE =
   'Either upgrade the cluster one release at a time, through 0.6.0, or stop all members and then start them with this release';
 
 /**
- * Whether the target lacks the ping protocol, and so predates 0.6.0. It must already serve the other member protocols,
- * or a node that is still starting would look old.
+ * Whether the target lacks the ping protocol, and so predates 0.6.0. Call it only for a target that already serves the
+ * other member protocols. A node that is still starting serves none of them, and would look old.
  * @throws {TransportError} if the target was not reached
  */
 export async function isOldMember(ports: ClientPorts, target: Target): Promise<boolean> {
@@ -32,8 +32,8 @@ export function warnOfOldMember(log: Logger, { name, address }: Member): void {
 }
 
 /**
- * Call it before changing any data. @throws {RequestError} VALIDATION if the target is up and serving, and predates
- * 0.6.0
+ * Call it before this node changes any data. A target that is down or starting passes the check.
+ * @throws {RequestError} VALIDATION if the target's release predates 0.6.0
  */
 export async function refuseOldNode(ports: ClientPorts, target: Target & { readonly name?: string }): Promise<void> {
   if (!(await isOld(ports, target).catch(() => false))) return;

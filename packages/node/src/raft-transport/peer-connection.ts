@@ -84,8 +84,7 @@ export class PeerConnection {
     if (previous !== undefined) drop(previous, new PeerError('CLOSED', 'replaced by a newer channel'));
     this.#observeBoot(bootCounter);
     channel.frameBytesMax = laneFrameBytesMax[lane];
-    // Reads wait for replication, so give log entries more of the shared connection than forwarded requests and
-    // pub/sub.
+    // Reads wait for replication, so give log entries more bandwidth than forwarded requests and pub/sub.
     if (lane === 'append') channel.widenWindow?.();
     this.#incoming.set(lane, channel);
     this.#heardAtMs = this.#ports.clock.monotonicMs();

@@ -276,18 +276,19 @@ export class PeerConnections {
     const { self, directory, confirm, admit } = this.#options;
     if (hello.clusterId !== self.clusterId) return 'WRONG_CLUSTER';
     if (hello.epoch !== self.epoch) return 'WRONG_EPOCH';
-    // Checked before `to`: a removed node may know only this node's earlier ID, and would never learn of its removal.
+    // Check for removal before `hello.to`. A removed node may know this node only by an earlier ID, and would then get
+    // WRONG_NODE forever instead of learning of its removal.
     if (directory.isRemoved(hello.from)) return admit?.(hello.from, hello) ?? 'REMOVED';
     if (hello.to !== self.nodeId) return 'WRONG_NODE';
     if (directory.get(hello.from) === undefined) await confirm?.(hello.from, peerId);
     const member = directory.get(hello.from);
     if (member === undefined || member.peerId !== peerId || hello.from === self.nodeId) return 'NOT_A_MEMBER';
     const connection = this.#connections.get(hello.from);
-    // Only an outgoing dial clears `isOld`, so record the address: the peer may have been upgraded and moved.
+    // A peer of an old release may have been upgraded and moved. Record its address, so that the next dial can check.
     if (connection?.isOld === true && hello.address !== null) directory.observeAddress(hello.from, hello.address);
     if (connection?.isOld === true) return 'UPGRADE_REQUIRED';
-    // Only a different address suggests a duplicate process. So a peer that restarts in place need not wait for its old
-    // connection to time out.
+    // Suspect a duplicate process only if the peer is still connected from another address. Otherwise a peer that
+    // restarts at the same address would have to wait for its old connection to time out.
     const refusal = admit?.(hello.from, hello, connection?.isHeard === true && hello.address !== member.address);
     return refusal ?? (hello.bootCounter < (connection?.bootCounter ?? 0) ? 'STALE_BOOT' : undefined);
   }

@@ -40,11 +40,9 @@ const refusals = [
   'WRONG_NODE',
   'NOT_A_MEMBER',
   'REMOVED',
-  // The dialer was removed, but a majority has not persisted that yet. It keeps running, because its vote may be
-  // needed.
+  // The dialer was removed, but a majority has not persisted that yet. It keeps running, as its vote may be needed.
   'LEAVING',
-  // The dialer's boot counter is outdated: it is an earlier process, or its data directory was restored from an old
-  // copy.
+  // The dialer's boot counter is outdated: it is an earlier process, or runs on an old copy of its data directory.
   'STALE_BOOT',
   // The dialer's disk has lost data that it acknowledged, so the node must be replaced.
   'ROLLED_BACK',

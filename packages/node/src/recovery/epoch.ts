@@ -7,8 +7,8 @@ interface ClusterEpoch {
 }
 
 /**
- * The cluster ID plus its recovery epoch, for peer queries and gossip. Even old releases thus reject nodes of another
- * epoch.
+ * The cluster ID plus its recovery epoch, for peer queries and gossip. Nodes of another epoch thus appear to belong to
+ * another cluster, so that even old releases reject them.
  */
 export function qualifiedClusterId({ clusterId, epoch = 0 }: ClusterEpoch): string {
   return epoch === 0 ? clusterId : `${clusterId}@${epoch}`;

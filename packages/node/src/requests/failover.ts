@@ -69,7 +69,8 @@ export class Failover implements FailoverSink {
       sinceMs: target.sinceMs,
       sender: target.sender,
       reply: (_number, operation, response) => target.reply(number, operation, response),
-      // After sending, OVERLOADED means an unknown outcome: the peer may have applied the write and dropped the reply.
+      // A peer also returns OVERLOADED if it has applied the write, but its reply queue is full. So once the write was
+      // sent, that error means an unknown outcome.
       fail: (_number, failure) => target.fail(number, isSent && failure.code === 'OVERLOADED' ? unknown : failure),
     };
     remote.submitWrite(identity, operationCode, body, timeoutMs, forwarded, number);
@@ -114,8 +115,8 @@ export class Failover implements FailoverSink {
   }
 
   /**
-   * Wraps `target` to fail over if the replica is unavailable. The failure waits for the dial, so the retry can use the
-   * peer.
+   * Wraps `target` to fail over if the local replica is unavailable. The failure is passed on only after the attempt to
+   * connect to a peer, so that the caller's retry can use that connection.
    */
   #observe(target: ReplyTarget): ReplyTarget {
     return {

@@ -97,8 +97,8 @@ export function encodeRequest(clusterId: string, number: number, request: Forwar
 
 /**
  * Decodes a forwarded request and submits it to `sink`.
- * @param sinceMsOf converts the start of a write's timeout to this node's clock. Undefined after this process was
- *   paused, which refuses the write: only the sender knows whether the client still waits.
+ * @param sinceMsOf converts the start of a write's timeout to this node's clock. It returns undefined after this
+ *   process was paused. The write is then refused, because only the sender knows whether the client still waits.
  * @throws for a malformed frame, or one from another cluster or recovery epoch
  */
 export function submitRequest(
@@ -126,7 +126,7 @@ export function submitRequest(
   }
 }
 
-/** Keeps a write out of the log after `untilMs`, when only the forwarding node knows whether the client still waits. */
+/** Keeps a write out of the log after `untilMs`, because this node cannot tell whether the client still waits. */
 function validUntil(untilMs: number): WriteSender {
   return { validity: (nowMs) => (nowMs < untilMs ? untilMs : 'never') };
 }

@@ -17,8 +17,8 @@ import {
 } from './forwarding-protocol.ts';
 
 /**
- * A value this large is refused once `LARGE_SHARE` of the reply queue is used, because other replies would wait behind
- * it.
+ * A forwarded `get` of a value this large is refused once `LARGE_SHARE` of the reply queue is used. Otherwise all other
+ * replies would wait behind large values.
  */
 const LARGE_BYTES = 65_536;
 const LARGE_SHARE = 1 / 64;

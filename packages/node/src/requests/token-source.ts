@@ -15,10 +15,7 @@ const lagging: Failure = { code: 'NOT_READY', problem: 'this node lags too far b
 
 /** The replica's token table, confirmed by a linearizable read. A peer serves that read while the replica lags. */
 export function tokenSourceOf({ replica }: MemberContext, failover: Failover): TokenSource {
-  /**
-   * `valid` has the token IDs from the latest linearizable read; `before` has the local replica's from just before that
-   * read.
-   */
+  /** Token IDs at the latest `sync`: `valid` from its linearizable read, `before` from the local replica before it. */
   let confirmed: { readonly number: number; readonly valid: Set<string>; readonly before: Set<string> } | undefined;
   let started = 0;
   const localIds = (): Set<string> => new Set(replica.machine.tokens.list().map(idOf));
@@ -26,8 +23,8 @@ export function tokenSourceOf({ replica }: MemberContext, failover: Failover): T
     find(name) {
       const token = replica.machine.tokens.get(name);
       if (token === undefined || confirmed === undefined || confirmed.valid.has(idOf(token))) return token;
-      // The last `sync` did not list this token, so it is new or revoked. Until the next `sync`, accept it only if it
-      // is a new monitor token.
+      // The last `sync` did not list this token, so it is new or revoked, and only the next `sync` can tell. A new
+      // monitor token is accepted anyway, because monitoring must work even if no `sync` succeeds.
       return token.role === 'monitor' && !confirmed.before.has(idOf(token)) ? token : undefined;
     },
     nowMs: () => replica.clusterClock.nowMs(),

@@ -117,8 +117,8 @@ export class PeerQueries {
   }
 
   /**
-   * Like `query`, but on a new connection, which closes afterwards. The timeout restarts after the handshake, whose
-   * round trips to a distant peer take most of it.
+   * Like `query`, but on a new connection, which closes afterwards. The timeout restarts once the connection is open,
+   * because a handshake with a distant peer can use up most of the time.
    */
   async querySeparately<K extends QueryKind>(nodeId: NodeId, query: Query<K>): Promise<ResponseOf<K>> {
     return this.#call(this.#member(nodeId), query, true);

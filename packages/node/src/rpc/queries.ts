@@ -90,10 +90,7 @@ export const queries = {
   facts: query(2_000, empty, members({ json: text })),
   /** Tests whether large packets pass in both directions. */
   echo: query(2_000, members({ padding: bytes }), members({ padding: bytes })),
-  /**
-   * Reports that the sender's `echo` queries time out. The peer responds whether `echo` works between it and a third
-   * member.
-   */
+  /** Reports that the sender's `echo` queries time out. The peer responds whether its own reach a third member. */
   'packet-loss': query(4_000, members({ isOutOfService: boolean }), members({ hasWorkingPath: boolean })),
   /** The peer's own slow log. */
   slowlog: query(1_000, members({ limit: integer, token: parts.textOrNull, reset: boolean }), members({ json: text })),
@@ -105,10 +102,7 @@ export const queries = {
   'redis-port': query(1_000, empty, otherPort),
   /** Exchanges Redis and Sentinel addresses, and the choice of the master. */
   'redis-endpoints': query(1_000, sentinelReport, sentinelReport),
-  /**
-   * Messages for the peer's Redis subscribers. An empty list means that the sender is stopping and has forwarded
-   * everything.
-   */
+  /** Messages for the peer's Redis subscribers. A stopping sender ends with an empty list, to show that none is lost. */
   'publish-numbered': query(3_000, members({ messages: each(numbered) }), empty),
   /** The peer responds when it has forwarded the messages that it has accepted so far. */
   'flush-messages': query(2_000, empty, empty),

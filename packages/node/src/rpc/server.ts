@@ -14,10 +14,7 @@ export interface ServerPorts<Request, C extends Callers> {
   readonly clock: Clock;
   /** If omitted, every caller is treated as a non-member. */
   readonly directory?: MemberDirectory;
-  /**
-   * Throws for a request meant for another cluster or node. Runs before the membership check, whose error is less
-   * specific.
-   */
+  /** Throws for a request meant for another cluster or node. Runs before the less specific membership check. */
   readonly checkRecipient?: (request: Request) => void;
   /** The stream is closed when this resolves, unless it was detached. An error is reported to the caller. */
   readonly handle: (request: Request, stream: RpcStream, from: C extends 'members' ? Member : undefined) => unknown;

@@ -7,10 +7,7 @@ import { type OwnWaits, slowWaitMs } from './slow-rule.ts';
 
 /** Pings cost CPU, so they are frequent only while some member has seen a delay. */
 const intervalsMs = { idle: 1_000, serving: 250, delayed: 100 } as const;
-/**
- * If the process used this share of a core while a timer was pending, the timer's lateness is blamed on the node's own
- * work.
- */
+/** A late timer is blamed on the node's own work if the process used at least this share of a core meanwhile. */
 const BUSY_SHARE = 0.25;
 const TIMER_RESOLUTION_MS = 1;
 
@@ -83,8 +80,9 @@ export class LatencyMonitor {
     this.#secondTimer = clock.after(1_000, () => this.#endSecond());
     this.#followPeers();
     for (const waits of [this.#syncs, this.#lag, this.#busyLag, ...this.pingers.values()]) waits.endSecond();
-    // A node judges its own disk by the lower of two latencies, and reports the higher. Otherwise, when all disks slow
-    // down or recover together, its peers' second-old reports could make it seem the only slow node.
+    // A node judges itself by the lower of its median and latest fsync latency, but reports the higher to its peers.
+    // Reports are a second old, so without this margin a node could seem to be the only slow one when all disks slow
+    // down or recover together.
     const { isFresh, medianMs, latestMs } = this.#syncs;
     const diskMs = isFresh ? Math.min(medianMs, latestMs) : 0;
     onMeasured({ diskMs, lagMs: this.#lag.meanMs, busyLagMs: this.#busyLag.meanMs });

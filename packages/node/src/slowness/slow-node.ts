@@ -11,7 +11,7 @@ import { HandOverLimit } from './hand-over-limit.ts';
 import { LatencyMonitor, type LatencyMonitorPorts } from './latency-monitor.ts';
 import { type OwnWaits, type Slowness, slownessOf } from './slow-rule.ts';
 
-/** How long a slow node must look healthy before clients may return. Without their load, its fault shows less often. */
+/** How long a slow node must look healthy before clients may return. It may look healthy only because they left. */
 const recoveredAfterMs = new Threshold('node.slowRecoveredAfterMs', 20_000, [3_000, 10_000]);
 const REPORTED_FOR_MS = 60_000;
 /** Any candidate whose round trip is within this margin of the shortest may be chosen as the new leader. */
@@ -110,8 +110,7 @@ export class SlowNode {
     // fail too, so step down instead.
     if (outcome !== 'timeout' || !replica.raft.isLeader || !this.#ports.peers().includes(target)) return;
     log('warn', 'leadership transfer timed out: stepping down');
-    // `stepDown` tells the target to campaign. That message follows the entries in transit, so the target can usually
-    // win.
+    // `stepDown` tells the target to campaign. The entries in transit arrive first, so the target can usually win.
     replica.raft.stepDown(target);
   }
 }

@@ -1,7 +1,8 @@
 /**
- * Decides whether this node is slow, from ping delays and fsync latencies. Each other voter has a latency limit:
- * `SLOW_FACTOR` times its latency to a quorum without this node, and at least `slowWaitMs`. This node is slow if,
- * averaged over a majority of voters, its latency reaches the limit. If all nodes are equally slow, none is flagged.
+ * Decides whether this node is slow, from ping delays and fsync latencies. Each other voter compares its wait for this
+ * node with a limit: `SLOW_FACTOR` times its wait for a quorum without this node, and at least `slowWaitMs`. This node
+ * is slow if a majority of the voters reaches that limit on average. So only a minority can be slow, and if all nodes
+ * are equally slow, none is flagged.
  */
 import { Threshold } from '@holdfast/base';
 import type { SlowCause } from '@holdfast/protocol';
@@ -10,11 +11,14 @@ import type { PingReport } from './pings.ts';
 
 export const slowWaitMs = new Threshold('node.slowWaitMs', 20, [10, 20]);
 const SLOW_FACTOR = 4;
-/** A voter counts only if this node's latency reaches this share of its limit. So one bad link cannot make a node slow. */
+/**
+ * A voter counts toward that majority only if its wait for this node reaches this share of the limit. Otherwise one bad
+ * link could raise the average enough to make a node slow.
+ */
 const LIMIT_SHARE_MIN = 0.4;
 /**
- * Converts timer lag to ping delay: a ping waits for several iterations of a busy event loop, but a timer for half of
- * one.
+ * Multiplies timer lag to estimate the ping delay that a busy event loop causes. A ping waits for several iterations of
+ * the loop, whereas a timer waits for half an iteration on average.
  */
 const BUSY_FACTOR = 4;
 

@@ -9,10 +9,7 @@ interface FetchSourcesPorts {
   readonly random: () => number;
 }
 
-/**
- * The members to fetch a snapshot or entries from, in order: connected followers, starting at a random one, then the
- * leader.
- */
+/** The members to ask for a snapshot or entries: connected followers, starting at a random one, then the leader. */
 export function fetchSources(
   { directory, selfNodeId, isPeerConnected, random }: FetchSourcesPorts,
   lead: NodeId,

@@ -27,10 +27,7 @@ export interface SnapshotRequest {
   readonly chunks: number;
 }
 
-/**
- * Defines a frame of one kind. Its decoder throws the peer's error for a `failed` frame, and MALFORMED for any other
- * kind.
- */
+/** Defines one kind of frame. Decoding another kind throws MALFORMED, or the peer's error for a `failed` frame. */
 function frame<T>(kind: keyof typeof snapshotFrames, part: Part<T>): Message<T> {
   const body = message('the snapshot frame', 65_536, part);
   return {

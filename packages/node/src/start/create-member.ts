@@ -10,8 +10,8 @@ import { VERSION } from '../version.ts';
 import type { StartContext } from './context.ts';
 
 /**
- * Headroom for deletions with the memory backend. They first use more memory, for change events, until compaction frees
- * it.
+ * Memory reserved for deletions with the memory backend. A deletion at first increases memory use, because it adds a
+ * change event. It frees memory only after compaction.
  */
 const DELETION_RESERVE_BYTES = 48 * 1_048_576;
 
@@ -76,9 +76,9 @@ export function createMember(
 }
 
 /**
- * Whether this start creates a single-node cluster. It then ignores `holdUpgrade`: there is no release to roll back to,
- * and it would be stuck at the first state machine version. Nodes that bootstrap together start at their common
- * version.
+ * Whether this start creates a single-node cluster, which ignores `holdUpgrade`. A new cluster has no release to roll
+ * back to, and the option would keep it at the first state machine version. Nodes that bootstrap together need no
+ * exception, because they start at the version that they all support.
  */
 function isLoneBootstrap({ bootCounter, configurationIndex }: NodeRecord): boolean {
   return bootCounter === 1 && configurationIndex === 0;

@@ -7,8 +7,7 @@ import { othersOfName, takenName } from '../membership/member-admission.ts';
 type Committing = Pick<Replica, 'commands' | 'machine' | 'raft'>;
 
 /**
- * Registers this node's name and address, and commits an entry that advances log time. Returns whether that succeeded
- * in time.
+ * Registers this node's name and address, and commits an entry. Returns whether that succeeded in time.
  * @throws {RequestError} VALIDATION if another member has this node's name
  */
 export async function commitFirst(replica: Committing, identity: MemberIdentity, timeoutMs: number): Promise<boolean> {

@@ -24,8 +24,8 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
   const listen = host.address ?? defaults.listen;
   if (known !== undefined) {
     await refuseRivalRecovery(clock, known, config.join, host, directory);
-    // Skip this check with `expect`: `--join` then lists all nodes, so one node of a foreign cluster would block all
-    // the others.
+    // Skip this check with `expect`. Every node then lists all nodes in `--join`, so a single node that belongs to
+    // another cluster would keep all the others from restarting.
     if (config.expect === undefined) await refuseOtherCluster(context, known);
     const record = {
       ...known,
@@ -39,8 +39,7 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
     await directory.writeNode(record);
     return record;
   }
-  // Check the backend before bootstrapping or joining: a node that cannot load its engine module must not become a
-  // member.
+  // Check the backend first: a node that cannot load its engine module must not become a member.
   const backend = backendName(config.backend ?? defaults.backend);
   await checkBackend(backend);
   const name = chosen.name ?? `node-${host.peerId.slice(-8)}`;

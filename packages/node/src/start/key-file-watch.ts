@@ -6,10 +6,7 @@ import { describeStorageFailure, readKeyFile, StorageError } from '@holdfast/sto
 
 const POLL_MS = 5_000;
 
-/**
- * Checks that the node could restart with its key file. The keys are cached, so a broken file would otherwise go
- * unnoticed.
- */
+/** Checks that the node could restart with its key file. Keys are cached, so nothing else notices a broken file. */
 export class KeyFileWatch {
   problem: string | undefined;
   readonly #file: string;
@@ -36,7 +33,7 @@ export class KeyFileWatch {
     this.#timer = undefined;
   }
 
-  /** Acts only on two equal results, because one poll may have caught a file that was being written. */
+  /** Reports a result only if two polls in a row agree, because one may have read a partly written file. */
   async poll(): Promise<void> {
     const result = await this.#check().catch((error: unknown) =>
       error instanceof StorageError ? describeStorageFailure(error.failure) : problemOf(error),

@@ -44,10 +44,7 @@ export class KeyProbe {
   };
 }
 
-/**
- * This node's last advertised address, and its address in the member list. They differ until an address change is
- * committed.
- */
+/** This node's last advertised address, and the one in the member list. They differ until a change is committed. */
 export function previousAddresses(record: NodeRecord | undefined): string[] {
   if (record === undefined) return [];
   const last = record.advertise ?? record.listen;

@@ -77,10 +77,7 @@ export class SelfReplacement {
     return this.#complete({ ...begun, granted: begun.granted });
   }
 
-  /**
-   * The recorded data loss, if peers detected it. A rolled-back directory looks intact, so opening it would not reveal
-   * the loss.
-   */
+  /** The recorded data loss, if peers detected it. Opening a rolled-back directory would not reveal that loss. */
   async reportedLoss(): Promise<DataLoss | undefined> {
     const { disk, directory } = this.#ports;
     const begun = await readReplacement(disk, directory);

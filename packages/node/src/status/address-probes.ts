@@ -33,8 +33,7 @@ interface Probe {
 
 /**
  * Checks each member's advertised address. A running member may be unreachable there, because Raft also works over
- * connections that the member opened itself. If a member is down, the probe detects whether another node has its
- * address.
+ * connections that the member opened itself. If a member is down, the probe detects another node at its address.
  */
 export class AddressProbes {
   readonly #ports: AddressProbesPorts;

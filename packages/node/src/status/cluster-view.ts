@@ -94,8 +94,8 @@ export class ClusterView {
 }
 
 /**
- * If a node's gossip is stale, only its version and backup status are used. The latter is timestamped, and schedulers
- * need it.
+ * A member's entry in `status`. If its gossip is stale, only the version and the backup status are taken from it.
+ * Backup schedulers need that status, and can tell its age from its timestamps.
  */
 export function nodeStatus({ member, descriptor, isFresh, isUp, role }: SeenNode, commitIndex: number): NodeStatus {
   const fresh = isFresh ? descriptor : undefined;

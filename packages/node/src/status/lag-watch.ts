@@ -1,7 +1,7 @@
 import type { NodeId } from '@holdfast/raft';
 import { Since } from './since.ts';
 
-/** A lag of fewer entries is normal fluctuation under load. */
+/** A lag of up to this many entries never counts as growing, because it is normal under load. */
 const BEHIND_MIN = 1_000;
 const COMPARED_EVERY_MS = 30_000;
 

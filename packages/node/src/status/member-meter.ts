@@ -78,10 +78,7 @@ export class MemberMeter {
     };
   }
 
-  /**
-   * Undefined while this node is not serving or has no leader, because it may have missed a correction of the cluster's
-   * time.
-   */
+  /** Undefined while this node is not serving or has no leader: it may have missed a correction of cluster time. */
   #clockErrorMs(): number | undefined {
     const { clock, replica, isServing } = this.#ports;
     if (!isServing() || replica.raft.lead === NONE) return undefined;
@@ -112,10 +109,7 @@ export class MemberMeter {
     };
   }
 
-  /**
-   * The round trip to the slowest voter of the fastest quorum. 0 for a single voter, or if too few round trips are
-   * known.
-   */
+  /** The round trip to the slowest voter of the fastest quorum. 0 for a single voter, or if too few are measured. */
   #majorityRoundTripMs(): number {
     const others = this.#others.filter(({ role }) => role === 'voter');
     const needed = Math.ceil(others.length / 2);

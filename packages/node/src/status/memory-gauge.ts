@@ -15,20 +15,17 @@ import { anonymousMemoryBytes, residentMemoryBytes } from './process-gauges.ts';
  * heap, whatever the container's limit.
  */
 const GARBAGE_SHARE = 1 / 16;
-/**
- * Replaces `GARBAGE_SHARE` while the process is not growing, since garbage then only reuses memory that is already
- * resident.
- */
+/** Replaces `GARBAGE_SHARE` while the process is not growing, since garbage then only reuses resident memory. */
 const REUSING_GARBAGE_SHARE = 1 / 8;
 const GROWTH_SHARE = 1 / 128;
 /** Below this share of the limit, no collection is forced. */
 const COLLECT_FROM = 0.5;
 /**
- * Below this share, forced collections are rate-limited. Large replies could otherwise force one per event loop
- * iteration.
+ * While memory use is below this share of the limit, forced collections are rate-limited. Large replies could otherwise
+ * force one in every event loop iteration.
  */
 const URGENT_FROM = 0.75;
-/** From this share on, only half as much garbage is tolerated. */
+/** Above this share of the memory limit, half of `GARBAGE_SHARE` already forces a collection. */
 const CRITICAL_FROM = 0.88;
 const PAUSE_PER_COLLECTION_MS = 20;
 /** With a memory limit below this, large buffers use mmap, which returns freed memory at once but costs page faults. */
@@ -84,8 +81,8 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
     survivedBytes = Math.min(survivedBytes, sizeBytes);
     return sizeBytes - liveBytes > garbageBytesMax && sizeBytes - survivedBytes > garbageBytesMax / 4;
   };
-  // A full V8 heap also ends the process. So scale the heap's fill ratio to `limitBytes`, and report that if it is
-  // higher.
+  // A full V8 heap also ends the process. So if the heap is closer to its own limit than the process is to
+  // `limitBytes`, report the heap's fill ratio times `limitBytes`.
   const orHeapShare = (sizeBytes: number): number =>
     Math.max(sizeBytes, Math.floor((limitBytes * getHeapStatistics().used_heap_size) / heapLimitBytes));
   return {

@@ -54,10 +54,7 @@ export interface NodeDescriptorsOptions {
   /** This node's descriptor as of now. */
   readonly own: () => NodeDescriptor;
   readonly isPeerConnected: (nodeId: NodeId) => boolean;
-  /**
-   * Detects gossip from a copy of a connected member. A copy has the same key, and could otherwise change the member's
-   * address.
-   */
+  /** Detects gossip from a second process with a connected member's key, which must not change the member's address. */
   readonly isOtherProcess: (nodeId: NodeId, bootCounter: number) => boolean;
 }
 

@@ -37,10 +37,7 @@ export class PacketLoss {
   readonly #ports: PacketLossPorts;
   /** For each peer whose last large `echo` query timed out, the number of consecutive timeouts. */
   #failures = new Map<NodeId, number>();
-  /**
-   * The packet loss that peers have reported to this node. It is kept here because their `NodeInfo` may be too large to
-   * arrive.
-   */
+  /** The packet loss that peers have reported directly. Their `NodeInfo` has it too, but may be too large to arrive. */
   readonly #reports = new Map<NodeId, { readonly isOutOfService: boolean; readonly untilMs: number }>();
   #isOutOfService = false;
   #timeouts: number;
@@ -107,10 +104,7 @@ export class PacketLoss {
     else if (responses.includes(false)) this.#setOutOfService(false);
   }
 
-  /**
-   * Echoes a large message on a new connection, because a packet that is always dropped blocks its TCP connection for
-   * good.
-   */
+  /** Echoes a large message. It uses a new TCP connection, which a packet that never arrives would block for good. */
   async #exchange(nodeId: NodeId): Promise<Outcome> {
     try {
       await this.#ports.queries.querySeparately(nodeId, { kind: 'echo', padding });

@@ -19,10 +19,7 @@ interface Polled {
   last?: { readonly info: NodeInfo; readonly atMs: number };
 }
 
-/**
- * Polls the other members' `NodeInfo`. It includes security settings, so it is sent in members-only queries, not by
- * gossip.
- */
+/** Polls the other members' `NodeInfo`. It includes security settings, so it uses members-only queries, not gossip. */
 export class PeerInfo {
   readonly #ports: PeerInfoPorts;
   #polled = new Map<NodeId, Polled>();
