@@ -22,7 +22,7 @@ export interface Caller {
   readonly address: string;
   /** The caller connected over loopback, and shows no sign of being a proxy. */
   readonly isLocal: boolean;
-  /** All its requests go through `authorize`, so without a quorum this caller may be admitted for stale reads only. */
+  /** Without a quorum, this caller may be admitted for stale reads only. Set it only if `authorize` sees every request. */
   readonly acceptsUnconfirmed?: boolean;
 }
 
@@ -59,7 +59,7 @@ const cutOff: Failure = {
   problem:
     'this node cannot reach a quorum to verify the token; the root secret and monitor tokens work without a quorum',
 };
-/** Retryable: a client that has the new secret reconnects and loses no request. */
+/** Ends a connection after a secret rotation. It is retryable, so a client that has the new secret loses no request. */
 const rotated: Failure = { code: 'NOT_READY', problem: 'the root secret has changed; authenticate again' };
 const quorumRestored: Failure = { code: 'NOT_READY', problem: 'this node has a quorum again; authenticate again' };
 
@@ -103,8 +103,8 @@ export class Authenticator {
   }
 
   /**
-   * Synchronous unless the token table must be confirmed with the leader first.
-   * @param credentials alternatives; the last valid one is used, since it outlives a rotation
+   * Checks a caller's credentials. Synchronous unless the token table must be confirmed with the leader first.
+   * @param credentials alternatives. The last valid one is used, because it stays valid after a rotation.
    * @throws {RequestError} NOT_AUTHORISED; NOT_READY or NO_QUORUM when this node cannot verify a token now
    */
   authenticate(caller: Caller, credentials: readonly Credential[]): Grant | Promise<Grant> {
@@ -218,8 +218,8 @@ export class Authenticator {
       return { code: 'NOT_AUTHORISED', problem: `the token ${principal.name} has expired or was revoked`, hint: HINT };
     }
     this.#tokens.refresh();
-    // A connection's rights never change, so it is closed when the quorum is lost or regained. That also ends its
-    // watches and writes.
+    // Without a quorum, a token allows at most stale reads. A connection's rights cannot change, so close it when the
+    // quorum is lost or regained. That also ends its watches and writes.
     if (principal.isUnconfirmed) {
       if (this.#tokens.isRecent) return quorumRestored;
       return this.#allowsStaleReads(this.#tokens) ? undefined : cutOff;
@@ -228,7 +228,7 @@ export class Authenticator {
   }
 }
 
-/** Monitoring exposes no data, and is needed most during an outage. */
+/** Monitoring tokens stay valid without a quorum: they expose no data, and are needed most during an outage. */
 function worksWithoutQuorum({ principal }: Grant): boolean {
   return principal.role === 'monitor';
 }

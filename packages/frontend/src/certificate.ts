@@ -66,7 +66,7 @@ export class Certificate {
     return this.#chain[0].checkHost(name) !== undefined;
   }
 
-  /** The validity period of a chain or client CA certificate that is not valid yet, or else of the first to expire. */
+  /** The most urgent validity period in the chain and client CAs: one that has not begun, or else the first to end. */
   validityAt(timeMs: number): Validity {
     const cas = this.#clientCas.map((ca): Validity => ({ ...validityOf(ca), isClientCa: true }));
     return mostUrgent([...this.#chain.map(validityOf), ...cas], timeMs);

@@ -14,9 +14,9 @@ interface OpenSocket {
 }
 
 /**
- * Tracks all connections of a server, and their slots in the connection limit. Only this class knows the sockets with
- * an unfinished TLS handshake. A closing server waits for those, and never releases them if it allows half-open
- * sockets.
+ * Tracks all connections of a server, and their slots in the connection limit. That includes sockets still in their TLS
+ * handshake, which no listener has seen. They must be destroyed here, because a closing server waits for them, and does
+ * so forever if it allows half-open sockets.
  */
 export class OpenSockets {
   readonly #sockets = new Set<Socket>();
@@ -37,7 +37,7 @@ export class OpenSockets {
       const open: OpenSocket = { slot, onDisplaced: undefined };
       this.#sockets.add(socket);
       this.#byAddresses.set(key, open);
-      // Pause in a microtask, after the listener's handler has started reading. TLS reads bypass a paused socket.
+      // Pause in a microtask, after the listener has started reading. Skip TLS, which reads even from a paused socket.
       if (isAcceptFlood() && !(server instanceof TlsServer)) queueMicrotask(() => this.#postpone(socket));
       socket.once('close', () => {
         slot.release();

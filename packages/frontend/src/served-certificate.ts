@@ -86,8 +86,7 @@ export class ServedCertificate {
       const found = await Certificate.read(this.#files);
       const isNew = !found.equals(this.current);
       const problem = found.problemAt(Date.now());
-      // Accept a problem that the current chain has too. Some clients ignore an expired intermediate, and need the
-      // renewal.
+      // Accept a renewal that has the same problem as the current chain: some clients ignore an expired intermediate.
       const isRefused = problem !== undefined && problem !== this.current.problemAt(Date.now());
       this.reloadProblem = isRefused ? problem : undefined;
       if (isNew && !isRefused) {

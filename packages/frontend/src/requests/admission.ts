@@ -2,7 +2,7 @@
 import { type Clock, Threshold } from '@holdfast/base';
 import { MovingAverage, sampleMs } from '@holdfast/protocol';
 
-/** The window is the write cost completed per sample interval, minus writes forwarded by followers. This is its floor. */
+/** The smallest window. Above it, the window is the write cost completed per `sampleMs`, less followers' writes. */
 const windowMin = new Threshold('frontend.admissionWindow', 1_024, [1, 8]);
 /** A write costs 1, and 1 more for each this many bytes. */
 const COST_BYTES = 1_024;
@@ -59,8 +59,7 @@ export class Admission {
    * of the unused window. One write may exceed the result.
    */
   capacityOf({ inFlight }: Share): number {
-    // Subtract forwarded writes. The leader's own writes complete soonest, and would otherwise crowd out the
-    // followers'.
+    // Leave capacity for forwarded writes. The leader's own writes complete sooner, and would crowd them out.
     const perMs = Math.max(this.#servedPerMs.value - this.#forwardedPerMs.value, this.#servedPerMs.value / 2);
     const window = Math.max(windowMin.value, perMs * sampleMs.value);
     const part = window / Math.max(this.waitingShares, this.#activeShares + (inFlight === 0 ? 1 : 0));

@@ -12,7 +12,7 @@ const gaveUpMs = new Threshold('frontend.gaveUpMs', timeouts.gaveUpMs, [300, 800
 const lateMs = new Threshold('frontend.lateWriteMs', timeouts.closedClientMs, [100, 1_000]);
 /** A request may have waited this long in its socket, during a pause that was too short to be detected. */
 const UNDETECTED_MS = 250;
-/** Once a client has waited beyond `timeouts.shortClientMs`, each new proposal is valid for at least this long. */
+/** The minimum lifetime of a write's Raft proposal, once its client has waited beyond `timeouts.shortClientMs`. */
 export const renewalMs = new Threshold('frontend.renewalMs', 250, [100, 200]);
 
 export const lateWrite: Failure = {
@@ -54,8 +54,8 @@ export class Sender implements WriteSender {
   }
 
   /**
-   * Restarts the client's waiting time after a command has completed, or more bulk data was transferred. Only a long
-   * process pause still counts, so that the short pauses of a CPU-starved node do not add up.
+   * Restarts the client's waiting time after a command has completed, or more bulk data was transferred. A long process
+   * pause just before still counts as waiting. Short ones do not, because they would add up on a CPU-starved node.
    */
   onProgress(nowMs: number): void {
     const delayMs = this.#pauses.delayMs(nowMs);

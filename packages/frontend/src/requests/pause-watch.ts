@@ -7,17 +7,21 @@ const TICK_MS = 100;
 /** A tick is late after this gap, not counting CPU time. The next tick then follows after only `AFTER_LATE_TICK_MS`. */
 const LATE_TICK_MS = 120;
 const AFTER_LATE_TICK_MS = 20;
-/** Just after a pause, the tick interval is this share of its length, because a longer pause leaves more data in transit. */
+/**
+ * While the node catches up after a pause, the tick interval is this share of the pause's length. A longer pause leaves
+ * more data in transit, which needs more time to arrive.
+ */
 const CATCH_UP_TICK_SHARE = 0.01;
 /**
  * A catch-up (reading the input that piled up in a pause) ends after this many ticks without a backlog. The first tick
- * precedes all input, and a connection needs one event loop iteration each to be resumed, read, and found closed.
+ * fires before any input is read, and each later one takes at least one event loop iteration. A connection needs three
+ * iterations: one to be resumed, one to be read, and one to be found closed.
  */
 const CATCH_UP_TICKS = 5;
 /** Ends a catch-up even during a steady flood of connections. A busy host needs seconds to drain a full listen queue. */
 const CATCH_UP_MS_MAX = 15_000;
 const NEAR_TIMEOUT_MS = 150;
-/** If proxies deliver this much in one tick, more of their input is probably waiting. */
+/** If proxies deliver this much in one tick, more of their input is probably waiting, so the catch-up continues. */
 const proxyBacklogBytes = new Threshold('frontend.proxyBacklogBytes', 65_536, [16, 1_024]);
 
 /** Whether a client with a short timeout is about to close its connection after this wait, or has only just closed it. */
@@ -61,7 +65,7 @@ export class PauseWatch {
   #timer: Timer | undefined;
   #tickAtMs = 0;
   #tickCpuMs = 0;
-  /** When the tick timer was last set. `gapMs` is the idle time before that moment if the last tick was late, or else 0. */
+  /** When the tick timer was last set. If the last tick was late, `gapMs` is the idle time before it; otherwise 0. */
   #armed = { atMs: 0, cpuMs: 0, gapMs: 0 };
   #catchUp: CatchUp | undefined;
   #held: HeldWrite[] = [];
@@ -113,7 +117,7 @@ export class PauseWatch {
     this.#backlogs.push(hasBacklog);
   }
 
-  /** Counts a proxy's input. Much of it keeps writes on hold after a pause, as their cancellations may still be unread. */
+  /** Counts a proxy's input. After a pause, heavy input keeps writes waiting, as it may contain their cancellations. */
   onProxyInput(sizeBytes: number): void {
     if (this.#catchUp !== undefined) this.#catchUp.proxyBytes += sizeBytes;
   }
@@ -157,8 +161,7 @@ export class PauseWatch {
     if (pauseMs.isReachedBy(pausedMs) && (this.#catchUp === undefined || isLong)) {
       this.#catchUp = {
         sinceMs: this.#catchUp?.sinceMs ?? this.#tickAtMs,
-        // A further pause extends the deadline by its length, to leave time for reading the input that arrived during
-        // it.
+        // A further pause extends the deadline by its length, to leave time for reading the additional input.
         untilMs: this.#catchUp === undefined ? nowMs + CATCH_UP_MS_MAX : this.#catchUp.untilMs + pausedMs,
         tickMs: Math.min(TICK_MS, pausedMs * CATCH_UP_TICK_SHARE),
         isLong,

@@ -28,8 +28,7 @@ export class ProxySenders {
       validity: (atMs, leaderSinceMs = nowMs) => {
         if (this.#awaited.get(number) !== sender || sequence < this.#lowestUnanswered) return 'never';
         if (sender.awaitsCatchUp(atMs)) return 'later';
-        // Restart the waiting time at a leader change, so that the new leader gets the write at once, as if it were
-        // resent.
+        // A leader change restarts the waiting time, so that the new leader gets the write at once, as if resent.
         const validity = proposalValidity(Math.max(nowMs, leaderSinceMs), atMs);
         if (validity !== nowMs + timeouts.firstValidityMs || unreadMs > timeouts.gaveUpMs) return validity;
         // The client's timeout kept running while this node was paused, so shorten the first proposal's validity, but

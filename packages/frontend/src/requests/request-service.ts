@@ -240,8 +240,7 @@ export class RequestService {
         else this.#member.local.submitQuery(query, timeoutMs, submission, number);
       } else if (definition?.kind === 'write') {
         const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
-        // A native client deletes by filter by listing the sessions and sending `delete-unchanged`, so audit that
-        // command.
+        // Audit `delete-unchanged`, because it is the only write that a native client's deletion by filter sends.
         if (command.type === 'delete-unchanged') this.audit.deletionByFilter(client.principal);
         if (sequence < 1 || lowestUnanswered < 1) {
           throw invalid(
@@ -432,7 +431,7 @@ function isClientCommand(command: ListenerWrite): command is ClientCommand {
   return definitionOf(command.type).kind === 'write';
 }
 
-/** The equivalent client commands, which are validated and authorized on behalf of a listener's write. */
+/** Translates a listener's write into equivalent client commands, so that the same validation and authorization apply. */
 function operationsOf(command: ListenerWrite): readonly ClientCommand[] {
   if (command.type === 'refresh') return [{ type: 'touch', id: command.id, ttlMs: command.ttlMs }];
   if (command.type === 'effects') return command.operations.map(sessionEffect);

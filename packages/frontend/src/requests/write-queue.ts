@@ -15,7 +15,7 @@ import type { Admission, Share } from './admission.ts';
 
 /** Limits the queued writes of all connections together. Further writes are refused, and their clients retry them. */
 const waitingBytesMax = new Threshold('frontend.waitingBytes', 16 * 1_048_576, [1_024, 16_384]);
-/** Above this share of `waitingBytesMax`, competing connections may each queue only `sampleMs` worth of writes. */
+/** Once all queues together exceed this share of `waitingBytesMax`, lagging connections get refusals: see `#isFull`. */
 const CROWDED_SHARE = 1 / 16;
 /** The approximate memory overhead of a queued write. */
 const OVERHEAD_BYTES = 512;
@@ -24,7 +24,7 @@ const OVERHEAD_BYTES = 512;
  * allows for latency that varies under load.
  */
 const MARGIN_SAMPLES = 5;
-/** The least timeout assumed for load shedding. Clients send their remaining time, which understates their timeout. */
+/** Load shedding assumes at least this timeout, because a request carries only the remainder of its client's timeout. */
 const defaultTimeoutMs = new Threshold('frontend.defaultTimeoutMs', timeouts.requestMs, [20, 200]);
 
 const full: Failure = { code: 'OVERLOADED', problem: 'this node has too many waiting writes' };

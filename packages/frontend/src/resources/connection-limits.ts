@@ -16,12 +16,12 @@ const FIXED_DESCRIPTORS = 96;
 const GUARANTEED_SLOTS = 16;
 const RESERVED_SLOTS = 16;
 const LISTENERS = 4;
-/** One listener's maximum share of the client descriptors, and of the memory budget for its idle connections. */
+/** One listener may use this share of the client descriptors, and `MEMORY_SHARE` of the memory for idle connections. */
 const LISTENER_SHARE = 0.8;
 const MEMORY_SHARE = 1 / 8;
 /** The memory of an idle native connection, most of it for TLS. */
 const NATIVE_BYTES = 65_536;
-/** A node without a memory budget cannot tell how many native connections it can afford. */
+/** The limit on native connections if the node has no memory budget from which to derive one. */
 const UNBUDGETED_NATIVE_MAX = 1_000;
 /** Connections allowed above the native limit, for reserved slots and for clients that are being refused. */
 const SPARE_CONNECTIONS = 64;

@@ -18,7 +18,7 @@ const ACCEPT_BELOW = 0.8;
 const CRITICAL_AT = 0.88;
 /** No client is disconnected while all client buffers fit in this share, so that reads continue on a node full of data. */
 const CLIENT_SHARE_MIN = 1 / 16;
-/** Caps `CLIENT_SHARE_MIN`, in bytes. */
+/** If client buffers total more than this many bytes, `CLIENT_SHARE_MIN` no longer protects clients from disconnection. */
 const clientBytesMin = new Threshold('frontend.clientBytesMin', 256 * 1_048_576, [1, 2_048]);
 /** Allocating this share of the limit triggers a check, as sockets can fill memory within one turn of the event loop. */
 const CHECK_SHARE = 1 / 128;
@@ -155,10 +155,7 @@ export class MemoryBudget implements MemoryPressure {
     }
   }
 
-  /**
-   * Expected memory use as a share of the limit. Client buffers count twice: they will be copied to the log or to
-   * sockets.
-   */
+  /** Expected memory use as a share of the limit. Client buffers count twice, as they will be copied to log or sockets. */
   get #expectedShare(): number {
     const { usedBytes, clientBytes } = this.#ports.meter;
     return (usedBytes + clientBytes) / (this.limitBytes - this.#reservedBytes);

@@ -4,7 +4,10 @@
  */
 const ACCEPT_BELOW = 0.6;
 const REFUSE_AT = 0.7;
-/** The resident size may reach this share of the limit even if its peak was lower, since work needs some fresh memory. */
+/**
+ * Writes may resume at a resident size up to the earlier peak, or up to this share of the limit if that is more. The
+ * allowance exists because new work cannot run on reused memory alone.
+ */
 const CEILING_MIN = 0.9;
 const CEILING_MARGIN = 0.01;
 /** How long the allocator gets to return freed memory to the system. */
