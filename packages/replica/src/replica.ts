@@ -242,8 +242,7 @@ export class Replica {
   }
 
   /**
-   * Transfers leadership to another voter. Works on any node. Writes wait meanwhile, and then go to the resulting
-   * leader.
+   * Transfers leadership to another voter. Works on any node. Writes wait, and then go to the resulting leader.
    * @param timeoutMs default 1,000
    */
   transferLeadership(to: NodeId, timeoutMs?: number): Promise<TransferOutcome> {
@@ -251,8 +250,8 @@ export class Replica {
   }
 
   /**
-   * Proposes the writes postponed during a process pause. By the next tick, a CPU-throttled process would be paused
-   * again.
+   * Proposes the writes that were postponed during a process pause. They cannot wait for the next tick, because a
+   * CPU-throttled process would be paused again by then.
    */
   resumeWrites(): void {
     this.#writes.proposals.onTick();

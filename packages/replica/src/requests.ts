@@ -58,8 +58,8 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
   ): void {
     const { proposals, machine, notReady, refusalOf } = this.#ports;
     const failure = notReady() ?? refusalOf(operationCode);
-    // A retry of an applied write gets the cached response at once: through a slow log, every attempt might outlast the
-    // client's two-second limit. This also overrides NO_SPACE, which would wrongly say that nothing was written.
+    // Answer the retry of an applied write from the cache. If it went through a slow log, every attempt might exceed
+    // the client's two-second limit. Do so even under NO_SPACE, which would wrongly say that nothing was written.
     const mayRepeat = failure === undefined || failure.code === 'NO_SPACE';
     const applied = mayRepeat ? machine().replyTo(identity) : undefined;
     if (applied?.ok === true) reply.reply(replyNumber, applied.operation as Operation, applied.answer);
@@ -109,8 +109,7 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
     try {
       return this.#ports.notReady() === undefined ? this.#ports.machine().storedBytes(id) : 0;
     } catch {
-      // Ignore a damaged record here. The write that is being sized reads it again when applied, and reports the
-      // damage.
+      // Ignore a damaged record in this size estimate. Applying the write reads it again, and reports the damage.
       return 0;
     }
   }

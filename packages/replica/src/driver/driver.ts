@@ -29,7 +29,7 @@ import { StallNotices } from './stall-notices.ts';
 
 /** The default length of a Raft tick, the unit of election and heartbeat timeouts. */
 export const TICK_MS = 50;
-/** How often the log records where its synced part ends. Chosen so that the record lags by less than a second. */
+/** How often the log records where its synced part ends. Two intervals plus an fsync keep the record under a second old. */
 const DURABLE_END_MS = 400;
 
 /** The driver's callbacks into the rest of the replica. */
@@ -149,8 +149,8 @@ export class Driver {
         const endsSilence = message.type === 'MsgApp' || message.type === 'MsgHeartbeat';
         if (endsSilence && from === raft.lead) this.#silence.onHeard(raft.term);
       }
-      // Require a message that only leaders send: a restarted node may still be `raft.lead` here, but only guesses the
-      // time.
+      // Trust the time only with a message that leaders alone send. `raft.lead` may name a node that has since
+      // restarted, and whose time is only a guess from wall clocks.
       if (from === raft.lead && messages.some(isSentByLeader)) clusterClock.observeLeader(times.logTimeMs, raft.term);
     });
   }

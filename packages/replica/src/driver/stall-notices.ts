@@ -10,10 +10,9 @@ const GRACE_TICKS = 40;
 const NOTICE_TICKS = 10;
 
 /**
- * Lets a leader warn its followers before it blocks its event loop for a bulk write or a long read. The notice
- * travels in the otherwise unused `rejectHint` of heartbeats, and followers skip that many ticks. Raft is safe under any
- * delay of ticks. A crash still starts an election at once, because the broken connection makes followers forget the
- * leader.
+ * Lets a leader warn its followers before it blocks its event loop for a bulk write or a long read. The notice is a
+ * number of ticks for followers to skip, sent in the otherwise unused `rejectHint` of heartbeats. Skipping is safe in
+ * Raft. A crash still starts an election at once, because the broken connection makes followers forget the leader.
  */
 export class StallNotices {
   readonly #raft: RawNode;

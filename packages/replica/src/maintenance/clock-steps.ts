@@ -8,9 +8,9 @@ const COMMAND_TIMEOUT_MS = 5_000;
 /** A wall clock jump is recorded only after this many consecutive polls show it, as network delays make clocks look slow. */
 const pollsMin = new Threshold('replica.clockStepPolls', 6, [1, 3]);
 /**
- * After the wall clocks were set back, a cluster restart takes the time since the last entry for their correction
- * instead of downtime. An idle leader then logs an empty entry this often, so that idle time is not mistaken for that
- * correction.
+ * How often an idle leader logs an empty entry after the wall clocks were set back. If the cluster then restarts, it
+ * assumes that the gap since the last entry comes from the clocks being set right again. Without these entries, that
+ * gap would wrongly include the idle time.
  */
 const idleMs = new Threshold('replica.clockIdleMs', 10_000, [500, 2_000]);
 /** A cluster restart is reported if its downtime is this long, or expires this many sessions. */
@@ -54,7 +54,7 @@ export class ClockSteps extends PeriodicTask {
 
   protected async run(): Promise<void> {
     const { clusterClock, commands, isLeader, machine } = this.#ports;
-    // Call this on followers too. It tracks wall clock jumps, of which state machine version 5 stores only the sum.
+    // Call this on followers too, so that they track each wall clock jump. At version 5, the state has only their sum.
     const awaitsCorrection = clusterClock.awaitsCorrection();
     const wallOffsetMs = this.#steppedWallOffsetMs();
     this.#polls = wallOffsetMs === undefined ? 0 : this.#polls + 1;

@@ -4,7 +4,7 @@ import { logicalBytes, type Quota, quotaBytesOf, type SessionMachine } from '@ho
 import type { SystemCommands } from '../writes/system-commands.ts';
 
 const COMMAND_TIMEOUT_MS = 5_000;
-/** Clients have many writes in flight, so one command at a time would fall behind. */
+/** Eviction commands proposed at once. A single one would fall behind the many writes that clients have in flight. */
 const COMMANDS_IN_FLIGHT = 4;
 /** A search keeps at most this many eviction candidates, or a tenth of the quota's sessions if that is more. */
 const candidatesMax = new Threshold('replica.evictionCandidatesMax', 100_000, [1, 4]);
@@ -36,7 +36,7 @@ export class QuotaEvictor {
     this.#ports = ports;
   }
 
-  /** The last search found candidates, and a quarter of them is gone. */
+  /** Whether over a quarter of the last search's eviction candidates have been used up. */
   get isRunningLow(): boolean {
     return this.#candidates.length < 0.75 * this.#found;
   }

@@ -5,10 +5,7 @@ import { type MaintenancePorts, PeriodicTask } from './periodic-task.ts';
 const POLL_EVERY_MS = 1_000;
 const COMMAND_TIMEOUT_MS = 5_000;
 const SETTLE_POLL_MS = 20;
-/**
- * A starting node waits at most this long in `settle`. It then serves anyway, and the periodic poll finishes the
- * upgrade.
- */
+/** A starting node waits at most this long in `settle`. It then serves anyway, and a later poll finishes the upgrade. */
 const SETTLE_TIMEOUT_MS = 5_000;
 
 export interface VersionSwitchPorts extends MaintenancePorts {
@@ -26,8 +23,8 @@ export interface VersionSwitchPorts extends MaintenancePorts {
 export class VersionSwitch extends PeriodicTask {
   readonly #ports: VersionSwitchPorts;
   /**
-   * The version last seen, to log upgrades. Unset until this node catches up or registers, so replayed ones are not
-   * logged.
+   * The state machine version last seen. A higher one is logged as an upgrade. It stays unset until this node has
+   * caught up or registers its version, so that replaying an old upgrade logs nothing.
    */
   #seenVersion: number | undefined;
   #reportedWait = '';

@@ -60,8 +60,8 @@ export class KnownChanges {
   }
 
   /**
-   * Makes `index` durable and reports exactly it. If nodes reported a later index, they would raise each other's
-   * forever.
+   * Makes the commit index durable, but reports only `index`. Peers match any higher index that they hear, so reporting
+   * the latest one would make the nodes trigger each other's disk writes forever.
    */
   #note(index: LogIndex): void {
     const { noteCommit, onFatal } = this.#ports;

@@ -3,8 +3,8 @@ import type { Term } from '@holdfast/raft';
 /** The first tick at which a whole election timeout of 10 ticks has certainly passed. */
 const SILENT_TICKS = 11;
 /**
- * Replaces `SILENT_TICKS` for a leader that recently almost timed out. By then, some follower's Raft timer has usually
- * fired.
+ * The longer limit for a leader that recently almost timed out. Raising it further would gain little, because some
+ * follower's randomized Raft timer has usually fired by then.
  */
 const SILENT_TICKS_MAX = 15;
 /** A leader that returns after this many silent ticks almost timed out, for lack of CPU. A longer silence was an outage. */

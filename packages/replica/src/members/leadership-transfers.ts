@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../time/clock.ts';
 /** `rejected`: the transfer was not tried, or a third node won. `timeout`: the old leader remains, or there is none. */
 export type TransferOutcome = 'done' | 'rejected' | 'timeout';
 
-/** Raft aborts a transfer after one election timeout, but the target may still be campaigning then. */
+/** Allows two election timeouts. Raft aborts a transfer after one, but the target may still be campaigning, and win. */
 const TRANSFER_TIMEOUT_MS = 1_000;
 
 export interface LeadershipTransfersPorts {

@@ -65,8 +65,7 @@ export class Membership {
   /**
    * Removes a voter or learner, whose ID is refused from then on. Resolves when a majority of the remaining voters
    * knows that durably. Only the leader can do this; to remove itself, it first transfers leadership.
-   * @throws {RequestError} VALIDATION if the node is not a member, or the others would have no quorum; otherwise as
-   *   `addLearner`
+   * @throws {RequestError} as `addLearner`; VALIDATION if the node is not a member, or the rest would have no quorum
    */
   async remove(nodeId: NodeId, timeoutMs: number): Promise<void> {
     const change = changeOf({ type: 'ConfChangeRemoveNode', nodeId });
@@ -76,10 +75,9 @@ export class Membership {
   }
 
   /**
-   * Promotes a learner that is held back because a voter of the same name is down, when it is not meant to replace that
-   * voter. Resolves when the change has taken effect.
-   * @throws {RequestError} VALIDATION unless the node is a voter or a learner that has caught up; otherwise as
-   *   `addLearner`
+   * Promotes a learner on request, and resolves when that has taken effect. A learner with the name of an unreachable
+   * voter is not promoted automatically. Use this if it should join that voter instead of replacing it.
+   * @throws {RequestError} as `addLearner`; VALIDATION unless the node is a voter or a learner that has caught up
    */
   async promote(nodeId: NodeId, timeoutMs: number): Promise<void> {
     const change = changeOf({ type: 'ConfChangeAddNode', nodeId });

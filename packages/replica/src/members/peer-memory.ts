@@ -66,9 +66,8 @@ export class PeerMemory {
   /**
    * Checks a peer's claim when it connects, before any of its messages is accepted.
    *
-   * A later leader may truncate a log, so a lower last index alone proves nothing. But terms never decrease,
-   * acknowledged entries are never dropped within one term, and acknowledged entries that are committed are never
-   * dropped at all.
+   * A later leader may truncate a log, so a lower last index alone proves no rollback. But terms never decrease, and an
+   * acknowledged entry is dropped only in a later term, and only if it is uncommitted.
    */
   admit(nodeId: NodeId, claim: PeerClaim): ClaimRefusal | undefined {
     const known = this.#peers.get(nodeId);

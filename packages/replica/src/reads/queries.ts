@@ -139,10 +139,7 @@ export class Queries {
     else void serve();
   }
 
-  /**
-   * A lookup may find the engine damaged. The engine then stops the node, and the read fails so that it is retried
-   * elsewhere.
-   */
+  /** If a lookup finds the engine damaged, the engine stops the node. The read then fails, and is retried elsewhere. */
   #serveSafely(read: WaitingRead, serve: () => void): void {
     try {
       serve();
@@ -164,8 +161,8 @@ export class Queries {
   }
 
   /**
-   * Replicates a session's first read count and then reruns the read, so that no quota evicts a session that a client
-   * saw.
+   * Delays a session's first read until its read count is replicated, and then reruns it. Otherwise a quota could evict
+   * the session as never read, although a client has seen it.
    */
   #awaitCounts(read: WaitingRead, nowMs: number): void {
     const { accesses, notReady } = this.#ports;
@@ -192,10 +189,7 @@ export class Queries {
     queueMicrotask(() => void this.#passTime());
   }
 
-  /**
-   * Logs empty entries to advance log time, and serves the waiting reads. Reads that arrive meanwhile need the next
-   * entry.
-   */
+  /** Logs empty entries to advance log time, and serves the waiting reads. Later arrivals wait for the next entry. */
   async #passTime(): Promise<void> {
     while (this.#awaitingTime.length > 0) {
       const reads = this.#awaitingTime;
@@ -228,8 +222,7 @@ export class Queries {
       read.target.reply(read.number, 'meta', metadataWith(record, accesses.pending(record)));
       return;
     }
-    // Count a rerun read again only if the session is still unread, as when a new one took the ID while the read
-    // waited.
+    // A rerun read was already counted. Count it again only if the session is unread, as when it has been recreated.
     const mustCount = readsValue(query) && (read.isCounted !== true || accesses.isFirstRead(record));
     if (query.type === 'read-members') {
       if (mustCount) accesses.count(record, nowMs);

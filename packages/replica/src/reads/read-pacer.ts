@@ -8,8 +8,8 @@ const sliceBytes = new Threshold('replica.readSliceBytes', 4 * 1_048_576, [1, 2_
 /** Reads below this share of `sliceBytes` never wait for large ones, and do not count toward the slice. */
 const SMALL_SHARE = 1 / 1_024;
 /**
- * A session's size is known only once it is loaded. After this much loading, reads wait for the next event loop
- * iteration.
+ * A session must be loaded to learn whether it is too large to serve now. Once this much time has gone into loading
+ * sessions whose reads were then postponed, further lookups wait for the next event loop iteration.
  */
 const loadSliceMs = new Threshold('replica.loadSliceMs', 20, [0, 1]);
 /**

@@ -7,7 +7,7 @@ const readsMax = new Threshold('replica.pendingReadsMax', 16_384, [2, 8]);
 const ROUNDS_IN_FLIGHT_MAX = 2;
 /**
  * With distant voters, `ROUNDS_IN_FLIGHT_MAX` would delay even occasional reads. So while rounds have few reads, up to
- * `SMALL_ROUNDS_IN_FLIGHT_MAX` may run, if the oldest one's age is at least this value times the rounds in flight.
+ * `SMALL_ROUNDS_IN_FLIGHT_MAX` may be in flight. They must start at least this far apart on average.
  */
 const extraRoundMs = new Threshold('replica.extraReadRoundMs', 2, [0, 2]);
 const SMALL_ROUNDS_IN_FLIGHT_MAX = 8;

@@ -44,8 +44,7 @@ export class Reads {
     const notReady = () => state.notReady;
     const pacer = new ReadPacer(clock, notReady);
     const announceStall = (durationMs: number): Promise<void> => {
-      // `onStall` tells clients to keep waiting. Skip it without a leader: this node may be cut off, and they should
-      // fail over.
+      // Tell clients to keep waiting only if there is a leader. If this node is cut off, they should fail over.
       if (raft.lead !== NONE) peers.onStall(durationMs);
       return driver.stalls.announce();
     };

@@ -26,7 +26,7 @@ interface ViewReadsPorts {
 export interface ViewWaits {
   /** The query found a session expired, but no applied entry's timestamp has reached that expiry yet. */
   readonly forTime?: (read: WaitingRead) => void;
-  /** The query read a session that a quota may evict as unread until its read count is replicated. */
+  /** This was the first read of a session. Until its read count is replicated, a quota may evict it as never read. */
   readonly forCounts?: (read: WaitingRead, nowMs: number) => void;
 }
 

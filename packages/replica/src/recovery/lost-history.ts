@@ -19,7 +19,7 @@ export interface LostHistory {
   readonly namedIds: ReadonlySet<string>;
   /** The lost sessions that entries after `firstKnownIndex` may have changed. */
   readonly changedIds: ReadonlySet<string>;
-  /** For backups older than this index, or for `all` backups, the log cannot show which lost sessions are unchanged. */
+  /** The log shows which lost sessions changed after this index, so older backups cannot be trusted. `all`: none can. */
   readonly firstKnownIndex: LogIndex | 'all';
 }
 

@@ -44,8 +44,7 @@ export function planRecovery(
 }
 
 /**
- * Carries out a plan, and closes `survivor`. After a crash, `settleRecovery` leaves either the old or the recovered
- * data.
+ * Carries out a plan, and closes `survivor`. After a crash, `settleRecovery` leaves either the old or the new data.
  * @throws {StorageError | RequestError}
  */
 export async function recover(ports: StorageBootPorts, survivor: Survivor, plan: RecoveryPlan): Promise<void> {

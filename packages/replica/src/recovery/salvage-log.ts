@@ -28,7 +28,7 @@ export function endsBefore(log: Log, index: LogIndex, term: Term): boolean {
 /**
  * Opens the log, or a copy of the segments that follow the damage. Most of a log is older than the last checkpoint, so
  * those are often all that a replay needs. If the last segment is damaged, the copy ends before the damage.
- * @param snapshots a truncated copy is of no use if one of them is newer
+ * @param snapshots the node's snapshots. A copy that ends before one of them is useless.
  */
 export async function openSalvageLog(
   ports: StorageBootPorts,

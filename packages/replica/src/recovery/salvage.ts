@@ -64,8 +64,7 @@ async function salvageUntilFailure(
   try {
     return await salvage(ports, sources, until);
   } catch (error) {
-    // Rethrow a failed allocation: the entry may apply with more memory, so it is dropped only by an explicit
-    // `--until`.
+    // Rethrow a failed allocation: the entry may apply with more memory, so only an explicit `--until` drops it.
     if (!(error instanceof ApplyFailure) || /allocation failed/i.test(error.message)) throw error;
     await sources.engines.release();
     return salvage(ports, sources, error.index, error.message);

@@ -17,7 +17,7 @@ export function remedyFor(index: LogIndex): string {
   return `if the other members are running, replace this node. If every member stops at this entry, see what can be rescued from one of them with holdfast recover --data DIR --salvage --until ${index} --dry-run`;
 }
 
-/** Names the entry in the error. Failures of storage and unknown versions have remedies of their own. */
+/** Wraps an error in `ApplyFailure`. Storage errors and UPGRADE_REQUIRED keep their type, as they need other remedies. */
 export function applyFailure(index: LogIndex, error: unknown): unknown {
   if (error instanceof StorageError) return error;
   if (!isRequestError(error) || error.failure.code !== 'UPGRADE_REQUIRED') return new ApplyFailure(index, error);

@@ -6,13 +6,19 @@ const MEBIBYTE = 1_048_576;
 /** This many changed bytes (190,000 sessions of 512 bytes) trigger a checkpoint. More saves writes, but slows recovery. */
 const CHECKPOINT_BYTES = 128 * MEBIBYTE;
 /**
- * A small session cache lowers that trigger, but not below this. A 256 MiB node must be able to hold `STOP` times as
- * much.
+ * A small session cache lowers the checkpoint trigger, but not below this size. Unwritten changes can reach `STOP`
+ * times the trigger, which must still fit on a node with 256 MiB.
  */
 const CHECKPOINT_BYTES_MIN = 8 * MEBIBYTE;
-/** Log bytes count toward the trigger with this weight: in a replay, only a session's first change reads the engine. */
+/**
+ * Log growth also triggers a checkpoint, to bound the replay after a crash. Log bytes count only with this weight,
+ * because repeated changes replay cheaply: only a session's first change reads the engine.
+ */
 const REPLAY_WEIGHT = 0.5;
-/** Changed read counts weigh this much more toward the trigger, since they cannot reuse memory freed by changed sessions. */
+/**
+ * Unwritten access statistics count this many times their size toward the checkpoint trigger, because they cannot reuse
+ * the memory that changed sessions have freed.
+ */
 const ACCESS_WEIGHT = 4;
 /** The fixed cost of replaying a command, expressed in log bytes. */
 const COMMAND_BYTES = 256;
@@ -50,7 +56,7 @@ export class CheckpointPace {
   readonly #ports: CheckpointPacePorts;
   #replayBytes = 0;
   #finishedAtMs: number;
-  /** The delay from the last checkpoint to this node's next scheduled one. Undefined if the last was not a scheduled one. */
+  /** The delay from the last periodic checkpoint to the next. Undefined if the last checkpoint had another cause. */
   #untilSlotMs: number | undefined;
   #share: number;
   #appliedAtMs = Number.NEGATIVE_INFINITY;

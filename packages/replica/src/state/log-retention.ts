@@ -4,13 +4,13 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { Log } from '@holdfast/storage';
 import type { Clock } from '../time/clock.ts';
 
-/** Compaction is due at this multiple of `logKeepBytes`, or at the lower multiple once `LATER_MS` have passed. */
+/** Compaction is due once the log is this multiple of `logKeepBytes`. After `LATER_MS`, `DUE_FACTOR_LATER` suffices. */
 const DUE_FACTOR = 5;
 const DUE_FACTOR_LATER = 1.25;
 const LATER_MS = 600_000;
 /**
- * For a lagging follower, keep this multiple of `logKeepBytes`, or half the data size. Beyond that, a snapshot is
- * cheaper.
+ * A lagging follower may retain this multiple of `logKeepBytes` in the log, or half the data size if that is more.
+ * Beyond that, sending it a snapshot is cheaper.
  */
 const FOLLOWER_FACTOR = 3;
 const FOLLOWER_BYTES_MAX = 2_048 * 1_048_576;

@@ -76,10 +76,7 @@ export class RestoreRequests {
     }
   }
 
-  /**
-   * Finishes checking the uploaded sessions against recent deletions, so that the client need not do so before it
-   * commits.
-   */
+  /** Finishes checking the uploaded sessions against recent deletions, so that any client's commit can succeed. */
   async #finishRecheck(restoreId: string, deadlineMs: number): Promise<void> {
     const { proposals, machine, nowMs } = this.#ports;
     const body = encodeCommandBody({ type: 'restore-copy', restoreId });

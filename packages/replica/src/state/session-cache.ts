@@ -76,8 +76,7 @@ export class SessionCache implements Cache {
       this.applyLimit();
       return;
     }
-    // Changed sessions can be evicted only once written. Start a new checkpoint, as a running one may miss some of
-    // them.
+    // Changed sessions can be evicted only once written. Start a new checkpoint, as a running one may miss some.
     const begins = !hasCheckpoint && !isCheckpointing();
     if (begins) checkpoint();
     const idle = leftBytes < beforeBytes || isCheckpointing() ? 0 : idleSteps + 1;

@@ -84,10 +84,7 @@ export class StateKeeper {
     return engine.kind === 'memory' ? 0 : machine().dirtyBytes * ENGINE_WRITE_FACTOR;
   }
 
-  /**
-   * Whether the next checkpoint fits on the disk. Checked first, because an engine that runs out of space must be
-   * reopened.
-   */
+  /** Whether the next checkpoint fits on the disk. Check first: an engine that runs out of space must be reopened. */
   get hasSpace(): boolean {
     return this.#hasSpaceFor(0);
   }
@@ -197,8 +194,7 @@ export class StateKeeper {
     const at = { index: appliedIndex, term: appliedTerm, conf };
     await this.#pace.during(() => this.#flush());
     const isDurable = await engine.checkpoint();
-    // Skip the checkpoint record if the log is out of space: writing it would block indefinitely, and so would a
-    // shutdown.
+    // Skip the checkpoint record if the log is out of space: the write, and any shutdown, would block indefinitely.
     if (urgency === 'routine' && (!isDurable || log.noSpace !== undefined)) return false;
     try {
       const checkpoint = isDurable ? at : await this.#writeSnapshotFile();

@@ -42,8 +42,7 @@ export interface ClusterStart {
  * monotonic time, and slews by at most 10 % toward a majority of the voters' wall clocks. If those clocks jump (a
  * step), the leader records the difference in `wallOffsetMs`, which is subtracted from every wall clock reading.
  *
- * A host's clocks can falsely indicate a suspension (a sleep), so one counts only as far as a quorum of clocks confirms
- * it.
+ * A host may falsely report a suspension (a sleep), so that time counts only as far as a quorum of clocks confirms.
  */
 export class ClusterClock {
   readonly #clock: Clock;
@@ -93,14 +92,14 @@ export class ClusterClock {
     return this.#members.steps.wallOffsetMs() ?? 0;
   }
 
-  /** Whether a cluster restart would now treat apparent downtime as the correction of a backward clock step. */
+  /** Whether the wall clocks were recently set back, so a restart would take a forward gap as their fix, not downtime. */
   awaitsCorrection(): boolean {
     return this.#members.steps.uncorrectedMs() > AGREEMENT_MS;
   }
 
   /**
-   * Whether the host was suspended since `lead`. A leader then steps down, so that an election collects a quorum's
-   * clocks.
+   * Whether the host was suspended since `lead` was called. A leader then steps down, because an election collects the
+   * wall clocks of a quorum, which show how much time has really passed.
    */
   hasSlept(): boolean {
     this.#monotonicMs();
@@ -207,10 +206,7 @@ export class ClusterClock {
     this.#peerClocks.get(nodeId)?.expire();
   }
 
-  /**
-   * Reads monotonic time. After a host suspension, lets log time advance only as far as a quorum of wall clocks
-   * confirms.
-   */
+  /** Reads monotonic time. After a host suspension, advances log time only as far as a quorum of wall clocks confirms. */
   #monotonicMs(): number {
     const nowMs = this.#clock.monotonicMs();
     const sleptMs = (this.#clock.sleptMs?.() ?? 0) - this.#sleptMs;
@@ -235,8 +231,7 @@ export class ClusterClock {
     const { steps } = this.#members;
     const { stoppedAtMs } = steps;
     const current = this.#readingsMs(monotonicMs);
-    // Without a quorum of fresh readings, use expired ones too: a voter may have elected this node and then
-    // disconnected.
+    // Without a quorum of fresh readings, use expired ones too: a voter may have disconnected after casting its vote.
     const readings = current.length >= this.#quorum ? current : this.#readingsMs(monotonicMs, Number.POSITIVE_INFINITY);
     const candidates = readings.slice((readings.length - 1) >> 1, (readings.length >> 1) + 1);
     const chosenMs = candidates.find((offsetMs) => monotonicMs + offsetMs >= stoppedAtMs - AGREEMENT_MS);
@@ -274,7 +269,7 @@ export class ClusterClock {
     return Math.min(Math.max(this.#offsetMs, leastMs), mostMs) - this.#offsetMs;
   }
 
-  /** A quorum of the clock readings is at least `leastMs`, and a quorum at most `mostMs`. Both default to `#offsetMs`. */
+  /** A quorum of clocks reads `leastMs` or more, and a quorum `mostMs` or less. With too few, both are `#offsetMs`. */
   #quorumRangeMs(monotonicMs: number): [leastMs: number, mostMs: number] {
     const readings = this.#readingsMs(monotonicMs);
     return [readings.at(-this.#quorum) ?? this.#offsetMs, readings[this.#quorum - 1] ?? this.#offsetMs];

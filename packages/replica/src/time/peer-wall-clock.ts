@@ -1,4 +1,4 @@
-/** The least delayed frame determines the estimate for between one and two windows of this length. */
+/** The clock estimate comes from the least delayed frame in the current and the previous window of this length. */
 const WINDOW_MS = 5_000;
 
 /**

@@ -33,8 +33,7 @@ export class RecordedSteps {
     const { version, appliedIndex, logTimeMs, wallOffsetMs, stepBack } = machine();
     this.#stoppedAtMs = logTimeMs;
     this.#loggedVersion = version;
-    // State machine version 5 stores only the sum of the clock jumps, so look for the individual ones in applied
-    // entries.
+    // State machine version 5 stores only the sum of the clock jumps, so find each jump in the applied entries.
     if (version === sinceVersion.wallOffset) this.#read(log, log.firstIndex(), Math.min(appliedIndex, log.lastIndex()));
     this.#known = { wallOffsetMs, stepBack: version < sinceVersion.stepBack ? this.#known.stepBack : stepBack };
     this.#read(log, appliedIndex + 1, log.lastIndex());

@@ -77,8 +77,8 @@ export class ExecutionRound {
   /** Callbacks that raise sessions' read counts. A pipelined round runs them only if the batch ends without a conflict. */
   #counts: (() => void)[] = [];
   /**
-   * This batch's reads of sessions that a quota may evict as unread. `count` is the fallback if `access` cannot be
-   * logged.
+   * The sessions that this batch reads for the first time, which a quota could otherwise evict as never read. Each
+   * `access` is logged with the batch. If it does not fit, `count` records the read in the background instead.
    */
   #firstReads: { readonly access: Access; readonly count: () => void }[] = [];
   #sizeBytes = 0;
@@ -135,8 +135,8 @@ export class ExecutionRound {
   }
 
   /**
-   * Whether time is up, so the remaining requests must be resent. The slowest is ignored, so that it alone cannot cause
-   * that.
+   * Whether the round has used up `roundMs`, so that the remaining requests must be resent. The slowest request's time
+   * is left out, so that one slow request does not send the rest of its batch back into the queue.
    */
   get #mustDefer(): boolean {
     return this.#hasUsed(this.#executedAtMs - this.#startedAtMs - this.#longestMs);
@@ -201,10 +201,7 @@ export class ExecutionRound {
     return encodeBatch(header, [...replaced, ...flushes, ...this.#countFirstReads(freeBytes)], this.#machine.version);
   }
 
-  /**
-   * A request's `flush` commands. They go last in the batch, because the proposer matches replies to requests by
-   * position.
-   */
+  /** A request's `flush` commands. They go last in the batch, as the proposer matches replies to requests by position. */
   #flushesOf({ flushes = [] }: Effects): BatchCommand[] {
     if (this.#machine.version < sinceVersion.mergeRule) return [];
     return flushes.map((flush) => ({
@@ -215,8 +212,8 @@ export class ExecutionRound {
   }
 
   /**
-   * Returns a command that marks sessions as read in the same entry, so that no quota can evict them as unread in
-   * between.
+   * Returns an `access` command for the sessions that this batch has read for the first time. It goes into the same log
+   * entry, so that no quota can evict them as never read after a client has seen them.
    */
   #countFirstReads(freeBytes: number): BatchCommand[] {
     const reads = this.#firstReads;
@@ -243,8 +240,7 @@ export class ExecutionRound {
     try {
       this.#overlay.apply(this.#lastEffects);
     } catch (error) {
-      // An exclusive round can ignore a refusal: the overlay is unchanged, and the state machine will refuse the
-      // effects too.
+      // An exclusive round can ignore a refusal: the overlay is unchanged, and applying will refuse the effects too.
       const isRefusal = isRequestError(error) && ['VALIDATION', 'TOO_LARGE', 'QUOTA_EXCEEDED'].includes(error.code);
       if (!isRefusal || this.#pipelined !== undefined) throw error;
     }

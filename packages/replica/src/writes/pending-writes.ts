@@ -3,8 +3,8 @@ import { changedIdsOf, decodeBatch, decodeCommandBody, HASHED_LENGTH_MAX, isRequ
 import type { LogIndex, RawNode } from '@holdfast/raft';
 
 /**
- * A larger entry is not decoded, so Redis commands wait until it is applied. That bounds decoding time and data in
- * flight.
+ * An entry above this size is not decoded to find its keys, so all Redis commands on the leader wait until it is
+ * applied. That bounds both the decoding time and the size of the effects in flight.
  */
 const trackedEntryBytes = new Threshold('replica.trackedEntryBytes', 262_144, [256, 4_096]);
 
@@ -63,10 +63,7 @@ export class PendingWrites {
     this.timeMs = 0;
   }
 
-  /**
-   * Decodes the new entries. Returns false while an entry with unknown keys is unapplied: `lastIndexOf` is incomplete
-   * then.
-   */
+  /** Decodes the new entries. Returns false if an unapplied entry has unknown keys, so `lastIndexOf` is incomplete. */
   update(appliedIndex: LogIndex): boolean {
     this.#skipTo(this.#raft.lastIndex);
     this.release(appliedIndex);

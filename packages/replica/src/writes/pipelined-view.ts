@@ -13,10 +13,7 @@ import type { Overlay } from '@holdfast/sessions';
 import type { MachineView } from '../reads/machine-view.ts';
 import type { PendingWrites } from './pending-writes.ts';
 
-/**
- * Limits the read set, which every replica must check. A request with a larger one is rerun once the log is fully
- * applied.
- */
+/** Limits the read set, which every replica must check. A request that exceeds it is rerun on a fully applied log. */
 const readSetBytes = new Threshold('replica.readSetBytes', 32_768, [64, 512]);
 const READ_OVERHEAD_BYTES = 64;
 
@@ -60,10 +57,7 @@ export class PipelinedView implements StateView {
     };
   }
 
-  /**
-   * A request that reads the revision must wait for the whole log, since unapplied entries raise it by an unknown
-   * amount.
-   */
+  /** Reading the revision makes a request wait until all entries are applied, as they raise it by an unknown amount. */
   get revision(): number {
     this.#await(WHOLE_LOG);
     return this.#view.revision;
@@ -84,8 +78,7 @@ export class PipelinedView implements StateView {
   read(id: string, withData: boolean): ViewedSession | null {
     const { changed } = this.#overlay;
     this.#isPending(id);
-    // Wait if the session's creation is still unapplied: its read count needs the creation revision, which is not final
-    // yet.
+    // Wait if the session's creation is unapplied: its read count needs the creation revision, which may still change.
     if (withData && (changed.get(id)?.createdRevision ?? 0) > this.#appliedRevision) this.#await(WHOLE_LOG);
     const found = this.#view.read(id, withData);
     if (changed.has(id) || this.#reads.has(id)) return found;

@@ -36,8 +36,9 @@ const BUSY_BATCHES_IN_FLIGHT_MAX = 4;
 const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
 /**
- * The minimum lifetime of a Redis or HTTP client's command. A batch expires with its earliest command, so one short
- * timeout would otherwise expire the others too. This is safe, as the command's `sender` limits each proposal anyway.
+ * A Redis or HTTP client's command may enter the log for at least this long, even if its timeout is shorter. A batch
+ * expires with its earliest command, so one short timeout would otherwise expire the others too. This is safe, because
+ * each proposal first asks the command's `sender` whether the client still waits.
  */
 const EXPIRY_MS_MIN = 1_000;
 
@@ -147,10 +148,7 @@ export class Proposals {
     for (const { command, waiter, version } of this.#postponed.splice(0)) this.#enqueue(command, waiter, version);
   }
 
-  /**
-   * Proposes an empty entry. Once it is applied, the state's log time has passed every earlier reading of the cluster
-   * clock.
-   */
+  /** Proposes an empty entry. Applying it moves the state's log time past every earlier reading of the cluster clock. */
   submitTime(timeoutMs: number, applied: () => void, failed: (failure: Failure) => void): void {
     if (this.#isClosed) {
       failed(stopping);
@@ -204,8 +202,7 @@ export class Proposals {
         waiter.target.fail(waiter.number, { code: 'INTERNAL', problem: 'the state machine returned no reply' });
       // The cast is safe: callers of system commands ignore the operation.
       else if (reply.ok) waiter.target.reply(waiter.number, reply.operation as Operation, reply.answer);
-      // The outcome is unknown: temporary refusals are not cached, so a duplicate proposal of the batch may still
-      // succeed.
+      // The outcome is unknown: temporary refusals are not cached, so a duplicate of the batch may still succeed.
       else if (batch.copies > 1 && !isPermanent(reply.failure))
         waiter.target.fail(waiter.number, lateFailure(batch, position));
       else waiter.target.fail(waiter.number, reply.failure);
@@ -276,9 +273,9 @@ export class Proposals {
   }
 
   /**
-   * Whether to hold a batch back, since an entry costs every node as much as dozens of commands. A small batch waits
-   * until the batches in flight complete, or until it has as many commands. No batch waits if there are only a few
-   * writers, or if the node has CPU time to spare.
+   * Whether to hold a batch back so that it grows, since an entry costs every node as much as dozens of commands. A
+   * small batch waits until the batches in flight complete, or until it has as many commands as they do. No batch waits
+   * if there are only a few writers, or if the node has CPU time to spare.
    */
   #mayGrow(batch: Batch): boolean {
     if (this.#inFlight.size === 0 || !this.#ports.isBusy()) return false;
@@ -319,10 +316,7 @@ export class Proposals {
     return outcome;
   }
 
-  /**
-   * Returns a batch with space for a command. `execute` requests are batched separately, because the leader rewrites
-   * them.
-   */
+  /** Returns a batch with space for a command. `execute` requests get separate batches, which the leader rewrites. */
   #openBatch(sizeBytes: number, isRequest: boolean): Batch {
     const last = this.#queue.findLast(
       ({ commands }) => (commands[0]?.operationCode === operationCodes.execute) === isRequest,
@@ -381,8 +375,8 @@ export class Proposals {
   }
 
   /**
-   * Removes the commands without a waiter from a batch never proposed: their callers may have been told that nothing
-   * was written.
+   * Removes already answered commands from a batch that was never proposed. They must not reach the log, because their
+   * callers may have been told that nothing was written.
    */
   #removeCompleted(batch: Batch): void {
     const { commands, waiters } = batch;

@@ -62,8 +62,8 @@ export class Sequencer {
   }
 
   /**
-   * Proposes one of this node's batches. If it must wait here, returns `forwarded`, so that the caller resends it if
-   * lost.
+   * Proposes one of this node's batches. A batch that must wait in this class can be dropped, just like one sent to a
+   * remote leader. It is therefore reported as `forwarded`, which makes the caller resend it if necessary.
    */
   propose(payload: Uint8Array): ProposeOutcome {
     if (this.#mustHold(payload)) {
@@ -108,7 +108,7 @@ export class Sequencer {
     else if (step !== 'hold') this.#pauseOrRun(step === 'pipelined' ? this.#pending : undefined).catch(onFatal);
   }
 
-  /** The kind of round to run now or, if the requests must wait, whether other proposals are held or may pass. */
+  /** Chooses how to execute the waiting requests. If they cannot run yet, other proposals wait too (`hold`) or `pass`. */
   #nextStep(): 'exclusive' | 'pipelined' | 'hold' | 'pass' {
     const { appliedIndex, version } = this.#ports.machine();
     if (appliedIndex === this.#ports.raft.lastIndex) return 'exclusive';
@@ -166,8 +166,8 @@ export class Sequencer {
   }
 
   /**
-   * Executes the waiting requests and logs their effects. Synchronous, unless one waits (as for a scan) or effects are
-   * large.
+   * Executes the waiting requests and logs their effects. Synchronous, unless the effects are large or a request has to
+   * wait, as for a scan.
    */
   async #runRound(pending?: PendingWrites): Promise<void> {
     const { raft, driver, machine, report } = this.#ports;
@@ -196,8 +196,7 @@ export class Sequencer {
         let step = steps.next();
         while (!step.done) step = steps.next(await step.value);
         if (typeof step.value === 'number') {
-          // After a second conflict, wait for a fully applied log, so that steady writes to its keys cannot starve the
-          // batch.
+          // After a second conflict, wait for a fully applied log, or steady writes to its keys could starve the batch.
           held.awaitedIndex = held.awaitedIndex === 0 ? step.value : WHOLE_LOG;
           continue;
         }
@@ -215,8 +214,7 @@ export class Sequencer {
     const pause = driver.heartbeats.pauseFor(sizeBytes);
     if (pause !== undefined) await pause;
     this.#isExecuting = false;
-    // If Raft has appended an entry meanwhile, such as a membership change, discard the effects and execute again
-    // later.
+    // If Raft has appended an entry meanwhile, such as a membership change, discard the effects and retry later.
     if (raft.term === term && raft.lastIndex === round.baseIndex) this.#appendEffects(entries, round);
     this.#burstBytes = this.#requests.size === 0 ? 0 : this.#burstBytes + sizeBytes;
     this.#appendOthers();
