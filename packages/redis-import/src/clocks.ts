@@ -23,7 +23,7 @@ export class RedisClock {
     return elapsed.nowMs() + this.#offsetMs;
   }
 
-  /** Reads TIME, and clamps the offset to the range that the round trip allows, so a delayed reply adds no error. */
+  /** Reads TIME. The offset is corrected only as far as the reply proves it wrong, so a slow reply adds no error. */
   async synchronize(): Promise<void> {
     const sentMs = elapsed.nowMs();
     const reply = await this.#connection.tryCall(['TIME']);

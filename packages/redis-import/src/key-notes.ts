@@ -13,7 +13,7 @@ const SAMPLE_MAX = 100;
 /** Keys to name in the report, each with one reason. */
 export class KeyNotes {
   readonly #byReason = new Map<string, { names: Set<string>; overflow: number }>();
-  /** Set after a full sync, when keys may be noted twice. Keys beyond `NAMES_MAX` are then ignored. */
+  /** Set after a full sync. Keys beyond `NAMES_MAX` are then ignored, because they may have been counted already. */
   mayRepeat = false;
 
   /** Records why a key is reported. An undefined reason removes the key. */

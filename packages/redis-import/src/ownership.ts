@@ -45,7 +45,7 @@ export class Ownership {
     this.#owned = new Set([name]);
   }
 
-  /** @throws {RequestError} VALIDATION if the last import was from this server's successor */
+  /** @throws {RequestError} VALIDATION if the last import was from a server that has replaced this one as primary */
   refuseFormerPrimary({ address, replicationId }: ServerState): void {
     if (this.#lastSeen === undefined || this.#lastSeen.formerPrimaryId !== replicationId) return;
     throw invalid(
@@ -57,8 +57,8 @@ export class Ownership {
   /** The name of the source that a session came from. */
   ownerOf(id: string, { sourceId }: Marker): string {
     if (sourceId !== undefined) return this.#names.get(sourceId) ?? 'unknown';
-    // Imports before version 0.2 tagged no source, but replaced all imported keys in their scope, so the newest owns
-    // the key.
+    // Imports before version 0.2 did not record their source in the session. Each replaced all imported keys in its
+    // scope, so the session belongs to the newest import whose scope includes it.
     const checkpoint = this.#legacy.find(({ scope }) => keyWithin(scope, id) !== undefined);
     return checkpoint === undefined ? 'legacy' : sourceNameOf(checkpoint);
   }

@@ -6,7 +6,7 @@ import { lua } from './lua/engine.ts';
 import { limitLuaMemory } from './lua/lua-vm.ts';
 
 const MEBIBYTE = 1_048_576;
-/** A value is loaded, decompressed, copied for the command, and copied into the reply. */
+/** Reading a value takes up to four copies: as loaded, decompressed, for the command, and in the reply. */
 const COPIES_PER_VALUE = 4;
 
 /** Limits the values that one command, transaction or script reads, and its reply. The largest transaction still fits. */

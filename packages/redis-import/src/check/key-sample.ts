@@ -13,17 +13,17 @@ const MEASURED_MEMBERS = 16;
 /** The assumed size of a collection member if MEMORY USAGE is denied. */
 const MEMBER_BYTES = 64;
 /**
- * A BullMQ queue with more finished jobs causes a warning, because one script may have to delete them all. This is a
- * fifth of a script's key limit: a job can have several keys, and time is limited too.
+ * The check warns of a BullMQ queue with more finished jobs than this, because one script may have to delete them all.
+ * A script may write five times as many keys, but a job can have several keys, and scripts also have a time limit.
  */
 export const FINISHED_JOBS_MAX = 5_000;
 
 export class KeySample {
-  /** The reasons are `too-large`, `maybe-too-large` and `module`. */
+  /** Sampled keys that may not be importable, with the reason: `too-large`, `maybe-too-large` or `module`. */
   readonly notes = new KeyNotes();
   readonly backlogs = new KeyNotes();
   measuredKeys = 0;
-  /** Extrapolated to all keys with the prefix. */
+  /** The estimated number of keys with the prefix, extrapolated from the sample. */
   keys = 0;
   sizeBytes = 0;
   isComplete = true;
@@ -87,7 +87,7 @@ function reasonOf(entry: SizedKey): string | undefined {
   if (isTooLarge || tryIdOf(0, key) === undefined) return 'too-large';
   if (type === 'string' || type === 'none') return undefined;
   if (!isCollection(entry)) return 'module';
-  // Only a suspicion, because Redis's memory usage overstates a collection's size.
+  // A collection over this limit may still fit, because Redis's memory usage overstates its size.
   const bytesMax = Math.min(limits.collectionBytesMax, Math.max(1, elements) * limits.valueBytesMax);
   return bytes > bytesMax ? 'maybe-too-large' : undefined;
 }

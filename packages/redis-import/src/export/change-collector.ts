@@ -22,7 +22,7 @@ export class ChangeCollector {
   #isClosed = false;
   /** Set when changes may have been missed. */
   needsFullSync = true;
-  /** Counts the changes and gaps seen so far. */
+  /** Counts the changes seen so far, and each time that changes may have been missed. */
   writes = 0;
   idleSinceMs = Date.now();
 
@@ -109,7 +109,7 @@ export class ChangeCollector {
 
   async #pollUntilClosed(): Promise<void> {
     while (!this.#isClosed) {
-      // A failure keeps the position. If it lasts, the exporter's own poll reports it.
+      // After a failure, the next poll reads the same events. The exporter's own poll reports a lasting failure.
       await this.poll().catch(() => {});
       await sleep(POLL_MS);
     }

@@ -12,7 +12,7 @@ import { SessionCopier } from './session-copier.ts';
 
 export interface SyncResult {
   readonly upToDateAtMs: number;
-  /** The cluster saw no write at the end, and all earlier ones are copied. */
+  /** Whether the cluster had no write during the final wait of `quietMs`, and all earlier writes are copied. */
   readonly isQuiet: boolean;
 }
 
@@ -114,7 +114,7 @@ export class Exporter {
     this.#reportProgress();
   }
 
-  /** Precedes each page of writes. */
+  /** Checks for an abort and for other writers on the target. Called before each page of writes. */
   async #step(): Promise<void> {
     const { options } = this.#context;
     if (options.follow !== true) options.signal.throwIfAborted();

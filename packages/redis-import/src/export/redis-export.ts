@@ -60,7 +60,7 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
       }
       return await new Exporter(context, connection).run();
     } finally {
-      // The receipt lets the next export run without --replace, so failing to leave it is harmless.
+      // Record in Redis that only this export wrote to it. If that fails, the next export merely needs --replace.
       if (hasStarted) await guard.leaveReceipt(connection, streams.ownsAll).catch(() => {});
       connection.close();
     }

@@ -16,7 +16,7 @@ import { StreamCommands } from './stream-commands.ts';
 type Located = RedisKey & { readonly id: string; readonly metadata: SessionMetadata | undefined };
 type Read = Located & { readonly content: Content };
 
-/** A larger session is read on its own. */
+/** Limits the total size of the sessions that are read together. A larger session is read on its own. */
 const BATCH_BYTES_MAX = 1_048_576;
 const copiedTypes = new Set(['string', 'hash', 'set', 'list', 'zset', 'stream', 'none']);
 /** Matches the IDs of an import's checkpoints, locks and staging sessions, which are not reported as skipped. */
@@ -67,8 +67,8 @@ export class SessionCopier {
   }
 
   /**
-   * Deletes those of the target's keys that have no session. The others get their session's expiry, because a session
-   * that expires before the copy reaches it would otherwise leave its old key behind.
+   * Deletes the Redis keys that have no session, and gives the other keys their session's expiry. Otherwise, if a
+   * session expired before the export copied it, its old key would stay in Redis.
    */
   async sweep(database: number, keys: readonly Buffer[]): Promise<void> {
     const { reader, streams, outcomes, warn } = this.#context;

@@ -20,7 +20,7 @@ const flushCommands = new Set(['flushall', 'flushdb', 'swapdb']);
 const restarted = { writes: 0, flushes: 0, evictions: 0 };
 const UNSEEN_WRITES = 'INFO commandstats of Redis does not show whether another client has written';
 const UNSEEN_EVICTIONS = 'INFO stats of Redis does not show whether keys were evicted';
-/** The commands that count as reads if COMMAND is unavailable. Counting all others as writes at worst stops the export. */
+/** If COMMAND is unavailable, commands outside this list count as writes. A wrong guess at worst stops the export. */
 const harmlessCommands = new Set(
   `acl auth client cluster command config echo hello info latency memory module ping quit role select slowlog time
   bgrewriteaof bgsave lastsave psync replconf save sync wait discard exec multi unwatch watch eval evalsha script
@@ -41,7 +41,7 @@ export class TargetGuard {
   hasForeignWrites = false;
   /** The Redis version, such as 6.2. */
   version = 0;
-  /** Describes the checks that the server's statistics do not allow. */
+  /** Warnings about writes or evictions that cannot be detected, because the server lacks the statistics. */
   readonly blindSpots = new Set<string>();
 
   /** @param exportName identifies the cluster and the scope */
@@ -117,9 +117,10 @@ async function readWriteCommands(connection: RedisConnection): Promise<(command:
   const writes = new Set(
     commands.flatMap(([name, , flags]) => (flags.includes('write') ? String(name).toLowerCase() : [])),
   );
-  // From Redis 7 on, only XGROUP's subcommands are flagged as writes.
+  // From Redis 7 on, XGROUP itself has no `write` flag, although its subcommands do.
   if (writes.size > 0) writes.add('xgroup');
-  // `harmlessCommands` lists no subcommands or module commands, so names with `|` or `.` do not count as writes.
+  // Without COMMAND, any name outside `harmlessCommands` counts as a write. Subcommands and module commands (names with
+  // `|` or `.`) are exempt, because that list does not cover them.
   return (command) => (writes.size > 0 ? writes.has(command) : !harmlessCommands.has(command) && !/\W/.test(command));
 }
 

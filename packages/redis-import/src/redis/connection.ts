@@ -21,7 +21,7 @@ interface Waiting {
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const REPLY_TIMEOUT_MS = 60_000;
-/** Below the shortest idle `timeout` that Redis can be configured with. */
+/** The PING interval. It is below the shortest idle `timeout` that Redis can be configured with. */
 const KEEP_ALIVE_MS = 500;
 const BUSY_RETRY_MS = 100;
 /** Short arguments are joined as text, which is faster than three buffers for each. */

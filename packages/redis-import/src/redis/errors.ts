@@ -1,7 +1,7 @@
 import { invalid } from '@holdfast/protocol';
 import type { ReplyError } from '@holdfast/redis/values';
 
-/** A failure of Redis that may be temporary. It has the code, and so the exit code, of an unreachable node. */
+/** A failure of Redis that may be temporary. Its error code and exit code are those of an unreachable node. */
 export class RedisUnavailable extends Error {
   override readonly name = 'RedisUnavailable';
   readonly code = 'UNREACHABLE';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { type CollectionKind, type CollectionMember, isRequestError, legacyLimits } from '@holdfast/protocol';
 import { encodeField, encodeText, encodeValue, fieldNameOf } from '@holdfast/redis/values';
 
-/** Larger collections are stored as trees, as by the Redis port: a lookup in a single value decodes all members. */
+/** As in the Redis port, larger collections are stored in pages, because a lookup in one value decodes all members. */
 const INLINE_MEMBERS_MAX = 128;
 const empty = new Uint8Array(0);
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');

@@ -34,7 +34,7 @@ export interface SourceClock {
 
 type Content = Pick<SourceKey, 'data' | 'skipReason'>;
 
-/** A larger value is a batch of its own. */
+/** Limits the total size of the values that are requested together. A larger value is requested alone. */
 const BATCH_BYTES_MAX = 256 * 1_024;
 const PAGE_LENGTH_MAX = 5_000;
 const ATTEMPTS_MAX = 10;
@@ -79,8 +79,7 @@ export class KeyReader implements SourceClock {
       if (attempt === ATTEMPTS_MAX)
         throw new RedisUnavailable(this.#connection.address, `${remaining[0]} keeps changing type`);
       const sized = await measureKeys(this.#connection, remaining);
-      // On a retry, read up to the size limit, because a string that keeps growing would always exceed its measured
-      // length.
+      // On a retry, read up to the size limit: a string that keeps growing always exceeds its measured length.
       if (attempt > 0) for (const entry of sized) entry.bytes = Math.max(entry.bytes, limits.valueBytesMax);
       const unread = sized.filter((entry) => !isReadable(entry));
       if (unread.length > 0) yield unread.map(withoutValue);

@@ -83,8 +83,8 @@ export class SourceStream {
       checkLimit(member.value.length, streamLimits.entryBytesMax);
       if (row.type === 'entry') checkLimit(row.fields.length / 2, streamLimits.entryFieldsMax);
       if ('name' in row) checkLimit(row.name.length, streamLimits.nameBytesMax);
-      // The digest omits delivery times, which derive from idle times and vary between reads. A delivery still changes
-      // its consumer's row.
+      // The digest omits delivery times, which are derived from idle times and so vary between reads. A new delivery
+      // still changes the digest, because it also updates the consumer's row.
       const { name, value } = row.type === 'pending' ? encodeStreamRow({ ...row, deliveredAt: 0 }) : member;
       hash.update(`${name.length},${value.length},`).update(name).update(value);
       yield member;

@@ -33,7 +33,7 @@ export class ImportLock {
   readonly #client: ClusterClient;
   readonly #id = ID_PREFIX + randomUUID();
   #timer: NodeJS.Timeout | undefined;
-  /** On the monotonic clock, counted from when the last successful renewal was sent. */
+  /** When the lock expires, on the monotonic clock. Its TTL counts from when the last successful renewal was sent. */
   #heldUntilMs = 0;
 
   constructor(client: ClusterClient) {

@@ -19,7 +19,7 @@ export const DELETION_TAG = 'redis-import-deletion';
 
 const format = /^redis-import:([\w-]{8}):(-|\w+):(-|\w+):([\w-]+)$/;
 const legacyFormat = /^redis-import:(-|\d+):([\w-]+)$/;
-/** Keeps the tag within 64 bytes. */
+/** Numbers are written in base 36, to keep the tag within 64 bytes. */
 const RADIX = 36;
 const LEGACY_TOLERANCE_MS = 10_000;
 
@@ -27,7 +27,7 @@ export function sourceIdOf(name: string): string {
   return createHash('sha1').update(name).digest('base64url').slice(0, 8);
 }
 
-/** Covers the ID, because renaming or regenerating a session preserves its tags. */
+/** Hashes the ID with the data. A renamed or regenerated session keeps its tags, but must count as modified. */
 export function digestOf(id: string, data: Uint8Array): string {
   return createHash('sha1').update(id).update(data).digest('base64url').slice(0, 16);
 }

@@ -23,7 +23,7 @@ export interface Caller extends Pick<TrackedClient, 'tracker'> {
 
 export interface ReadPorts {
   readonly environment: ExecutionEnvironment;
-  /** Executes a batch of read commands on the leader, as writes are. */
+  /** Sends a batch of read commands to the leader, which executes them like writes. */
   readonly sendToLeader: (run: Run) => void;
 }
 
@@ -69,6 +69,6 @@ export interface ClusterAccess {
   deliver(requester: Requester, publication: Publication): void;
   /** Resolves when all responsive nodes have the caller's current subscriptions in their subscriber counts. */
   announceSubscriptions(requester: Requester): Promise<unknown>;
-  /** Resolves when a connection that has changed its token gets the changes and messages of the new one. */
+  /** Call after a connection changes its token. Resolves once it gets the new token's key changes and messages. */
   onTokenChange(session: Caller): Promise<void>;
 }

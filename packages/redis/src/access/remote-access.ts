@@ -68,7 +68,7 @@ export class RemoteAccess implements ClusterAccess {
     return encodeUnits(units);
   }
 
-  /** An unresolved EVALSHA counts too, because a node may have a script that the proxy lacks. */
+  /** Whether a call may run a script. An EVALSHA unknown to the proxy counts too, because a node may have it. */
   readonly mayRunScript = namesScript;
 
   watch(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']> {

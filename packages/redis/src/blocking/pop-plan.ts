@@ -15,7 +15,7 @@ export function planPops(sizes: ReadonlyMap<WaitQueue, number>, newcomers: reado
   const left = new Map(sizes);
   const batches = new Map<string, { readonly waiters: Waiter[]; sizeBytes: number }>();
   const deferred: Waiter[] = [];
-  /** For each queue, the token whose batch may pop from it. Null: none, because it would overtake a deferred waiter. */
+  /** For each queue, the token whose batch may pop from it. Null bars all batches, so none overtakes a deferred waiter. */
   const owners = new Map<WaitQueue, string | null>();
   for (const waiter of candidatesOf(sizes, newcomers)) {
     const { count, sizeBytes } = waiter.request;
@@ -44,7 +44,7 @@ export function planPops(sizes: ReadonlyMap<WaitQueue, number>, newcomers: reado
   return { batches: Array.from(batches.values(), ({ waiters }) => waiters), deferred };
 }
 
-/** The newcomers, and from the head of each queue as many waiters as one batch could serve. */
+/** Returns the newly arrived waiters, plus as many from the head of each queue as one batch could serve. */
 function candidatesOf(sizes: ReadonlyMap<WaitQueue, number>, newcomers: readonly Waiter[]): Waiter[] {
   let elements = 0;
   for (const size of sizes.values()) elements += Math.max(0, size);

@@ -9,8 +9,7 @@ export class PopWaiters extends Waiters {
     try {
       sizes = await this.#readSizes(newcomers, queues);
     } catch (error) {
-      // The sizes are unreadable here. Fail the waiters, or they would stay blocked although another node could serve
-      // them.
+      // The sizes could not be read. Fail the waiters, or they would stay blocked while other nodes could serve them.
       const blocked = queues.flatMap(({ waiters }) => [...waiters].filter(({ isBlocked }) => isBlocked));
       this.fail(newcomers.concat(blocked), error, true);
       this.revisit(queues);

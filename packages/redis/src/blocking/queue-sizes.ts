@@ -1,7 +1,4 @@
-/**
- * Reads the sizes of the keys that blocked clients wait for. This uses the log only while the local replica is
- * unavailable.
- */
+/** Reads the sizes of the keys that blocked clients wait for. It bypasses the log if the local replica can serve. */
 import type { Requester } from '@holdfast/frontend';
 import type { StateView } from '@holdfast/protocol';
 import { Call } from '../commands/call.ts';

@@ -4,7 +4,7 @@ import { nullList, type Reply } from '../protocol/reply.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 import type { KeyQueue } from './key-queues.ts';
 
-/** Timers overflow after 24 days. */
+/** Longer timeouts are split into timers of one day, because a timer overflows after 24 days. */
 const TIMER_MS_MAX = 86_400_000;
 /** The approximate memory of a waiter, and of each of its queue entries. */
 const OVERHEAD_BYTES = 512;
@@ -23,8 +23,8 @@ export interface PopRequest extends BlockingPop {
 }
 
 /**
- * A blocking command without a reply yet. Timeouts and cancellations wait for a pop in flight, or its element would be
- * lost.
+ * A blocking command that has no reply yet. If its pop is in flight, a timeout or cancellation waits for the result,
+ * because the popped element would otherwise be lost.
  */
 export class Waiter {
   readonly request: PopRequest;

@@ -79,10 +79,7 @@ export abstract class Waiters implements ChangeListener {
     this.#isServing = false;
   }
 
-  /**
-   * Reads the queues' keys, and replies to or blocks their waiters. A new waiter left undecided is passed in again
-   * later.
-   */
+  /** Reads the queues' keys, and replies to or blocks their waiters. Undecided new waiters return in a later call. */
   protected abstract runRound(newcomers: readonly Waiter[], queues: readonly WaitQueue[]): Promise<void>;
 
   /** Makes these queues part of a later round, even if their keys do not change. */

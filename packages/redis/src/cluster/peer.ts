@@ -1,8 +1,8 @@
 import { type Clock, Threshold, type Timer } from '@holdfast/base';
 
 /**
- * A peer that has not responded for this long is marked `isSilent`. Its last response time is added, up to as much
- * again.
+ * A peer is marked `isSilent` if it leaves a request unanswered for this long. To allow for a distant or slow peer, its
+ * last response time is added, which at most doubles the timeout.
  */
 const silenceMs = new Threshold('redis.peerSilenceMs', 300, [1, 100]);
 /** The timeout is split into this many consecutive timers, so that a pause of this process uses up only one of them. */

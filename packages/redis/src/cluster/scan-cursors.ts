@@ -10,7 +10,10 @@ export interface ScanPosition {
 
 const CACHE_BYTES_MAX = 8 * 1_048_576;
 const OVERHEAD_BYTES = 256;
-/** Cursors stay below 2^53, as some clients keep them in doubles. SCAN in a script or transaction uses those below 2^32. */
+/**
+ * Each node issues cursors from a random range of this size. The first range is reserved for SCAN in scripts and
+ * transactions. All cursors stay below 2^53, because some clients keep them in doubles.
+ */
 const CURSORS_PER_NODE = 2 ** 32;
 
 /** Maps numeric SCAN cursors to scan positions. A node asks its peers about a cursor that it did not issue. */

@@ -12,8 +12,8 @@ const REPAIR_INTERVAL_MS = 1_000;
 
 /**
  * The state besides keys that makes the nodes act as one Redis server: scripts, SCAN cursors, messages and subscriber
- * counts. It is volatile, as in Redis, and bypasses the log. A node without a Redis listener has it too, since it may
- * lead.
+ * counts. It is volatile, as in Redis, and bypasses the log. A node without a Redis listener keeps it too, because that
+ * node executes commands while it is the leader.
  */
 export class SharedState {
   readonly channels: Channels;
@@ -48,10 +48,7 @@ export class SharedState {
     this.cursors = new ScanCursors(this.#peers, random());
   }
 
-  /**
-   * Periodically sends subscriber counts, to update new or restarted peers and to detect an unresponsive peer's
-   * recovery.
-   */
+  /** Sends subscriber counts periodically. This updates new or restarted peers, and detects a peer's recovery. */
   start(clock: Clock): void {
     this.#timer = clock.after(REPAIR_INTERVAL_MS, () => this.start(clock));
     this.backlog.trim(clock.monotonicMs());

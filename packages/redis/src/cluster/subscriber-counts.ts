@@ -34,7 +34,7 @@ export class SubscriberCounts {
     this.#peers = peers;
   }
 
-  /** Applies an update from a `SubscriptionFeed`. False after a gap: the peer then sends everything again. */
+  /** Applies a peer's `SubscriptionFeed` update. Returns false if one was missed, so that the peer resends all counts. */
   update(from: number, fields: Fields): boolean {
     const [stream, sequence] = [fields.integer('stream'), fields.integer('sequence')];
     if (sequence === 0)

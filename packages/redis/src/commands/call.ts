@@ -5,7 +5,7 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { requireInteger } from './numbers-in-text.ts';
 import { requireAccess, requireKeys } from './permissions.ts';
 
-/** Write commands that may only read some of their keys, and store or delete the rest. */
+/** Matches write commands with keys that may be only read. `run` does not record their missing keys as deleted. */
 const readsSomeKeys = /^eval|^bitop$|^copy$|^pfmerge$|^sort$|store$/;
 
 /** An unconditional SET. */

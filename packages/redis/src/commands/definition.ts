@@ -22,7 +22,7 @@ export interface ConnectionCommand extends Named {
   readonly isForSubscribers?: boolean;
   /** The command waits for earlier commands, and later commands wait for it. */
   readonly isAlone?: boolean;
-  /** Consecutive calls of one group take effect in order without waiting for each other's replies, despite `isAlone`. */
+  /** Names the call's group. Despite `isAlone`, consecutive calls of a group run in order without awaiting replies. */
   readonly group?: (args: readonly Buffer[]) => CommandGroup | undefined;
   /** Whether this call only affects later requests, so that it need not wait for earlier ones. */
   readonly isImmediate?: (args: readonly Buffer[]) => boolean;

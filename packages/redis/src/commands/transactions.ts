@@ -9,7 +9,7 @@ import { requireKeys } from './permissions.ts';
 
 /** Limited because EXEC checks every watched key on the leader. */
 export const WATCHED_KEYS_MAX = 100_000;
-/** Stands for keys that could not be watched. No key has this expiry time, so EXEC fails. */
+/** The state recorded for a key whose WATCH failed. No key has this expiry time, so EXEC fails. */
 const unwatchable = { revision: 0, expiresAt: 1 };
 
 const multi: ConnectionCommand['run'] = (session) => {

@@ -9,8 +9,8 @@ export const UNSENT_BYTES_MAX = 1_048_576;
 /** The read-ahead limit while replies are unread: many clients send a whole pipeline before they read. */
 const PIPELINE_BYTES_MAX = 256 * 1_048_576;
 /**
- * The read-ahead limit after a process pause. To see whether a client has closed, both ends' TCP buffers must be
- * drained.
+ * The read-ahead limit after a process pause. It is large, because a client's close becomes visible only after all data
+ * in the TCP buffers of both ends has been read.
  */
 const CATCH_UP_BYTES_MAX = 16 * 1_048_576;
 /** A client that fills the read-ahead buffer and reads nothing for this long is deadlocked, and is disconnected. */
@@ -41,7 +41,8 @@ export class ClientSocket {
       onData(bytes.length);
     });
     socket.on('drain', () => {
-      // The client was busy reading replies, so restart its wait time. A close after a long wait would drop its writes.
+      // Time spent reading replies is not time spent waiting for the node. If it counted, a later close would look like
+      // a client timeout, and the client's pending writes would be dropped.
       sender.onProgress(clock.monotonicMs());
       onChange();
     });

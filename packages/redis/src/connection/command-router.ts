@@ -139,7 +139,8 @@ export class CommandRouter {
   #take(args: readonly Buffer[]): void {
     const name = args[0] ?? Buffer.alloc(0);
     const command = commandOf(name);
-    // A command outside the pending group waits. PING is exempt, or it would delay a subscriber's next SUBSCRIBE.
+    // Other commands wait for pending publishes or subscription changes. PING does not, because a subscriber's health
+    // check would then delay its next SUBSCRIBE.
     if (this.#group !== undefined && command?.name !== 'ping' && groupOf(command, args) !== this.#group) {
       this.#next = () => this.#take(args);
       return;
@@ -192,8 +193,7 @@ export class CommandRouter {
   /**
    * Fails a command while the node has no quorum. Normally it disconnects, the only signal that all libraries treat as
    * an outage. It sends an error instead in two cases:
-   * - The client sent INFO during the outage. Libraries such as ioredis do so on reconnecting, and would resend
-   *   forever.
+   * - The client sent INFO during the outage, as ioredis does on reconnecting. It would otherwise resend forever.
    * - The pipeline has an executed write, which a library would resend after a disconnect.
    */
   #failAtOnce(): void {
@@ -398,8 +398,7 @@ export class CommandRouter {
       this.#pendingReplies -= 1;
       if (this.#pendingReplies === 0) this.#group = undefined;
       this.#repeats.settled(writes, reply);
-      // Restart the client's wait time, so that a close after a long command such as KEYS is not taken for a client
-      // timeout.
+      // Restart the client's wait time, or a close after a slow command such as KEYS would look like a client timeout.
       if (isAlone && !(reply instanceof ReplyError))
         this.#session.sender.onProgress(this.#ports.requests.clock.monotonicMs());
       // HELLO replies in the version that it selects.

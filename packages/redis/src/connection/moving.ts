@@ -14,7 +14,7 @@ export const MOVING_SECONDS = 2;
 export function movingPush(session: ClientSession, targets: readonly string[], number: number): Push | undefined {
   const { moving, version, subscriptions, watched, transaction, database } = session;
   if (moving === undefined || version !== 3) return undefined;
-  // node-redis silently drops this state when it moves.
+  // Do not move a client with any of this state, because node-redis would silently drop it.
   if (subscriptions > 0 || watched.size > 0 || transaction !== undefined || database !== moving.database) {
     return undefined;
   }
@@ -27,7 +27,7 @@ export function movingPush(session: ClientSession, targets: readonly string[], n
 
 function canUse({ isNear, login }: ClientSession, address: string): boolean {
   const { host } = splitHostPort(address);
-  // Clients cut the address at its first colon.
+  // Skip IPv6 addresses, because clients cut the address at its first colon.
   if (host.includes(':')) return false;
   return isLoopback(host) ? isNear : login.hasPassword;
 }

@@ -34,7 +34,7 @@ const OPEN_BYTES_MAX = 8 * 1_048_576;
  * backpressure, and hundreds may disconnect at once.
  */
 const ABANDONED_PER_TURN = 64;
-/** A socket read this large restarts the client's wait time: it is still sending a bulk load, not awaiting replies. */
+/** A socket read this large shows that the client is still sending a bulk load, so it does not count as waiting. */
 const BULK_READ_BYTES = 16_384;
 /** A client that has not authenticated within this time is disconnected. */
 const AUTH_TIMEOUT_MS = 10_000;
@@ -119,8 +119,7 @@ export class RespConnection implements ClientSession, BufferHolder {
       if (this.principal === undefined) this.close();
     };
     const timer = ports.requests.clock.after(AUTH_TIMEOUT_MS, () => {
-      // A proxy must ask the cluster whether a local client needs a password. If that fails, the client stays
-      // connected.
+      // A proxy asks the cluster whether a local client needs a password. If that fails, the client stays connected.
       if (this.login.isUndecided) this.login.decide().then(closeIfUnauthenticated, () => {});
       else closeIfUnauthenticated();
     });

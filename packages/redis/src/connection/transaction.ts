@@ -8,7 +8,10 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 
 export const COMMANDS_MAX = 100_000;
-/** Limits a transaction's replies to connection commands, because COMMAND's takes many times its encoded size in memory. */
+/**
+ * Limits the total size of a transaction's replies to connection commands. The limit is low, because the reply to
+ * COMMAND takes many times its encoded size in memory.
+ */
 const DEFERRED_BYTES_MAX = 4 * 1_048_576;
 /** Connection commands yield to the event loop after this long. */
 const SLICE_MS = 20;
@@ -71,9 +74,8 @@ export class Transaction {
   }
 
   /**
-   * The reply to EXEC. If the transaction was aborted, pipelining clients get a single error, because ioredis ignores
-   * errors inside the array. Clients that wait for each QUEUED get an array of errors, because phpredis hangs
-   * otherwise.
+   * The reply to EXEC. After an abort, pipelining clients get a single error, because ioredis ignores errors inside the
+   * array. Clients that wait for each QUEUED get an array of errors, because phpredis hangs otherwise.
    */
   replyOf(result: Reply): Reply {
     return result instanceof Abort && !this.isPipelined && this.#count <= 10 * COMMANDS_MAX

@@ -13,7 +13,10 @@ import { pastByteLimit } from './problems.ts';
 import type { Outcome, ReadSet, Unit } from './unit.ts';
 
 const packLimits = { depthMax: 5, itemsMax: Number.MAX_SAFE_INTEGER };
-/** Decoding limits for a proxy's request, which fit the longest command. Items take far more memory once decoded. */
+/**
+ * Limits the MessagePack items in a proxy's request, because they take far more memory once decoded. The limit still
+ * allows the longest command, or many watched keys.
+ */
 const clientPackLimits = { ...packLimits, itemsMax: 1.5 * ARGUMENTS_MAX };
 /** An argument of at least this size, such as a script, is sent once per request, and then referenced by number. */
 const NUMBERED_BYTES_MIN = 256;
@@ -150,7 +153,7 @@ export function resultBytesOf(deferral: Uint8Array): number {
   return Number(decodeArray(deferral, 'a deferral')[3]);
 }
 
-/** Reads only the execution time from an output. A fast execution omits it, which the first byte shows. */
+/** Reads only the execution time from an output. Returns 0 for a fast execution, whose output omits the time. */
 export function tookMsOf(output: Uint8Array): number {
   if (output[0] === ARRAY_OF_ONE) return 0;
   const fields = open(output, 'the replies to Redis commands');

@@ -29,7 +29,7 @@ import { requestStall } from './stalls.ts';
 
 /** Once a write changes this many collection members, the leader warns its followers that it may miss heartbeats. */
 const BULK_MEMBERS = 10_000;
-/** The leader sends the same warning before it decodes a hash or set of this size. */
+/** Before it decodes a hash or set of this size, the leader warns its followers that it may miss heartbeats. */
 const BULK_BYTES = 262_144;
 
 /** The services that commands may use besides keys, on whichever node executes them. */
@@ -56,7 +56,7 @@ export interface WatchedKey {
   readonly id: string;
   /** The revision of the whole state. */
   readonly revision: number;
-  /** 0: the key was absent. Expiry and native touches change this field without a new revision. */
+  /** 0 if the key was absent. It is recorded because expiry and native touches change a key without a new revision. */
   readonly expiresAt: number | null;
 }
 
@@ -224,8 +224,8 @@ export class Keyspace {
     const key = this.#key(id);
     this.noteIfMissing(id);
     if (!this.has(id)) return false;
-    // The value counts as memory in use, because the delete event carries it. The state machine bounds a tree's event
-    // itself.
+    // The deleted value counts as memory in use, because the delete event carries it. A paged collection does not
+    // count, because the state machine limits the size of its event.
     if (key.value === undefined && key.loaded?.collectionKind === undefined)
       this.#memory.countDeleted(key.loaded?.metadata.sizeBytes ?? 0);
     this.#remove(key);
@@ -233,7 +233,7 @@ export class Keyspace {
     return true;
   }
 
-  /** Marks a missing key that a write named as deleted, if a restore could bring it back (`LeaderView.recordsMisses`). */
+  /** If the key is missing, logs it as deleted, so that a restore cannot bring it back (`LeaderView.recordsMisses`). */
   noteIfMissing(id: string): void {
     if (this.view.leader?.recordsMisses && !this.has(id)) this.#key(id).isMissed = true;
   }
@@ -273,8 +273,8 @@ export class Keyspace {
   }
 
   /**
-   * Copies the value and expiry time of a key that exists to another key.
-   * @param onMember called for each member of a tree
+   * Copies the value and expiry time of an existing key to another key.
+   * @param onMember called for each member, if the value is a paged collection
    */
   copy(from: string, to: string, onMember: () => void): void {
     const value = this.#get(from);

@@ -38,7 +38,7 @@ const LISTING_MS_MAX = 1_500;
 const LISTED_KEYS_MAX = 100_000;
 /** The maximum encoded size of an operation, cause or command, excluding IDs, data and labels. */
 const OVERHEAD_BYTES = 48;
-/** From this size of values, the leader warns its followers, because the write may outlast their election timeout. */
+/** If a write's values reach this size, the leader warns its followers that it may block beyond their election timeout. */
 const STALL_BYTES = 4 * 1_048_576;
 /** MessagePack nil. It stands in for a collection's changes in `checkCommand`, whose value limits do not apply to them. */
 const nil = Uint8Array.of(0xc0);
@@ -179,7 +179,7 @@ function idsOf(operation: Effect): readonly string[] {
 function grows(operation: Effect, keyspace: Keyspace): boolean {
   const { view } = keyspace;
   if (operation.type === 'store') {
-    // A store that shrinks a hash or set is allowed, because that is how members are removed from a small one.
+    // Removing members from a small hash or set stores the whole value again, so a smaller value is not growth.
     const { id, data } = operation;
     return data.length >= (view.read(id, false)?.metadata.sizeBytes ?? 0) || typeOf(data) === 'string';
   }

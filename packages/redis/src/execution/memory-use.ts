@@ -60,7 +60,10 @@ export class MemoryUse {
     );
   }
 
-  /** Sets the size of the new data that a key or message holds. A few bytes of request can create megabytes. @throws {Abort} */
+  /**
+   * Records the size of a key's or message's new data, and limits the total: a short request can create megabytes.
+   * @throws {Abort}
+   */
   hold(holder: { newBytes: number }, newBytes: number): void {
     this.#newBytes += newBytes - holder.newBytes;
     holder.newBytes = newBytes;

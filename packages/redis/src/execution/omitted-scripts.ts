@@ -14,7 +14,7 @@ import { isCachedText, shaOf } from '../lua/script-text.ts';
 import { isScript, isScriptBySha, namesScript } from './slow-units.ts';
 import type { Unit } from './unit.ts';
 
-/** A script of up to this length, that of a SHA-1, is always sent in full. `hits` counts requests with a missing script. */
+/** A script no longer than a hex SHA-1 is always sent in full. `hits` counts the requests that found a script missing. */
 const sentScriptBytes = new Threshold('redis.sentScriptBytes', 40, [1, 512]);
 const evalNames = { write: Buffer.from('eval'), read: Buffer.from('eval_ro') };
 const evalshaNames = { write: Buffer.from('evalsha'), read: Buffer.from('evalsha_ro') };

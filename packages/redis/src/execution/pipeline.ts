@@ -13,8 +13,8 @@ const discarded: Outcome = {
 
 const RETRY_AFTER_MS = 50;
 /**
- * A batch that the node shed waits 1 ms more per this many bytes, so that resending large values does not swamp the
- * node.
+ * If the node refuses a proxy's batch as queued too long, the retry is delayed by an extra 1 ms per this many bytes.
+ * Otherwise the node would spend its time receiving the same large values again.
  */
 const RESENT_BYTES_PER_MS = 128;
 const RESEND_AFTER_MS_MAX = 4_000;
@@ -40,8 +40,8 @@ function isOverloaded({ reply }: Outcome): boolean {
 
 /**
  * Queues one connection's units (commands or transactions), and submits them in batches called runs. Only one run is in
- * flight, so units take effect in order. Under load, the connection's share of the admission window limits a run's
- * length.
+ * flight, so units take effect in order. Under load, a run is limited to the connection's share of the writes that the
+ * node admits at once.
  */
 export class Pipeline implements Share, RunHistory {
   inFlight = 0;
@@ -163,8 +163,8 @@ export class Pipeline implements Share, RunHistory {
 
   #done(outcomes: readonly Outcome[]): void {
     const last = this.#queue[outcomes.length - 1];
-    // Retry an aborted read alone, so that it runs locally: batched with writes, its reply may have exceeded the log's
-    // limits.
+    // If a read was aborted in a batch with writes, its reply may have been too large for the log. Retry it alone, so
+    // that it runs locally and is not logged.
     const repeatsLast = this.#running > 1 && outcomes.at(-1)?.reply instanceof Abort && last?.cost === 0;
     const count = outcomes.length - Number(repeatsLast);
     this.#account(count, outcomes[0]?.reply instanceof ReplyError);
@@ -179,10 +179,7 @@ export class Pipeline implements Share, RunHistory {
     if (repeatsLast) this.advance(true);
   }
 
-  /**
-   * Updates admission control after a batch, of which the first `count` entries were executed. The rest count as queued
-   * again.
-   */
+  /** Tells admission control that the batch's first `count` entries were executed, and that the rest are queued again. */
   #account(count: number, hasFailed: boolean): void {
     let servedCost = 0;
     for (let at = 0; at < this.#running; at += 1) {

@@ -31,8 +31,8 @@ const isPlainGet = (unit: Unit): boolean => plainCall(unit)?.isGet === true;
 const keyOf = ({ calls }: Unit): string => calls[0]?.key ?? '';
 
 /**
- * Reads keys from the local replica until the values exceed `sliceBytes`. The object is both the query and its reply
- * target.
+ * A query that reads keys from the local replica, and also receives its own result. It reads at least one key, and
+ * stops once the values exceed `sliceBytes`.
  */
 export class LocalGets implements ViewQuery, ReplyTarget {
   readonly type = 'view';
@@ -80,7 +80,7 @@ function failureIn(response: object): Failure | undefined {
   return outcomes.length === 1 && outcomes[0] === absent ? notFound : undefined;
 }
 
-/** Whether the connection's last read was large, or it has had none. Its GETs are then forwarded one by one. */
+/** Whether the connection's last read was large, or it has not read yet. If so, its GETs are forwarded one by one. */
 export function mayReadMuch(requester: Requester): boolean {
   return (requester.history.readBytes ?? LARGE_READ_BYTES) >= LARGE_READ_BYTES;
 }

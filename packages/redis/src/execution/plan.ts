@@ -81,7 +81,7 @@ function changesToBuild(inline: Hash | Members): MemberChange[] {
     : Array.from(inline, (member) => put(encodeText(Buffer.from(member, 'latin1')), noValue));
 }
 
-/** @param pageBytes the page size of new trees. A hash or set that outgrows a page becomes a tree. */
+/** @param pageBytes the page size of new collections. A hash or set that outgrows one page is split into pages. */
 export function planOf(keys: IdMap<Key>, view: StateView, pageBytes: number): Plan {
   const writer = new ValueWriter(pageBytes);
   const causes: Plan['causes'][number][] = [];

@@ -13,8 +13,8 @@ export class OutcomeUnknown extends ReplyError {
 }
 
 /**
- * A write was dropped because its client had given up. The connection executes nothing further, to keep commands in
- * order.
+ * A write was dropped because its client had given up. The connection executes nothing further, so that no later
+ * command takes effect without this write.
  */
 export class LateWrite extends ReplyError {
   constructor() {

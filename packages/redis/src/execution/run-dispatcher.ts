@@ -122,10 +122,7 @@ export class RunDispatcher {
     else this.#execute([run], costMs);
   }
 
-  /**
-   * Merges batches with the same token and first key into one request, so that a hot key is decoded and logged only
-   * once.
-   */
+  /** Merges batches with the same token and first key into one request, so that a hot key is decoded and logged once. */
   #join(run: Run): void {
     const { name, role, scope } = run.requester.principal;
     const key = `${name}\n${role}\n${scope?.db}\n${scope?.prefix}\n${run.units[0]?.calls[0]?.key}`;
@@ -166,7 +163,10 @@ function outageIn([first]: readonly Outcome[]): Unavailable | undefined {
   return first?.reply instanceof Unavailable ? first.reply : undefined;
 }
 
-/** Delivers the outcomes, and returns the unexecuted batches. A `LateWrite` fails only those whose client has given up. */
+/**
+ * Delivers the outcomes, and returns the batches that must be sent again. If the request was dropped because a client
+ * gave up (`LateWrite`), the batches of clients that still wait are returned, and the other batches fail.
+ */
 function settleRuns(runs: readonly Run[], outcomes: readonly Outcome[]): Run[] {
   const isLate = outcomes[0]?.reply instanceof LateWrite;
   const left: Run[] = [];
@@ -223,8 +223,8 @@ export async function executeOnLeader(
     if (isResultDropped(error)) throw new OutcomeUnknown();
     if (!isRequestError(error)) throw error;
     const call = units[0] && soleCall(units[0]);
-    // Retry a refused DEL as a native delete, for which a full queue reserves capacity, and which is split if it is too
-    // large.
+    // Retry a refused DEL as a native delete. A full queue reserves capacity for native deletes, and they are split
+    // automatically if they are too large.
     const isRefused = error.code === 'OVERLOADED' || (error.code === 'TOO_LARGE' && units.length === 1);
     if (isRefused && call?.command.inParts === deleteMany) {
       return [{ reply: await deleteMany(call) }];

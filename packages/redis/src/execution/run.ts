@@ -16,19 +16,22 @@ import { recordExecution } from './slow-units.ts';
 import { bulkArguments, LOCAL_STALL_MS, requestStall, STALL_TICKS_MAX, StallNoticePending } from './stalls.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
-/** A batch starts no further command after this long, or after using `sliceBytes` beyond its first command's values. */
+/**
+ * A batch starts no further command after `SLICE_MS`, or once its replies and values exceed `sliceBytes`. The values of
+ * its first command do not count.
+ */
 const SLICE_MS = 20;
 export const sliceBytes = new Threshold('redis.sliceBytes', 524_288, [1, 128]);
 /**
- * A transaction's time limit. If it outlasted the election timeout of 10 ticks, its retry would depose the next leader
- * too.
+ * A transaction's time limit on the leader, in Raft ticks. A transaction that outlasted the election timeout of 10
+ * ticks would depose the leader, and its retry would depose the next leader too.
  */
 const LEADER_TICKS_MAX = 8;
 const TICK_MS_MIN = 50;
 const LOCAL_MS_MAX = 2_000;
 /**
- * After this long, a local transaction is restarted once clients have been warned, so that they do not presume the node
- * dead.
+ * A read-only transaction on the local replica is interrupted after this long. The node warns its clients that it may
+ * block, so that they do not presume it dead, and then restarts the transaction.
  */
 const localNoticeMs = new Threshold('redis.localNoticeMs', 100, [0, 5]);
 
@@ -130,8 +133,7 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
       throw new StallNoticeNeeded(LOCAL_STALL_MS);
     }
     if (elapsedMs > limitMs) {
-      // If the CPU time is within the limit, the host is merely busy: warn the followers, and allow up to
-      // `STALL_TICKS_MAX`.
+      // If the CPU time is within the limit, the host is merely busy, so warn the followers and extend the limit.
       const capMs = watch.cpuMs() <= limitMs && requestStall(view) ? tickMs * STALL_TICKS_MAX : limitMs;
       if (elapsedMs > capMs) {
         throw new Abort(`ERR the transaction ran longer than ${capMs} ms, and nothing was written: split it`);

@@ -1,7 +1,4 @@
-/**
- * Keeps runs (batches of one connection's commands) that are slow to execute or large to log from delaying other
- * clients.
- */
+/** Keeps slow or large runs (batches of one connection's commands) from delaying other clients. */
 import { Threshold } from '@holdfast/base';
 import { BoundedCache } from '../bounded-cache.ts';
 import type { Call } from '../commands/call.ts';
@@ -14,18 +11,15 @@ export const slowRunMs = new Threshold('redis.slowRunMs', 5, [1, 2]);
 const budgetMs = new Threshold('redis.slowRunBudgetMs', 50, [1, 5]);
 const SCRIPTS_MAX = 4_096;
 /**
- * Once a node or proxy has this many bytes in flight, batches larger than their equal share must queue. The limit is
- * low enough that, even with one maximal value on top, small writes fit into the replica's queue and a proxy's 12 MiB
- * buffer.
+ * Once a node or proxy has this many bytes in flight, a batch must queue if it exceeds an equal share of this budget.
+ * The budget is low, so that small writes still fit into the replica's queue and a proxy's 12 MiB buffer, even when a
+ * value of the maximum size overshoots it.
  */
 const budgetBytes = new Threshold('frontend.admissionBytes', 3 * 1_048_576, [64, 4_096]);
-/** Fractions of `budgetBytes`: a batch of up to 4 KiB is not charged, and `mustDefer` accepts any result of up to 32 KiB. */
+/** As fractions of `budgetBytes`: batches up to 4 KiB use no budget, and `mustDefer` accepts all results up to 32 KiB. */
 const SMALL_RUN_SHARE = 1 / 768;
 const SMALL_RESULT_SHARE = 1 / 96;
-/**
- * A value of 768 KiB or more is charged to `budgetBytes` even if a write only reads it, or rewrites it without logging
- * it.
- */
+/** A value of 768 KiB or more counts against `budgetBytes` even if a write reads or rewrites it without logging it. */
 const LARGE_VALUE_SHARE = 1 / 4;
 
 export interface LeaderRun {
@@ -49,8 +43,9 @@ export function isLargeValue(sizeBytes: number): boolean {
 }
 
 /**
- * Whether the leader discards a result and makes the sender queue again, because the log is busy and the result is over
- * twice the size that the request queued with. That size at least doubles each time, so this happens only a few times.
+ * Whether the leader must discard a result, and make the sender queue the request again with the result's size. It does
+ * so if the log is busy and the result is over twice the expected size. The expected size therefore at least doubles
+ * each time, so a request is deferred only a few times.
  */
 export function mustDefer(units: readonly Unit[], resultBytes: number, backlogBytes: number): boolean {
   const admittedBytes = units[0]?.resultBytes;
@@ -94,8 +89,8 @@ export class SlowRuns {
   }
 
   /**
-   * Starts or queues a batch. With an unknown execution time, it is sorted as if fast, but takes all of `budgetMs` in
-   * flight.
+   * Starts or queues a batch. A batch with an unknown execution time is queued as if it were fast. Once started, it
+   * uses up all of `budgetMs`, in case it is slow.
    */
   add(run: LeaderRun): void {
     const partBytes = budgetBytes.value / (this.#largeInFlight + this.#waiting.length + 1);
@@ -145,8 +140,7 @@ export class SlowRuns {
   #fits({ sizeBytes }: LeaderRun, costMs = budgetMs.value): boolean {
     const hasBytes = isSmallRun(sizeBytes) || !budgetBytes.isReachedBy(this.#inFlightBytes);
     if (costMs === 0) return hasBytes;
-    // If no slow batch is in flight, start regardless of size. Otherwise a batch that is both slow and large could
-    // starve.
+    // If no slow batch is in flight, ignore the size. Otherwise a batch that is both slow and large could starve.
     return this.#inFlightMs === 0 || (hasBytes && !budgetMs.isExceededBy(this.#inFlightMs + costMs));
   }
 
@@ -170,8 +164,8 @@ export class SlowRuns {
 }
 
 /**
- * The time charged to `budgetMs`. A batch over `budgetBytes` is charged none, or slow batches would wait for its
- * replication.
+ * The time that a batch counts against `budgetMs`. It is 0 for a batch larger than `budgetBytes`, so that small, slow
+ * batches need not wait while the large batch is replicated.
  */
 function chargedMs({ costMs, sizeBytes }: LeaderRun): number | undefined {
   return sizeBytes > budgetBytes.value ? 0 : costMs();

@@ -5,14 +5,14 @@ import { type StateView, scan, tooManyItems } from '@holdfast/protocol';
 
 /** A command or transaction with this many arguments is a bulk write. */
 export const bulkArguments = new Threshold('redis.bulkArguments', 4_000, [4, 12]);
-/** Before decoding a request with over this many times `bulkArguments` values, the node warns that it may block. */
+/** If a request has more values than `bulkArguments` times this factor, the node warns that decoding may block it. */
 const BULK_VALUES_FACTOR = 8;
 /** A conservative decoding speed, even for a busy node. */
 const DECODED_BYTES_PER_MS = 1_024;
-/** The stall that a node announces for a long local read. It covers the time limit, one last command, and the reply. */
+/** How long a node says it may block for a long local read: the read's time limit, one last command, and the reply. */
 export const LOCAL_STALL_MS = 3_000;
 
-/** The time limit of a bulk write, in Raft ticks. Warned followers wait for at least 50. */
+/** The time limit of a bulk write, in Raft ticks. Warned followers start no election for at least 50 ticks. */
 export const STALL_TICKS_MAX = 30;
 
 /** Interrupts a command until the leader has warned its followers of a stall. The command is then executed again. */
@@ -42,8 +42,8 @@ export function isSlowToDecode(encoded: Uint8Array): boolean {
 }
 
 /**
- * Warns clients that the node may block, then runs `step`. The warning suspends failure detection, so it is sized to
- * the input.
+ * Warns clients that the node may block, then runs `step`. Clients suspend failure detection for the announced time, so
+ * that time is kept proportional to the size of `encoded`.
  */
 export function afterNotice<T>({ state }: RequestService, encoded: Uint8Array, step: () => T | Promise<T>): Promise<T> {
   return state.announceStall(Math.min(LOCAL_STALL_MS, Math.ceil(encoded.length / DECODED_BYTES_PER_MS))).then(step);

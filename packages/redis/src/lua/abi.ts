@@ -84,8 +84,8 @@ export function writeChunks(chunks: readonly Chunk[], memory: Buffer, start: num
 }
 
 /**
- * Encodes a reply as chunks, which are joined only in the VM's bounded memory: a reply may repeat a large value many
- * times.
+ * Encodes a reply as chunks. A reply may repeat a large value many times, so the chunks are joined only inside the VM,
+ * whose memory is limited.
  */
 export function encodeReply(reply: Reply, isResp3: boolean, to: Chunk[] = []): Chunk[] {
   if (typeof reply === 'string' || reply instanceof Uint8Array) scalar(tag.bulk, reply, to);

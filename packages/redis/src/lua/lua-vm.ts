@@ -96,8 +96,8 @@ export class LuaVm {
     this.#vm = new WebAssembly.Instance(compiled, { env, wasi_snapshot_preview1: env }).exports;
     this.#memory = Buffer.from(this.#vm.memory.buffer);
 
-    // Enlarge the C stack by moving the heap up. The program break initially equals the stack top, so search for that
-    // value.
+    // Enlarge the C stack by moving the heap up. The variable that holds the program break (the end of the heap) is
+    // found by its initial value, which equals the stack top.
     const stackTop = this.#vm.emscripten_stack_get_current();
     this.#dataEnd = stackTop - BUILT_IN_STACK_BYTES;
     const words = new Uint32Array(this.#vm.memory.buffer, 0, this.#dataEnd / 4);

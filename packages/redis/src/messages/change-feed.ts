@@ -11,7 +11,7 @@ export const changeLagMs = new Threshold('redis.changeLagMs', 2_750, [400, 1_500
 /**
  * The reason why any key may have changed without a report.
  * - `bulk`: a restore or a mass expiry.
- * - `missed`: the replica has installed a snapshot, has restarted, or is behind (repeated while it stays behind).
+ * - `missed`: the replica has installed a snapshot, has restarted, or is behind (reported again at every check).
  * - `start`: a proxy has begun to follow more keys, whose earlier changes it does not know.
  */
 export type Gap = 'bulk' | 'missed' | 'start';
@@ -33,10 +33,7 @@ export interface ChangeSource extends Pick<ChangeFeed, 'revision' | 'isBehind' |
   follow?(requester: Requester): Promise<void>;
 }
 
-/**
- * Within `changeLagMs` of a commit, listeners get the change or an `onGap` call. Without listeners, the feed does
- * nothing.
- */
+/** Within `changeLagMs` of a commit, listeners get the change or an `onGap` call. The feed is idle without listeners. */
 export class ChangeFeed {
   /** The latest revision that this node has applied. */
   revision = 0;

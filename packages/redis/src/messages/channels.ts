@@ -14,8 +14,8 @@ export interface Publication {
   readonly channel: Buffer;
   readonly message: Uint8Array;
   /**
-   * The publisher's database, or null if unknown. Subscribers with a scoped token get only their own database's
-   * messages.
+   * The publisher's database, or null if unknown. Subscribers with a scoped token get only the messages from their own
+   * database. All other subscribers get messages from every database.
    */
   readonly database: number | null;
   readonly isSharded: boolean;
@@ -24,7 +24,7 @@ export interface Publication {
 export interface Subscriber {
   /** Checked for every message: it can change after subscribing. */
   readonly principal: Principal | undefined;
-  /** The number of a proxy's subscribers that this one represents. Proxies get keyspace events separately. */
+  /** Set if this object stands for a proxy's subscribers: their number. Proxies get keyspace events separately. */
   readonly proxied?: number;
   /** Sends a push message. It may close the connection. */
   push(message: Push, sizeBytes: number): void;

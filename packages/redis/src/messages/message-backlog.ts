@@ -44,7 +44,7 @@ export class MessageBacklog {
     this.#completeSinceMs = clock.monotonicMs();
   }
 
-  /** How far back the backlog is complete. */
+  /** The backlog holds every message that arrived within this many milliseconds before now. */
   get coveredMs(): number {
     return this.#clock.monotonicMs() - this.#completeSinceMs;
   }

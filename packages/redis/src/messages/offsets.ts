@@ -8,8 +8,8 @@ export const SUBSCRIBED_MS = '';
 export class Offsets {
   readonly #entries = new Map<string, { number: number; readonly generation: number }>();
   /**
-   * Incremented for each new publisher. An entry's LRU position is updated only once per generation, because that is
-   * slow.
+   * Incremented for each new publisher. Moving an entry to the end of a large Map is slow, so an active publisher's
+   * entry is moved only once per generation, instead of for every message.
    */
   #generation = 0;
 

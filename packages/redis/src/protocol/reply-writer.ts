@@ -23,8 +23,8 @@ const START_BYTES = 65_536;
 /** If the buffer has grown beyond this size, `take` gives it away instead of copying and reusing it. */
 const KEPT_BYTES_MAX = 1_048_576;
 /**
- * Fewer bytes of GET replies are copied out of their shared chunk, or a slow socket would keep the whole chunk in
- * memory.
+ * GET replies that total less than this are copied out of their shared chunk before they are sent. Otherwise a few
+ * bytes waiting in a slow socket would keep the whole chunk in memory.
  */
 const SHARED_BYTES_MIN = BULK_CHUNK_BYTES / 8;
 /** Fits the longest header: a type byte, twenty digits and CRLF. */

@@ -17,8 +17,8 @@ import { checkDatabase } from './checked-units.ts';
 import { MessageStream, noPage } from './message-stream.ts';
 
 /**
- * If a peer is unresponsive, a proxy's first PUBLISH here waits only this long for its earlier messages from other
- * nodes. The wait is short, because it delays the commands behind the PUBLISH too.
+ * After a proxy moves to this node, its first PUBLISH waits for its earlier messages to arrive from other nodes. If a
+ * peer is unresponsive, the wait ends after this long, because it also delays the commands behind the PUBLISH.
  */
 const FLUSH_MS = 300;
 const PUBLISHER_LENGTH = 16;
@@ -70,8 +70,8 @@ export class MessageService {
     if (first < 1 || !Number.isSafeInteger(first + messages.length))
       throw invalid(`${first} is not a valid message number`, 'number the messages from 1');
     const publications = messages.map((message) => checked(requester, message));
-    // Subscribers see the publisher's name, so hash it. Otherwise they could publish under it, making its messages look
-    // like duplicates.
+    // Hash the publisher's name, because subscribers see the result. If they could publish under the same name, the
+    // real publisher's messages would be dropped as duplicates.
     const publisher = createHash('sha256')
       .update(given)
       .digest()

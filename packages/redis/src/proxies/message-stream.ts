@@ -160,7 +160,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
     this.#wake?.();
   }
 
-  /** Refills the queue from the backlog, starting after the proxy's last messages. This node may not have those yet. */
+  /** Refills the queue with the backlog's messages after the proxy's offsets, which may be ahead of this node. */
   #resume({ offsets, ageMs }: StreamPosition): void {
     const backlog = this.#backlog;
     for (const message of this.#take(this.#waitingBytes)) if (message.id === undefined) this.#add(message);
@@ -170,8 +170,9 @@ export class MessageStream implements BufferHolder, BacklogReader {
     const own = new Channels();
     for (const subscriber of this.#subscribers.values())
       own[subscriber.kind].add(subscriber, subscriber.name.toString('latin1'));
-    // The proxy has no offset for a publisher that its earlier nodes never saw, so also skip messages older than its
-    // subscription. Counting its age back from `#openedAtMs` errs early, so a delayed request skips no wanted message.
+    // Offsets do not cover publishers that the proxy's earlier nodes never saw, so also skip messages from before the
+    // proxy subscribed. The proxy measured its subscription's age after this stream opened, so `subscribedAtMs` can
+    // only be too early, and no wanted message is skipped.
     const subscribedAtMs = this.#openedAtMs - (this.#offsets.of(SUBSCRIBED_MS) || Number.POSITIVE_INFINITY);
     for (const { publication, atMs } of backlog) {
       this.onMessage(publication);
@@ -183,8 +184,8 @@ export class MessageStream implements BufferHolder, BacklogReader {
   }
 
   /**
-   * Advances a publisher's offset, and sets `#hasGap` if it jumps by more than `count`. False for a message already
-   * seen.
+   * Advances a publisher's offset, or returns false if the message was already seen.
+   * @param count the number of messages being delivered. If the offset advances further, messages were missed.
    */
   #advance(id: MessageId, count: number): boolean {
     const last = this.#offsets.of(id.publisher);

@@ -153,10 +153,7 @@ export class ProxyService implements ProxyHandler {
     }
   }
 
-  /**
-   * Turns EVALSHA into EVAL on the node. A proxy may not fetch script texts, because a Redis client cannot read them
-   * either.
-   */
+  /** Turns EVALSHA into EVAL here on the node, because a proxy, like any Redis client, may not read script texts. */
   async #withScripts(units: readonly Unit[]): Promise<Unit[]> {
     const bound: Unit[] = [];
     for (const unit of units) {
@@ -220,8 +217,7 @@ export class ProxyService implements ProxyHandler {
     const now = await this.#view(principal, timeoutMs, 0, ({ revision, nowMs }) => ({ revision, nowMs }));
     if (from === null) return { next: { revision: now.revision + 1, order: 0 }, isCurrent: true, changes: [] };
     const isSwept = !removesExpired || (await state.removeExpired(now.nowMs));
-    // Watch all keys and filter below: a watch takes one ID prefix, but a scope's text and binary keys have different
-    // prefixes.
+    // Watch all keys and filter below: a watch takes one ID prefix, but a scope has two, for text and binary keys.
     const reader = { ...localPrincipal(principal.address), role: 'read' } as const;
     const watch = { type: 'watch', from, filter: { touches: true }, waitMs } as const;
     const { events, next } = await responseTo<Answers['watch']>((target) =>
@@ -279,8 +275,8 @@ function beginFlush(requester: Requester, database: number | null): ProxiedComma
 }
 
 /**
- * Converts a Redis error to a `RequestError`. A proxy makes the same checks first, so only one of another release gets
- * here.
+ * Converts a Redis error to a `RequestError`. A proxy makes the same checks before it sends a request, so these errors
+ * occur only if the proxy and the node run different releases.
  */
 function throwAsFailure(error: unknown): never {
   if (!(error instanceof ReplyError)) throw error;

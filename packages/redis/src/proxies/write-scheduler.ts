@@ -21,7 +21,7 @@ import type { RunHistory } from '../execution/unit.ts';
 const holdMs = new Threshold('redis.proxyHoldMs', 250, [1, 10]);
 /** Resending a large write is expensive, so it queues for another `holdMs` per this many bytes. */
 const HOLD_BYTES = 16_384;
-/** A queued native write is refused when only this much of its timeout is left, or half of it if that is less. */
+/** A queued native write is refused this long before its timeout, but may always wait for half of that timeout. */
 const NATIVE_MARGIN_MS = 1_000;
 const HISTORIES_MAX = 64;
 
@@ -44,8 +44,8 @@ export class WriteScheduler {
   /** Oldest first. */
   readonly #held = new Map<ProxiedWrite, Held>();
   /**
-   * The queue positions of refused writes. A resent write has a new request ID, so it is matched by script, command or
-   * size.
+   * The queue positions of refused writes, which they regain when they are resent. A resent write has a new request ID,
+   * so it is recognized by its script, command or size.
    */
   readonly #handedBack: (Pick<LeaderRun, 'position'> & { readonly key: string | number })[] = [];
 

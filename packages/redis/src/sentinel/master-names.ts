@@ -8,8 +8,7 @@ export function isMasterName(name: string): boolean {
 
 /**
  * The names by which clients know the master. Nodes share them, because a client may query one Sentinel and subscribe
- * at another. The earliest names are permanent, so that no client can displace them. Each node also keeps its most
- * recent names.
+ * at another. A node keeps its earliest names, so that no client can displace them, and also its latest names.
  */
 export class MasterNames {
   /** The names that this node reports to its peers. */

@@ -94,8 +94,8 @@ export class SentinelPort {
   }
 
   /**
-   * Announces topology changes. Replies read the topology through it, so any master that they name is announced when
-   * lost.
+   * Reads the topology, and announces any changes. Every reply gets the topology from this method, so a client is never
+   * told of a master whose later loss would go unannounced.
    */
   refresh(): Topology {
     const { master, sentinels } = this.#backend.topology();
@@ -108,7 +108,7 @@ export class SentinelPort {
     return this.#reported;
   }
 
-  /** Publishes failover events, without which some clients never switch. A killed master cannot, so every node does. */
+  /** Publishes failover events, which some clients need to switch. Every node does so, as the old master may be dead. */
   #announce(master: string | undefined, lostMasters: readonly string[], newSentinels: readonly string[]): void {
     for (const connection of this.#connections) {
       if (master === undefined) connection.end();

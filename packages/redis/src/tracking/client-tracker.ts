@@ -15,7 +15,7 @@ import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 import { type Invalidation, Invalidations } from './invalidations.ts';
 import type { TrackingTable } from './tracking-table.ts';
 
-/** NOLOOP suppresses this many of the connection's latest writes. Older writes are reported, which is safe. */
+/** NOLOOP omits the invalidations for this many of the connection's latest writes. Sending older ones is harmless. */
 const OWN_REVISIONS_MAX = 32;
 
 export const INVALIDATION_CHANNEL = '__redis__:invalidate';
@@ -69,7 +69,7 @@ export class ClientTracker {
   readonly #pending = new Invalidations();
   #wasClientCommand = false;
   #openWrites = 0;
-  /** The revisions of this connection's latest writes, for NOLOOP. A proxy may see a change several replies later. */
+  /** The revisions of this connection's latest writes, for NOLOOP. A proxy may learn of a change several writes later. */
   readonly #ownRevisions = new Set<number>();
   #hold: Timer | undefined;
   #isDue = false;
@@ -96,7 +96,7 @@ export class ClientTracker {
     return this.options.mode === 'bcast' || this.#ports.table.hasKeysOf(this);
   }
 
-  /** The connection that gets the invalidations; undefined if it has gone, or has authenticated for other keys. */
+  /** The connection that gets the invalidations. Undefined if it has closed, or its token now covers different keys. */
   get target(): TrackedClient | undefined {
     const { session, options } = this;
     if (options.redirectId === 0) return session;
@@ -133,8 +133,7 @@ export class ClientTracker {
     for (const id of ids) {
       if (this.isLost || isStale(id, revision)) this.invalidate(id, {});
       else if (this.options.mode === 'bcast') continue;
-      // Invalidate a very long ID instead of tracking it: V8 hashes it by its length alone, which would make the table
-      // slow.
+      // Invalidate a very long ID instead of tracking it: V8 hashes it by length alone, which would slow the table.
       else if (id.length > HASHED_LENGTH_MAX) this.invalidate(id, {});
       else table.add(id, this);
     }

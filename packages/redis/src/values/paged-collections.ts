@@ -1,4 +1,4 @@
-/** Collections that are stored as trees. */
+/** Collections that are stored in pages instead of as one value. */
 import type { Collection, CollectionMember, MemberChange } from '@holdfast/protocol';
 import type {
   HashEntry,
@@ -142,7 +142,7 @@ export class PagedList extends Paged<Buffer> implements ListValue {
     this.key.apply({ type: 'insert', rank, value: encodeText(element) });
   }
 
-  /** Inserts first, because an empty list would lose its TTL. */
+  /** Inserts before it removes. Otherwise a list of one element would become empty, and lose its TTL. */
   replace(rank: number, element: Buffer): void {
     this.insert(rank + 1, element);
     this.removeRange(rank, rank + 1);

@@ -4,10 +4,10 @@ import { TOO_LONG } from '../execution/problems.ts';
 
 /** The longest value with its MessagePack header. */
 const PART_BYTES_MAX = limits.valueBytesMax + 5;
-/** Larger hashes and sets are not returned in insertion order, which Redis too keeps only up to a few hundred members. */
+/** Hashes and sets up to this size are returned in insertion order. Redis keeps it only for a few hundred members. */
 const ORDERED_MEMBERS_MAX = 1_024;
 
-/** A collection that is stored as a tree, with the changes to log for it. */
+/** A collection that is stored in pages, with the changes to log for it. */
 export class PagedValue {
   readonly collection: Collection;
   /** The ID that the collection was read from, or null if it is new. */

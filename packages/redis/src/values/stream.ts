@@ -19,7 +19,7 @@ import { Abort } from '../execution/interruptions.ts';
 
 /** The approximate memory overhead of a decoded field or value. */
 const FIELD_OVERHEAD_BYTES = 100;
-/** Entries may fill this share of a stream. The rest is for pending entries, so that a full queue can still be consumed. */
+/** Entries may fill this share of a stream's limits. The rest is kept for pending entries, so consumers can still read. */
 const FULL_SHARE = 0.99;
 const emptyHead: StreamRow<'head'> = { type: 'head', lastId: 0n, maxDeletedId: 0n, entriesAdded: 0n, nextNumber: 0 };
 
@@ -190,7 +190,7 @@ export class Stream {
   }
 }
 
-/** Asserts that a row exists, where other rows refer to it. Only a stream loaded from invalid data fails. @throws {Abort} */
+/** Asserts that a row referenced by another row exists. Only a stream loaded from invalid data fails. @throws {Abort} */
 export function required<Row>(row: Row | undefined): Row {
   if (row === undefined) throw malformedStream();
   return row;

@@ -24,7 +24,7 @@ export type ValueType = 'string' | CollectionKind;
 /** The placeholder value for members of sets and sorted sets, which have none. */
 export const noValue = new Uint8Array(0);
 
-/** The name of a hash field in a tree. */
+/** Encodes a hash field's name as a paged collection stores it. */
 export function encodeField(field: Buffer, tree?: Pick<Collection, 'has'>): Uint8Array {
   return encodeString(fieldNameOf(field, tree && ((name) => tree.has(encodeString(name)))));
 }

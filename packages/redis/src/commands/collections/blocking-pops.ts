@@ -1,6 +1,6 @@
 /**
- * Blocking pops. Each `run` is one attempt that never waits, which is all that a transaction or script gets. Otherwise
- * `blocking/pop-waiters.ts` decides when to attempt it.
+ * Blocking pops. Their `run` functions try to pop once, and never wait. A transaction or script makes only that one
+ * attempt. For a standalone command, `blocking/pop-waiters.ts` waits and decides when to call `run`.
  */
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../../protocol/reply.ts';

@@ -14,7 +14,7 @@ const VISITED_BYTES_MAX = 64 * 1_048_576;
 /** The time limit in Raft ticks. An election starts after 10 ticks at the earliest, and heartbeats are 2 ticks apart. */
 const TICKS_MAX = 6;
 const TICK_MS_MIN = 50;
-/** The clock is read after this many steps. Each KiB counts as a further step. */
+/** The time limit is checked after this many steps. A step is one lookup, comparison or write, or 1 KiB of data. */
 const STEPS_PER_CHECK = 128;
 const LARGE_STEPS = 4_096;
 const ADVICE = 'and nothing was written: use smaller ranges or batches, or HSCAN, SSCAN or ZSCAN';
@@ -39,7 +39,7 @@ export class WorkLimit {
     this.#requestStall = requestStall;
   }
 
-  /** Resets the counters for a new command. The elapsed time carries over; commands under `STEPS_PER_CHECK` add none. */
+  /** Resets the counters for a new command. The elapsed time is kept, but small commands are not timed at all. */
   enter(call: Call): this {
     if (call === this.#call) return this;
     this.#call = call;

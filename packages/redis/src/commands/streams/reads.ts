@@ -1,6 +1,6 @@
 /**
- * XREAD and XREADGROUP. Each `run` is one attempt that never waits, which is all that a transaction or script gets.
- * Otherwise `blocking/stream-waiters.ts` decides when to attempt it.
+ * XREAD and XREADGROUP. Their `run` functions try to read once, and never wait. A transaction or script makes only that
+ * one attempt. For a standalone command with BLOCK, `blocking/stream-waiters.ts` decides when to call `run`.
  */
 import { formatStreamId, type StreamId } from '@holdfast/protocol';
 import type { Keyspace } from '../../execution/keyspace.ts';
