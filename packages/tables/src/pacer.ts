@@ -1,6 +1,6 @@
 /** The fixed cost of handling a record, expressed in bytes copied. */
 const RECORD_COST_BYTES = 384;
-/** While a job is throttled, its slices shrink to this share of their size, because a slice blocks all requests. */
+/** A throttled job does only this share of its usual work between pauses, because requests wait while it works. */
 const RESTING_SHARE = 1 / 8;
 
 /** Throttles a background job: returns a delay to await after a slice of work, or undefined for no delay. */

@@ -1,6 +1,6 @@
 import type { Table } from './table.ts';
 
-/** Slots of a table's index that one step visits: a few milliseconds of work. */
+/** How many extra hash table slots `evictRetired` visits in each table. This takes a few milliseconds. */
 const SLOTS_PER_STEP = 16_384;
 
 /** Sizes the caches of all tables. What is cached never affects the state. */
@@ -35,7 +35,7 @@ export class TableCaches<Name extends string> {
     this.setEnabled(true);
   }
 
-  /** Stops caching, and stops reusing the memory held so far, which is freed when its last entry has left. */
+  /** Stops caching, and stops reusing the current slabs. Their memory is freed once all their entries are gone. */
   retire(): void {
     this.setEnabled(false);
     for (const { entries } of Object.values<Table>(this.#tables())) entries.heap.retire();

@@ -36,10 +36,7 @@ interface Frozen {
   readonly changes: ChangesView | undefined;
   readonly stored: readonly RunView[];
   readonly overflow: readonly RunView[];
-  /**
-   * The stored runs' `indexVersion` at the freeze. Undefined during a checkpoint, when entries' `stored` marks are
-   * unreliable.
-   */
+  /** `RunSet.indexVersion` when the view froze. Undefined during a checkpoint, when `marks.stored` is unreliable. */
   readonly indexVersion: number | undefined;
 }
 
@@ -56,8 +53,8 @@ export class TableView {
   #isClosed = false;
 
   /**
-   * @param unfrozen the table's set of views to freeze before its next change, which this view joins. Without it, the
-   *   view shows only stored rows.
+   * @param unfrozen the views that the table freezes before its next change. This view adds itself to the set. If the
+   *   set is omitted, the view shows only stored rows.
    */
   constructor(table: TableParts, unfrozen?: Set<TableView>) {
     this.#table = table;
@@ -114,7 +111,7 @@ export class TableView {
     return checkedOverflow(table, row, found);
   }
 
-  /** Visits rows in order and yields the defined results. It also yields before every pause, even with no results. */
+  /** Visits rows in order and yields batches of results, except undefined. A batch before a pause may be empty. */
   async *scan<Result>(
     range: ScanRange,
     pacer: Pacer,

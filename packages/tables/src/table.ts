@@ -86,7 +86,7 @@ export class Table implements TableParts {
     return address;
   }
 
-  /** Caches a row of `stored` that has no entry. */
+  /** Loads a stored row into the cache, which must not have an entry for its key yet. */
   load(row: Row): Address {
     const { entries } = this;
     const { hash, bytes: key, keyAt, valueAt } = row;

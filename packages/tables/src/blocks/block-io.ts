@@ -24,9 +24,12 @@ const defaultOptions: BlockOptions = {
 };
 /** Large enough that the blocks read by an expiry scan are still cached when their sessions are deleted. */
 const CACHED_BLOCKS_MAX = 1_024;
-/** The fixed cost of an engine operation, which limits the number of deletions in a batch. */
+/** Each operation adds this to a batch's size, so that a batch of deletions, which have no value, also fills up. */
 const OPERATION_BYTES = 256;
-/** `send` awaits the write of a batch this large. Otherwise the write would use up the caller's next throttling pause. */
+/**
+ * `send` waits until a batch this large is written. Otherwise the write would run during the caller's next throttling
+ * pause, which is meant to be idle.
+ */
 const LARGE_BATCH_BYTES = 3 * 1_048_576;
 
 export interface Block {

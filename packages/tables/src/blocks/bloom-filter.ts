@@ -1,6 +1,6 @@
 import { finish } from '../murmur3.ts';
 
-/** Gives 0.5% false positives. More probes would lower that, but three are best once the filter is halved twice (15%). */
+/** These values give 0.5% false positives. Three probes are optimal for a filter that was halved twice (then 15%). */
 const BITS_PER_KEY = 16;
 const PROBES = 3;
 

@@ -93,7 +93,7 @@ export class RunWriter {
     this.#blockRows = 0;
   }
 
-  /** The last run, if all its keys precede `row`. Extending it lets sorted input, such as a snapshot, avoid compaction. */
+  /** The last run, if all its keys precede `row`. Appending to it saves compacting sorted input, like a snapshot. */
   #runEndingBefore(row: Row): Run | undefined {
     const run = this.#set.runs.at(-1);
     const last = run?.segments.at(-1);

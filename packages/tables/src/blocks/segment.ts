@@ -54,7 +54,7 @@ export class Segment {
     this.committedRows = directory.rows;
   }
 
-  /** After `unloadDirectory`, each access reads a block. Loops should keep the result and pass it to other methods. */
+  /** After `unloadDirectory`, each access reads the disk, so loops should keep the result and pass it to methods. */
   get directory(): Directory {
     return this.#directory ?? this.#io.readDirectory(this.lastBlock);
   }

@@ -34,7 +34,7 @@ export class SparseIndex {
   #fenceBytes: number;
   #firstKey: string | undefined;
 
-  /** @param valueBytes the usual size of a value. Blocks store no value sizes, so other sizes require the directory. */
+  /** @param valueBytes the usual size of a value. Rows of another size can be found only by reading the directory. */
   constructor(io: BlockIo, segment: Segment, directory: Directory, valueBytes: number) {
     this.#io = io;
     this.#segment = segment;

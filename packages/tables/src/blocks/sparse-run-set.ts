@@ -14,7 +14,7 @@ const BASE_CACHE_BYTES = 64 * 1_048_576;
 /** Removing expired rows costs a disk read, so it waits until this share of a segment has expired, or for `sweepDelayMs`. */
 const SWEPT_SHARE = 1 / 8;
 const sweepDelayMs = new Threshold('sessions.segmentSweepDelayMs', 3_600_000, [0, 500]);
-/** A lookup searches every run, so runs are merged sooner than those with a hash index. */
+/** At most this many sorted runs of similar size pile up before a merge. It is low because lookups search each run. */
 const MERGE_WIDTH_MAX = 4;
 /** The memory of a segment's objects, and of each block in its index. */
 const overheadBytes = { segment: 1_536, block: 10 } as const;
@@ -126,8 +126,8 @@ export class SparseRunSet extends RunSet {
   }
 
   /**
-   * Shrinks the indexes of the run where they are largest. A lookup visits each run once, whatever its size, so this
-   * adds the fewest reads per byte freed.
+   * Shrinks the indexes of the sorted run that uses the most index memory. A lookup visits each run once, whatever its
+   * size, so this choice adds the fewest disk reads per byte freed.
    */
   #shrinkIndexes(): void {
     const runs = this.runs.map(({ segments }) => {

@@ -28,9 +28,9 @@ export const marks = {
   used: 4,
   /** The entry is a deletion marker for its key. */
   deleted: 8,
-  /** Changed entries only: the runs are known to hold an older row with this key. */
+  /** Set only on dirty entries: an older row with this key is known to be on disk. */
   stored: 16,
-  /** Like `stored`, for that row's overflow: the separately stored end of a large value. */
+  /** The older row on disk also has an overflow row, which holds the end of a large value. */
   storedOverflow: 32,
   /** The stored overflow is still current and need not be written. */
   sameOverflow: 64,
@@ -52,8 +52,8 @@ const STEPS_PER_ENTRY = 8;
 /** A new entry adds one eviction step per this many bytes, because a large entry must displace many small ones. */
 const BYTES_PER_STEP = 64;
 /**
- * If the cache exceeds its budget by this much and by a 64th, even recently used entries are evicted, because peak
- * memory is never returned to the system.
+ * Even recently used entries are evicted once the cache is over budget by this much, or by 1/64 of the budget if that
+ * is more. This limits peak memory, which the process never returns to the system.
  */
 const EXCESS_BYTES_MIN = 1_048_576;
 const MOVES_PER_TURN = 64;

@@ -44,11 +44,11 @@ const SLOT_BYTES_MIN = SLAB_BYTES_MAX >> SLOT_BITS;
 /** Larger allocations get a slab of their own. */
 const sharedBytesMax = new Threshold('sessions.sharedSlabEntryBytes', 32_768, [128, 2_048]);
 const NONE = -1;
-/** A slab is emptied only if its size class has over two slabs' worth of free slots, and it is over a quarter free. */
+/** Defragmentation empties a slab only if it is over 1/4 free, and its size class has over two slabs' worth free. */
 const SPARE_SLABS = 2;
 const SPARSE_FROM = 0.25;
 
-/** Rounds up to a size class. Classes are 16 bytes apart, and above 1 KiB at most an eighth, which bounds the waste. */
+/** Rounds up to a size class. Classes are 16 bytes apart up to 1 KiB, and then at most 12.5%, which bounds waste. */
 function slotBytesFor(sizeBytes: number): number {
   if (sizeBytes <= 1_024) return Math.max(SLOT_BYTES_MIN, (sizeBytes + 15) & ~15);
   const step = 1 << (28 - Math.clz32(sizeBytes - 1));

@@ -1,7 +1,7 @@
 export const SLAB_BYTES_MAX = 262_144;
 /**
- * Slabs are cut from blocks of this size. Once malloc has freed allocations of up to 32 MiB, it returns such memory to
- * the system late or never, so blocks are larger. Their pages cost nothing until they are written.
+ * Slabs are cut from blocks of this size. It is above 32 MiB, because malloc may return smaller allocations to the
+ * system late or never. A block's pages cost nothing until they are written.
  */
 const BLOCK_BYTES = 64 * 1_048_576;
 /** Slabs are allocated individually up to this total, because many heaps stay small. */
