@@ -118,14 +118,14 @@ export class EntryApplier {
     let run = (): Reply => runner.run(command, index);
     if ('type' in command && budget.defers(command, identity)) {
       if (command.type !== 'effects' || command.revision === null) return refused(deferral);
-      // Effects would be stale if proposed again, so reply `retry`. The request is then executed under a new ID, so
-      // this reply must be cached to keep a duplicate of the old ID from being applied.
+      // Deferred effects would be stale, so reply `retry` to have the request executed again under a new ID. This reply
+      // must be cached, or a duplicate with the old ID could still be applied.
       run = retryExecution;
     }
     return identity === undefined ? run() : clients.once(identity, context.times.timeMs, run);
   }
 
-  /** Leaders propose no command that needs a newer state machine version. If one does, all nodes refuse it alike. */
+  /** Refuses a command that needs a newer state machine version, although no correct leader proposes one. */
   #decode({ operationCode, body }: BatchCommand): Command | Failure {
     const { state, versions } = this.#parts.context;
     const needed = versions.ofCommand(operationCode, body);

@@ -51,8 +51,8 @@ export interface MachineState extends WallOffset {
   /** Not encoded while it is empty, as it is before version 4. */
   quotas: QuotaTable;
   /**
-   * The leader's last pipelined batch of Redis executions, and how many of its `effects` commands were applied. Null,
-   * and not encoded, before the first.
+   * The leader's last pipelined batch of Redis commands, and how many of its `effects` commands were applied. Until
+   * there is such a batch, this is null and not encoded.
    */
   lastRound: { readonly round: number; readonly applied: number } | null;
 }

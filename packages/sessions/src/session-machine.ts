@@ -109,8 +109,7 @@ export class SessionMachine {
 
   /**
    * Loads the state from `engine`, or starts a new one if the engine is empty. Closes the engine's previous machine.
-   * @throws {RequestError} UPGRADE_REQUIRED, or CORRUPT: then clear the engine and rebuild it from a snapshot and the
-   *   log
+   * @throws {RequestError} UPGRADE_REQUIRED; CORRUPT if the engine must be cleared and rebuilt from snapshot and log
    */
   static async open(engine: Engine, options: SessionMachineOptions): Promise<SessionMachine> {
     await owners.get(engine)?.close();
@@ -275,7 +274,7 @@ export class SessionMachine {
   /** Reads a page of a collection. Like `get`, it invalidates the records returned before. */
   readonly readPage: ReadPage = (id) => this.#records.evictAndGet(id, hashId(id))?.data;
 
-  /** Pages of collections are waiting for a `reclaim` command. */
+  /** Whether discarded collection pages are waiting for a `reclaim` command to free them. */
   get hasGarbage(): boolean {
     return this.#context.reclaimer.hasJobs;
   }
@@ -328,10 +327,7 @@ export class SessionMachine {
     return this.#state.counters.digest();
   }
 
-  /**
-   * A hash of the version, configuration, members, log time and, through the counters, all sessions. It omits cached
-   * replies.
-   */
+  /** A hash of the version, configuration, members, log time and session hashes. It omits cached replies. */
   stateHash(): string {
     return (this.#context.hashBytes(encodeState(this.#state), 0) >>> 0).toString(16).padStart(8, '0');
   }
@@ -353,7 +349,8 @@ export class SessionMachine {
   }
 
   /**
-   * Writes everything applied before the call as a checkpoint, then compacts in proportion. Applying may go on meanwhile.
+   * Writes everything applied before the call as a checkpoint, then compacts in proportion to the bytes written.
+   * Entries may be applied meanwhile.
    * @throws what the engine threw; {RequestError} NO_SPACE if the disk is too full
    */
   flush({ compacts = true, rest }: { readonly compacts?: boolean; readonly rest?: Rest } = {}): Promise<void> {

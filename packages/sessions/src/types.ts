@@ -38,8 +38,8 @@ export interface SessionRecord {
   readonly labelsHash: number;
   readonly fieldsHash: number;
   /**
-   * `accessCount` and `lastAccessedAt` as stored in the session's row, which is all that the state hashes cover. Set
-   * only if the session has been read since.
+   * `accessCount` and `lastAccessedAt` as stored in the session's row. Set only if the session was read after that row
+   * was written. The state hashes cover these values, and not the later reads.
    */
   readonly storedReads?: SessionReads | undefined;
 }

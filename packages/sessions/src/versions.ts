@@ -13,7 +13,7 @@ import {
 
 /** The state machine version of an empty log. A new cluster upgrades from it before serving requests. */
 export const FIRST_VERSION = 1;
-/** The lowest version at which a cluster of this release or the previous one can be kept running. */
+/** This release and the previous one always raise a cluster to at least this state machine version. */
 export const OLDEST_PEER_VERSION = 3;
 /** The newest state machine version that the previous release supports. */
 export const PREVIOUS_VERSION = 6;
@@ -24,7 +24,10 @@ export interface MachineVersions {
   readonly max: number;
   /** The first version that can run a command. */
   readonly ofCommand: (operationCode: number, body: Uint8Array) => number;
-  /** Disables `withLegacyText`, to replay the log of a release that decoded strings exactly with msgpackr's addon. */
+  /**
+   * Disables `withLegacyText`. Needed to replay the log of an older release that ran with msgpackr's native addon, and
+   * so decoded all strings exactly.
+   */
   readonly hasExactText?: boolean;
 }
 

@@ -9,7 +9,7 @@ import { sinceVersion } from '@holdfast/protocol';
 const recentStepMs = new Threshold('sessions.recentStepMs', 86_400_000, [2_000, 60_000]);
 
 export interface StepBack {
-  /** The wall offset before the step. If earlier steps were still recent, the highest offset before any of them. */
+  /** The wall offset before the clocks went back. After several recent steps, the highest such offset. */
   readonly fromOffsetMs: number;
   /** The log time at which the step was recorded. */
   readonly atMs: number;

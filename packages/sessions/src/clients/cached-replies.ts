@@ -11,7 +11,7 @@ const SPARE_BYTES_BETWEEN_FLUSHES = 262_144;
 
 /** When memory is short, replies above this size lose their bodies first. */
 export const largeReplyBytes = new Threshold('sessions.largeReplyBytes', 1_024, [32, 256]);
-/** Shorter bodies are never dropped, since that saves little. They include the `retry` result of an `effects` command. */
+/** Shorter reply bodies are never dropped, since that saves little. An `effects` command's `retry` is this short. */
 const DROPPED_BODY_BYTES_MIN = 16;
 
 const reader = new PackReader();
@@ -19,10 +19,9 @@ const reader = new PackReader();
 const writer = new PackWriter(4_096);
 
 /**
- * The cached replies that one client may still retry for, ordered by sequence number. They share one buffer, so there
- * is no object per reply, and an idle client takes little more memory than its last reply. Each is four MessagePack
- * values: `largeBytesOf` the reply, sequence number, operation code (0 for a failure) and body. The last three are
- * stored.
+ * One client's replies, cached for its retries and ordered by sequence number. They share one buffer, so an idle client
+ * takes little more memory than its last reply. Each is four MessagePack values: a size estimate (`largeBytesOf`, not
+ * written by `writeTo`), the sequence number, the operation code (0 for a failure) and the body.
  */
 export class CachedReplies {
   #bytes: Uint8Array = new Uint8Array(0);
@@ -30,7 +29,7 @@ export class CachedReplies {
   #start = 0;
   #end = 0;
   #count = 0;
-  /** The highest sequence, if there is a reply. */
+  /** The highest sequence number in the cache. Meaningless while the cache is empty. */
   #last = 0;
   #largeBytes = 0;
   #droppableBytes = 0;
@@ -160,7 +159,7 @@ export class CachedReplies {
     this.#end -= from - to;
   }
 
-  /** The reply with this sequence must be a failure. */
+  /** Removes the reply with this sequence number, which must be a failure. */
   removeFailure(sequence: number): void {
     const at = this.#offsetOf(sequence);
     this.#largeBytes -= this.#open(at);

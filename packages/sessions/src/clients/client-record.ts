@@ -34,7 +34,7 @@ export function idOf(name: string): Uint8Array {
   return id;
 }
 
-/** An array of three numbers, followed by three values for each reply. */
+/** Encodes a client as one flat array: its numeric fields, then each reply's sequence number, code and body. */
 export function encodeClient({ createdMs, lastUsedMs, lowestUnanswered, replies }: Client): Uint8Array {
   replies.trim();
   const to = new PackWriter(replies.sizeBytes + CLIENT_HEAD_BYTES);

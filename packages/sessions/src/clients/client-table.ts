@@ -44,7 +44,7 @@ interface ClientWrite {
   readonly early: Map<string, Uint8Array>;
 }
 
-/** How far a client's creation time may exceed the entry's time. It comes from a node whose clock may run ahead. */
+/** How far a client's creation time may exceed log time. The client gets it from a node whose clock may be ahead. */
 export const CREATED_AHEAD_MS = 60_000;
 const FORGOTTEN_AFTER_MS = limits.clientIdleMs + CREATED_AHEAD_MS;
 
@@ -163,7 +163,7 @@ export class ClientTable {
     client.replies.forgetBelow(lowestUnanswered);
     this.#longOutputs.acknowledge(name, lowestUnanswered);
     this.#count(client, 1);
-    // Version 3 refuses only at this point, so even a refused write frees the replies that it acknowledges.
+    // State machine version 3 refuses only here, after the replies that the request acknowledges have been freed.
     if (isVersion3) problem ??= refuseReply(client, sequence, this.#totals);
     if (problem !== undefined) return overloaded(problem);
 
@@ -220,7 +220,7 @@ export class ClientTable {
       if (largeReplyBytes.isExceededBy(sizeBytes)) {
         this.#entryBytes.set(name, (this.#entryBytes.get(name) ?? 0) + sizeBytes);
       }
-      // Dropping copies the remaining replies, so free enough space for several more.
+      // Shrink to well below the limit. Dropping copies the remaining replies, so it should not run for every write.
       if (clientBytes.isExceededBy(replies.sizeBytes)) replies.dropBodies(0.75 * clientBytes.value);
     }
     this.#count(client, 1);
@@ -290,7 +290,7 @@ export class ClientTable {
     }
   }
 
-  /** A running checkpoint must write the client as it was when the checkpoint began. */
+  /** Saves a copy of a client that is about to change, if the running checkpoint has yet to write it. */
   #keepForWrite(name: string, client: Client): void {
     const write = this.#write;
     if (write?.changed.has(name) && !write.early.has(name)) write.early.set(name, encodeClient(client));

@@ -10,9 +10,9 @@ const reader = new PackReader();
 const writer = new PackWriter(4_096);
 
 /**
- * Clients that were moved from memory to a table. A row holds an expiry time, the client's three numbers and its raw
- * reply buffer, so moving a client decodes no reply. Checkpoints discard expired rows at different times on each node,
- * but all nodes' lookups ignore them from the same log time on.
+ * Clients that were moved from memory to a table. A row holds an expiry time, the numeric fields of `Client` and its
+ * raw reply buffer, so moving a client decodes no reply. Checkpoints discard expired rows at different times on each
+ * node, but all nodes' lookups ignore them from the same log time on.
  */
 export class SpilledClients {
   readonly #table: Table;

@@ -20,7 +20,7 @@ export function refuseReply(client: Client, sequence: number, totals: ReplyTotal
   if (totals.count >= REPLIES_MAX) {
     return `the cluster has reached its limit of ${REPLIES_MAX} unacknowledged write replies`;
   }
-  // The lowest pending write is always accepted, because later replies cannot be acknowledged before it.
+  // Exempt the client's oldest pending write. Until it is answered, the client cannot acknowledge and free any reply.
   if (largeBytes >= clientKeptBytesMax && sequence !== client.lowestUnanswered) {
     return `this client has ${largeBytes} bytes of unacknowledged take and transaction replies; the limit is ${clientKeptBytesMax}`;
   }

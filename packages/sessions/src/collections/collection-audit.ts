@@ -35,7 +35,7 @@ export class CollectionAudit {
     }
   }
 
-  /** Over all parts of a consistent state, the checksums add up to 0 modulo 2^32. */
+  /** If a consistent state is audited in several parts, their checksums add up to 0 modulo 2^32. */
   get checksum(): number {
     return this.#sum >>> 0;
   }

@@ -80,7 +80,7 @@ function encodeMembers({ kind, size, sizeBytes, members, pager }: PagedCollectio
     append(leaf, at, parts.name);
     append(leaf, at, parts.value);
     if (kind !== 'zset') return;
-    // A pair of a str32 or bin32, and a float64.
+    // Encode [member, score] in MessagePack: an array header, a str32 or bin32, and a float64.
     data[start] = 0x92;
     data[start + 1] = textAt(data, start + 6, end) === undefined ? 0xc6 : 0xdb;
     view.setUint32(start + 2, end - start - 6);
@@ -108,7 +108,7 @@ function writeHeader(view: DataView, isMap: boolean, size: number): number {
   return 5;
 }
 
-/** @param starts the offset of each member in `data`, and that of its end */
+/** Copies `data` with its members in `order`. @param starts each member's offset, then the end of the last */
 function reordered(data: Uint8Array, starts: Uint32Array, order: Uint32Array): Uint8Array {
   const result = data.slice();
   for (let i = 0, end = starts[0] as number; i < order.length; i++) {

@@ -99,7 +99,7 @@ export class Page {
     return count;
   }
 
-  /** The number of entries below the children of a branch that come before `to`. */
+  /** For a branch: the total number of entries in the subtrees of the children before offset `to`. */
   countBefore(to: number): number {
     const view = this.#view;
     let count = 0;

@@ -21,7 +21,7 @@ import { Pager, type ReadPage } from './pager.ts';
 import { type Bound, type Position, Tree } from './tree.ts';
 
 const none = new Uint8Array(0);
-/** MessagePack around a member of a sorted set: the headers of a pair and a string, and a float. */
+/** The MessagePack overhead of a sorted set's member: an array header, a string header and the score. */
 const SCORED_MEMBER_BYTES = 15;
 
 export function openCollection(head: Uint8Array, read: ReadPage): PagedCollection {
@@ -84,7 +84,7 @@ export class PagedCollection implements Collection {
     let lastHash = -1;
     for (const position of tree.range(tree.bound(cursor, undefined, false).count, tree.count)) {
       const hash = position.leaf.keyAt(position.at);
-      // A cursor cannot point between members with the same hash.
+      // The cursor is a hash, so all members with the same hash must be returned in one call.
       if (left <= 0 && hash !== lastHash) return { cursor: hash, items };
       const member = this.#memberAt(position);
       if (!this.#isStale(member.score, member.name)) items.push(member);

@@ -1,6 +1,6 @@
 /**
- * Frees the pages of collections in bounded steps, from a replicated queue of jobs. A job is either the last head of a
- * deleted collection, or names a live collection that has garbage: f64 collection ID, u8 255, session ID.
+ * Frees the pages of collections in bounded steps, from a replicated queue of jobs. A deleted collection's job is its
+ * last root record. The job of a live collection with discarded pages is: f64 collection ID, u8 255, session ID.
  */
 
 import { copyOf, viewOf } from '@holdfast/base';
@@ -19,7 +19,7 @@ export function namesLiveCollection(job: Uint8Array): boolean {
 
 export class Reclaimer {
   readonly #records: HiddenRecords;
-  /** By collection ID: how many keys gained it minus how many lost it in this command, and its latest root record. */
+  /** By collection ID: this command's net change in the number of keys that hold it, and its latest root record. */
   readonly #moves = new Map<number, { readonly balance: number; readonly head: Uint8Array }>();
 
   constructor(records: HiddenRecords) {
@@ -50,19 +50,19 @@ export class Reclaimer {
     this.#moves.clear();
   }
 
-  /** Stores a collection page or queues a cleanup job from a backup. */
+  /** Restores an internal record from a backup: a collection page is stored, and a cleanup job is queued. */
   adopt({ id, data }: SessionRecord): void {
     if (isPageId(id)) this.#records.write(id, data);
     else this.#enqueue(data);
   }
 
-  /** Touches about `budget` pages. An unfinished job goes to the end of the queue, so that it delays no other. */
+  /** Runs jobs until about `budget` pages were touched. An unfinished job is requeued last, so it delays no other. */
   step(budget: number): void {
     const records = this.#records;
     for (let left = budget; left > 0 && this.hasJobs; left--) {
       const id = jobId(records.counters.firstJob++);
       const stored = records.read(id);
-      // A restore or recovery that drops all sessions drops their jobs too.
+      // The job is missing if a restore or recovery has dropped all sessions, and their jobs with them.
       if (stored === undefined) continue;
       const job = copyOf(stored);
       records.write(id, undefined);

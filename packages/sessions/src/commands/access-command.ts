@@ -18,7 +18,7 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
   return done('access', { counted });
 }
 
-/** Counts reads without loading their sessions. Whether a session exists may be unknown, so all rows count as applied. */
+/** Counts reads without loading sessions. Nodes may not know which exist, so the result and work include all rows. */
 function countInTable({ state, records, work }: Context, table: AccessTable, accesses: AccessRows): number {
   work.charge(LOOKUP_BYTES * accesses.length);
   for (let row = 0; row < accesses.end; ) {

@@ -16,8 +16,8 @@ import { type Context, done } from './context.ts';
 import { commandWorkBytes, tooMuchWork } from './work-meter.ts';
 
 /**
- * Applies the member changes among some effects to private copies of their collections, in order, and checks that all
- * the effects fit the work budget.
+ * Applies the `collection` effects, in order, to private copies of their collections. Also checks that all the effects
+ * fit the work budget.
  * @throws {RequestError} VALIDATION or TOO_LARGE, with nothing changed
  */
 export function draftCollections(context: Context, operations: readonly Effect[]): PagedCollection[] {

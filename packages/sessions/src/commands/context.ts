@@ -25,7 +25,7 @@ export interface Context {
   /** Direct access to the stored records, for counting reads. Other writes go through `changes`. */
   readonly records: RecordStore;
   readonly changes: SessionChanges;
-  /** Changes the real state, even if `changes` is a `Draft`. Used only by eviction and atomic writes. */
+  /** Bypasses any `Draft` in `changes`. Only for eviction, and atomic writes that charge their work up front. */
   readonly applied: Pick<AppliedChanges, 'applyStep' | 'chargeMove' | 'evict'>;
   readonly work: WorkMeter;
   readonly pages: PageStore;
@@ -43,7 +43,7 @@ export interface Context {
   readonly pendingCharge?: QuotaCharge;
   /** Set for a command that must remove all its sessions, even beyond `limits.endedBytesPerCommandMax`. */
   readonly isAtomic?: boolean;
-  /** Set while a scoped token's command runs: only sessions in the scope count as those of a user. */
+  /** Set for a command from a scoped token. Per-user limits and deletions then ignore sessions outside the scope. */
   readonly scope?: ScopedCommand;
 }
 

@@ -17,7 +17,7 @@ const noData = new Uint8Array(0);
 export class Draft implements SessionChanges {
   readonly #context: Context;
   readonly #steps: Step[] = [];
-  /** The latest step for each session ID. */
+  /** The latest buffered change of each session, by ID. */
   readonly #lastSteps = new Map<string, Step>();
   /** The size of the data that replaced versions retain for their delete or expire events. */
   #endedBytes = 0;

@@ -34,7 +34,7 @@ export function runEffects(context: Context, command: RequestOf<'effects'>): Rep
     if (context.work.isEnforced) checkReplaced(context, operations);
     applyEffects(context, operations);
   } catch (error) {
-    // Pending writes have filled the quota. The next execution finds out which of the commands still fit.
+    // Other writes filled the quota after the leader executed these commands. Execute again to see which still fit.
     if (dependencies !== undefined && isRequestError(error) && error.code === 'QUOTA_EXCEEDED') return retryExecution();
     throw error;
   }
@@ -43,7 +43,10 @@ export function runEffects(context: Context, command: RequestOf<'effects'>): Rep
   return done('effects', { outcome: 'applied', output });
 }
 
-/** Whether the earlier effects of this execution round were applied, and the keys that the leader read are unchanged. */
+/**
+ * Whether all earlier effects of the leader's batch were applied, and the keys that it read are unchanged. The leader
+ * may have overlooked a pending write, and must then execute the request again.
+ */
 function holds({ state, changes, times, recent }: Context, { round, position, reads }: EffectsDependencies): boolean {
   if (position > 0 && (state.lastRound?.round !== round || state.lastRound.applied !== position)) return false;
   const isCurrent = reads.every(({ id, revision, expiresAt }) => {

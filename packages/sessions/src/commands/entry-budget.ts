@@ -4,7 +4,7 @@ import type { WorkMeter } from './work-meter.ts';
 
 export const entryWorkBytes = new Threshold('sessions.entryWorkBytes', limits.entryWorkBytesMax, [1_024, 16_384]);
 
-/** The command did not run, and the client table has no record of it. Its proposer sends it again. */
+/** The reply to a command that exceeds its log entry's work budget. It is not cached, and the proposer retries. */
 export const deferral: Failure = {
   code: 'OVERLOADED',
   problem: 'earlier writes in the same batch changed too much data',
@@ -62,7 +62,7 @@ const accounts: { readonly [T in CommandType]: 'writes' | 'deletions' | 'exempt'
   mark: 'exempt',
 };
 
-/** Decides which commands of one log entry run. The first always does. */
+/** Defers a log entry's commands once its work budget is spent. The first command always runs. */
 export class EntryBudget {
   readonly #work: WorkMeter;
   #deletionBytes = 0;

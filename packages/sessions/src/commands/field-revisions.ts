@@ -5,8 +5,8 @@ import { hashFields } from '../hash.ts';
 import type { FieldRevision, SessionRecord } from '../types.ts';
 
 /**
- * The most fields with a revision of their own. Older ones share `fieldsRevision`, the newest revision that was
- * dropped. It may be later than their real change, so no conflict is missed.
+ * How many fields keep their own revision. Older fields share `fieldsRevision`, the newest of the dropped revisions.
+ * That is never earlier than their real change, so it can cause a false conflict, but cannot hide one.
  */
 const fieldsMax = new Threshold('sessions.fieldRevisions', 256, [1, 4]);
 const none: readonly FieldRevision[] = [];

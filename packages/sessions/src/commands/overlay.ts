@@ -76,7 +76,7 @@ export class Overlay implements SessionChanges {
 
   put(before: SessionRecord | undefined, after: SessionRecord): SessionMetadata {
     this.#charge.replace(after.id, before, after);
-    // After a touch, the data is a view of memory that the record store may reuse.
+    // Copy the data, because after a touch it is a view of memory that the record store may reuse.
     this.changed.set(after.id, { ...after, data: copyOf(after.data) });
     this.#hasChanged = true;
     return metadataOf(after);

@@ -76,7 +76,7 @@ export class AppliedChanges implements SessionChanges {
   readonly #ports: AppliedChangesPorts;
   readonly #records: LazyRecords;
   #hasChanged = false;
-  /** Data that the current command has put into events, and the part of it that came from collections. */
+  /** The bytes of data in the current command's events: in total, and from collections alone. */
   #eventBytes = 0;
   #assembledBytes = 0;
 
@@ -148,7 +148,7 @@ export class AppliedChanges implements SessionChanges {
     else if (before !== undefined && isLive(before, timeMs)) {
       events.changed('update', after.id, revision, timeMs, metadata, null);
     } else {
-      // The old session expired before it was swept, so it needs its own event.
+      // This write replaces a session that has expired but was not swept yet, so emit its expire event first.
       if (before !== undefined) this.#ended('expire', before, revision);
       events.changed('create', after.id, revision, timeMs, metadata, null);
     }

@@ -9,7 +9,7 @@ import { type Context, done, peekLive, refused } from './context.ts';
 import { removeByIds, removeWithinBudget } from './remove-within-budget.ts';
 import { LOOKUP_BYTES } from './work-meter.ts';
 
-/** Added to the work of each lookup in a transaction. Lookups may read the disk, and this allows only about 30,000. */
+/** An extra work charge that limits a transaction to about 30,000 lookups, because each one may read the disk. */
 const ATOMIC_LOOKUP_SURCHARGE_BYTES = 3 * LOOKUP_BYTES;
 
 type Age = Pick<SessionRecord, 'id' | 'createdRevision'>;
@@ -54,7 +54,7 @@ export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by
   return done('delete-by-user', { deleted, left: untracked + left });
 }
 
-/** Deletes a user's sessions in one command. Between two commands, a session could escape by moving or being copied. */
+/** Deletes a user's sessions atomically. If it took two commands, a session could be moved or copied in between. */
 export function runRevokeSessions(context: Context, { user, prefix }: RequestOf<'revoke-sessions'>): Reply {
   const { ids, untracked } = sessionsOf(context, user);
   const matching = ids.filter((id) => id.startsWith(prefix));

@@ -14,7 +14,7 @@ export const commandWorkBytes = new Threshold('sessions.commandWorkBytes', limit
 export const LOOKUP_BYTES = 1_024;
 /** The charge for parsing one value, member or ID, which costs far more than copying its bytes. */
 export const PARSE_BYTES = 64;
-/** Searching and shifting a user's list of sessions in memory costs this many times less than reading its bytes. */
+/** Editing a user's session index that is already loaded is charged as the index's size divided by this. */
 const USER_INDEX_EDIT_DIVISOR = 8;
 
 /** The charge for writing a record. */
@@ -28,7 +28,7 @@ export class WorkMeter {
   /** The work since the current entry began. */
   bytes = 0;
   readonly #state: Pick<MachineState, 'version'>;
-  /** The count at which the running `bounded` action began. */
+  /** The value of `bytes` when the current `bounded` call began. */
   #boundedFrom: number | undefined;
   readonly #chargedUsers = new Set<string>();
 

@@ -27,7 +27,7 @@ import { TIMED_TOMBSTONE_BYTES, tombstoneFormat } from '../restore/tombstones.ts
 const DEFAULT_MEMORY_BYTES = 256 * 1_048_576;
 /** Bytes that compaction may move for each byte that a checkpoint wrote. */
 const COMPACTION_FACTOR = 2;
-/** Multiplies the compaction budget of tombstones: their runs are merged more often, and unmerged runs slow lookups. */
+/** Multiplies the tombstone table's compaction budget. It needs more merges, and each unmerged run slows lookups. */
 const TOMBSTONE_WEIGHT = 3;
 
 /** In the order of the root record. `system` holds clients, events and the chunks of a restore. */
@@ -105,8 +105,8 @@ export class TableStore {
       tombstones: [tombstoneFormat, 0],
       system: [plain, 0],
       spilledClients: [spilledClientFormat, 0],
-      // Read counts may take half of the session cache: a miss here costs a disk read on every node, but a miss when
-      // reading a session only on one.
+      // Read counts may take half of the session cache, because their cache misses cost more. Every node updates a
+      // session's count, whereas only one node reads the session.
       accesses: [{ partitions: shards }, 1 / 2],
       misses: [plain, 0],
     };

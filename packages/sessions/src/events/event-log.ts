@@ -72,7 +72,7 @@ export class EventLog {
     if (gaps.length > 0) throw new RequestError({ code: 'COMPACTED', revision: Math.max(...gaps.map(wholeRevision)) });
     const parts = rings.map((ring) => ring.read(from, filter, bounds));
     let next = cursorAfterRevision(revision);
-    // End the page at the earliest position where a ring stopped, or that ring's unread events would be skipped.
+    // If a ring was read only in part, end the page where it stopped. Otherwise its unread events would be skipped.
     for (const part of parts) if (part.next !== undefined && isBefore(part.next, next)) next = part.next;
     const found = parts.flatMap((part) => part.events).filter((event) => isBefore(event, next));
     found.sort((left, right) => left.revision - right.revision || left.order - right.order);

@@ -3,7 +3,7 @@ import type { ChangeCause, Effects, SessionChange } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import type { SessionRecord } from '../types.ts';
 
-/** Each map of `RecentChanges` is rotated at this size, twice the event log's length. One previous map is kept. */
+/** At this size (twice the event log's length), a map below replaces its `…Before` map, and a new one begins. */
 const GENERATION_SIZE = 65_536;
 const removalsMax = new Threshold('sessions.recentRemovals', GENERATION_SIZE, [1, 16]);
 

@@ -37,7 +37,7 @@ export function dataKeyOf(sessionKey: Uint8Array): Uint8Array {
   return key;
 }
 
-/** The IDs and user names in these keys, which an encrypted engine replaced by an HMAC. */
+/** Locates the session IDs and user names in a key. An encrypted engine stored an HMAC in their place. */
 export function secretParts(key: Uint8Array): readonly KeyPart[] {
   return key.length > PREFIX_BYTES && secretKinds.includes(key[2]) ? [{ start: PREFIX_BYTES, end: key.length }] : [];
 }

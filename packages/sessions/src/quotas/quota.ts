@@ -29,14 +29,14 @@ export function quotaBytesOf(id: string, dataBytes: number): number {
   );
 }
 
-/** Whether eviction may take the session once its grace period is over. */
+/** Whether the session was never read, and has an expiry but no user. Quotas evict only such sessions. */
 export function isUnclaimed(session: Evictable): boolean {
   return session.accessCount === 0 && session.expiresAt !== null && session.user === null;
 }
 
 /**
- * The limits and usage of one scope. Counting the existing sessions would be too much work for a log entry, so the usage
- * starts at zero and follows every change, and the leader adds the baseline later. Until then it is too low, even negative.
+ * The limits and usage of one scope. Counting existing sessions is too much work for a log entry, so usage starts at
+ * zero and follows every change. It is too low, even negative, until the leader adds those sessions (the baseline).
  */
 export class Quota implements QuotaUsage {
   limits: QuotaLimits;
@@ -64,7 +64,7 @@ export class Quota implements QuotaUsage {
     return this.sessions > (sessionsMax ?? this.sessions) || this.sizeBytes > (sizeBytesMax ?? this.sizeBytes);
   }
 
-  /** The usage above nine tenths of each limit, where eviction stops. */
+  /** How much eviction should remove to bring the usage down to 90% of each limit. */
   get excess(): QuotaUsage {
     const above = (used: number, max: number | null) =>
       max === null ? 0 : Math.max(0, used - max + Math.floor(max / 10));
@@ -91,10 +91,9 @@ export class Quota implements QuotaUsage {
   }
 
   /**
-   * Only growth is refused, so a scope above its quota can still be rewritten and shrink.
+   * Refuses only growth, so sessions in a scope above its quota can still be rewritten or deleted.
    * @param pending changes that will be applied first
-   * @param isDelivery the write delivers stream entries. It may use a further tenth, so that a full queue can be
-   *   drained.
+   * @param isDelivery the write delivers stream entries, and gets 10% extra so that a full queue can be drained
    */
   refusalOf(change: UsageChange, pending: QuotaUsage | undefined, isDelivery: boolean): Failure | undefined {
     const { sessionsMax, sizeBytesMax } = this.limits;

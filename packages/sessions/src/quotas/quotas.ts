@@ -25,7 +25,7 @@ export class Quotas {
     return this.#table.all.map(({ info }) => info);
   }
 
-  /** Whether a quota may evict the session as never read. If so, a read must be replicated to protect it. */
+  /** Whether a quota may evict the session because it was never read. If so, its first read must be replicated. */
   awaitsFirstRead(record: SessionRecord): boolean {
     const { all } = this.#table;
     if (all.length === 0 || !isUnclaimed(record)) return false;

@@ -19,7 +19,7 @@ class ColdRecord extends StoredRecord {
   readonly #read: (record: ColdRecord) => Uint8Array;
 
   constructor(id: string, row: Row, hasLegacyFields: boolean, read: (record: ColdRecord) => Uint8Array) {
-    // A copy, so that a long list of these records does not hold a block for each.
+    // Copy the row. A view would keep its whole disk block in memory, and a command may hold many of these records.
     const head = new Row();
     head.bytes = pooledCopy(row.value);
     head.view = viewOf(head.bytes);
@@ -86,7 +86,7 @@ export class LazyRecords {
     if (after !== undefined) this.#records.put(after, cold === undefined ? before : undefined);
     else if (before !== undefined) this.#records.remove(before);
     if (!isUncached) return;
-    // These marks save the checkpoint from reading the old data, and from rewriting it after a touch.
+    // Flag what is already on disk, so the checkpoint need not read the old data, or rewrite it after a touch.
     const sameOverflow = after !== undefined && this.#origins.get(after.data) === cold ? marks.sameOverflow : 0;
     const overflow = hasOverflowRow(cold) ? marks.storedOverflow | sameOverflow : 0;
     this.#records.table.entries.mark(this.#addressOf(cold), marks.stored | overflow);

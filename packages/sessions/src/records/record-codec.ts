@@ -124,7 +124,7 @@ export function tagsIn({ bytes, view }: ViewedBytes, start: number): readonly st
   return tags;
 }
 
-/** Where user and tags end. */
+/** The offset just after the user and tags of the encoded session at `start`. */
 export function labelsEnd({ bytes, view }: ViewedBytes, start: number): number {
   let at = start + LABELS_AT + view.getUint16(start + headAt.userBytes);
   for (let left = view.getUint8(start + headAt.tags); left > 0; left -= 1) at += 1 + (bytes[at] as number);

@@ -70,7 +70,7 @@ export function plain(record: SessionRecord): WritableRecord {
   return withData(record, record.data);
 }
 
-/** Names every field: V8 is several times slower with an object that was spread and then extended. */
+/** Copies a record with new data. It lists every field, because V8 is several times slower with a spread object. */
 export function withData(record: SessionHead, data: Uint8Array): WritableRecord {
   return {
     id: record.id,

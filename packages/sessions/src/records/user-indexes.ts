@@ -19,7 +19,7 @@ export interface UserIndex {
 export const userIndexAt = { untracked: 0, count: 4, ids: 6 } as const;
 export const ID_LENGTH_BYTES = 2;
 const RETAINED_BYTES_PER_REMOVAL = 1_024;
-/** `expectRemovals` keeps blocks up to this multiple of the table's cache size, or a quarter of the session cache. */
+/** Limits the blocks that `expectRemovals` keeps to this multiple of the table's cache (1/4 of the session cache). */
 const RETAINED_FACTOR_MAX = 4;
 const empty: UserIndex = { ids: [], untracked: 0 };
 

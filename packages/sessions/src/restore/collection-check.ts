@@ -86,7 +86,7 @@ export class CollectionCheck {
     return next !== undefined;
   }
 
-  /** After the last pass: undefined unless the record is part of a broken collection. */
+  /** Why the record's collection is broken, or undefined if it is not. Call it after the last pass. */
   problemOf(record: CollectionRecord): string | undefined {
     return isHiddenId(record.id) || record.collectionBytes > 0 ? this.broken.get(idOf(record))?.problem : undefined;
   }

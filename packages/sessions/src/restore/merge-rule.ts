@@ -41,7 +41,7 @@ export class MergeRule {
     const isTaken = existing !== undefined && isLive(existing, this.#timeMs);
     if (!isLive(session, this.#timeMs)) return 'skipped';
     if (this.hasTombstone(session, () => session.createdAt)) return 'deleted';
-    // Check for a deletion even if a new session has reused the ID, so that a later restore cannot undo it.
+    // Check even if a new session has reused the ID. The resulting tombstone keeps the old one out of later restores.
     const mayBeMissed = !isTaken || existing.createdRevision > this.#ports.state.misses.sinceRevision;
     if (mayBeMissed && this.tombstoneIfMissed(session) && !isTaken) return 'deleted';
     if (existing === undefined) return 'restored';
@@ -89,7 +89,7 @@ export class MergeRule {
     return deletion.index >= registeredIndex || (!includesDeleted && this.#followsBackup(deletion, () => createdAt));
   }
 
-  /** Whether a deletion of its user's sessions spared this session: it existed before, and still does. */
+  /** Whether the session outlived a deletion of its user's sessions: it was created earlier, and still exists. */
   #hasSurvived({ id, idHash, user }: SessionRecord, { revision }: Deletion): boolean {
     const current = new LazyRecords(this.#ports.contents.live.records).get(id, idHash);
     return current?.user === user && current.createdRevision < revision;
@@ -110,7 +110,10 @@ export class MergeRule {
     return !this.#isOfOtherCluster || tombstones.get(session, this.#timeMs) !== undefined;
   }
 
-  /** Whether the backup is from another cluster. If so, its revisions are not comparable, and times are compared instead. */
+  /**
+   * Another cluster's revisions are not comparable with ours. For its backups, a deletion therefore counts only if it
+   * happened after the session's creation time.
+   */
   get #isOfOtherCluster(): boolean {
     return this.#ports.state.version >= sinceVersion.deletionTime && this.#restore.deletedAfter === 0;
   }

@@ -4,7 +4,7 @@ import { parts } from '@holdfast/protocol';
 export interface MissState {
   /** The total size of the recorded deletions. */
   sizeBytes: number;
-  /** The revision at which the recording began, or `salvageRevision` once a recovery has dropped all sessions. */
+  /** The revision at which recording began. A recovery that drops all sessions raises it to `salvageRevision`. */
   sinceRevision: number;
   /** The log time since which no restore has been open. Null until a log entry finds none open. */
   idleSinceMs: number | null;
@@ -17,8 +17,8 @@ export interface MissState {
   doubtedRevision: number;
   doubtedIndex: number;
   /**
-   * Restoring a backup below this revision could undo deletions that are no longer recorded. The backup at
-   * `mergedRevision` is safe, because merging it turned them into tombstones.
+   * Restoring a backup below this revision could undo deletions whose records were discarded. The backup at
+   * `mergedRevision` is safe, because its deleted sessions got tombstones when it was merged.
    */
   unrecordedRevision: number;
   mergedRevision: number | null;
@@ -28,7 +28,7 @@ export interface MissState {
   includesDeleted: boolean;
   /** The recorded deletions exceeded their size limit and were discarded, so the current restore cannot commit. */
   hasOverflowed: boolean;
-  /** Not null while the staged sessions after this key must be checked against new deletions. */
+  /** The key at which the scan of a restore's uploaded sessions for new deletions resumes. Null if none is needed. */
   recheckFrom: Uint8Array | null;
 }
 

@@ -26,7 +26,7 @@ import { tombstoneRetention } from './tombstones.ts';
 /** The limit on all recorded deletions: about three million IDs of 40 bytes. */
 const recordBytesMax = new Threshold('sessions.missedDeletionBytes', 256 * 1_048_576, [64, 4_096]);
 const ROW_OVERHEAD_BYTES = 24;
-/** Limits the row of one user, or of all flushes, because each change rewrites it. Several hundred deletions fit. */
+/** Limits the row of one user's deletions, or of all flushes, to several hundred, because each change rewrites it. */
 const ROW_BYTES_MAX = 16_384;
 /** 0xfe and 0xfd do not occur in UTF-8, so these keys cannot collide with session IDs. */
 const USER_KEY_BYTE = 0xfe;

@@ -49,7 +49,7 @@ function record(context: Context, command: Command, scope: Scope | null, reply: 
 function recordAtVersion5(context: Context, command: Command, scope: Scope | null, reply: Reply): void {
   const { state, changes, marks, contents } = context;
   const revocations = (reply.ok ? revocationsBy(command) : []).flatMap((each) => narrowedAtVersion5(each, scope));
-  // `changedIds` is set during a non-blocking restore, whose uploaded sessions must be revoked too.
+  // During a non-blocking restore (`changedIds` is set), also revoke the sessions that it has already uploaded.
   const { changedIds } = state.counters;
   const staged = (changedIds === undefined ? [] : revocations).flatMap(({ user, prefix }) =>
     contents.staged.userIndexes.get(user).ids.filter((id) => id.startsWith(prefix)),
@@ -60,8 +60,8 @@ function recordAtVersion5(context: Context, command: Command, scope: Scope | nul
 }
 
 /**
- * The users whose sessions a command deletes. A login counts only if its limit is one session: with a higher limit,
- * which sessions it drops would depend on those that are missing.
+ * The users whose sessions a command deletes. This includes a login with a limit of one session per user. Higher limits
+ * are ignored, because which sessions they would drop depends on sessions that are not restored yet.
  */
 function revocationsBy(command: Command): (Revocation & { readonly isLogin?: true })[] {
   if (command.type === 'txn') return [...command.thenDo, ...command.elseDo].flatMap(revocationsBy);

@@ -32,8 +32,8 @@ export const restoreIdleMs = new Threshold('sessions.restoreIdleMs', 60_000, [50
 /** The next entry drops a restore that has been idle for this long. */
 const abandonedMs = new Threshold('sessions.restoreAbandonedMs', 600_000, [300, 5_000]);
 /**
- * Staged sessions get their revision before the commit. It must exceed every revision that clients see until then, so it
- * is reserved this far ahead: hours of writes at full speed.
+ * How far ahead of the current revision a restore reserves the revision of its sessions. That revision must exceed all
+ * that clients see before the commit, so the gap covers hours of writes at full speed.
  */
 const REVISION_GAP = 1_000_000_000;
 
@@ -62,7 +62,7 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
       return refused({ code: 'OVERLOADED', problem });
     }
   }
-  // This precedes the drop of an interrupted restore, so that deletions are recorded without a gap.
+  // Do this before an interrupted restore is dropped below, so that deletions are recorded without a gap.
   if (version >= sinceVersion.mergeRule) context.misses.beginRestore(command.deletedAfter === null);
   if (restore?.phase === 'staging') drop(context);
   const collections = version < sinceVersion.stagedRestores ? null : { firstId: state.collections.nextId, checksum: 0 };
@@ -154,8 +154,8 @@ export function runRestoreDrop(context: Context, command: RestoreDropCommand): R
 }
 
 /**
- * Drops a restore that is abandoned, or if this log entry could reach the revision reserved for the restored sessions.
- * That can happen after a quorum recovery, which makes the revision jump.
+ * Drops the open restore if it is abandoned, or if this log entry could reach the revision reserved for its sessions.
+ * The latter can happen after a quorum recovery, which makes the revision jump.
  */
 export function beforeEntry(context: Context, commandCount: number): void {
   const { restore, revision, counters, logTimeMs } = context.state;
@@ -186,7 +186,7 @@ export function afterEntry(context: Context, events: EventLog, revisionMax: numb
   const revision = generation === undefined ? state.revision + 1 : restore.revision;
   if (revision <= state.revision) throw new Error('a restore must advance the revision');
   if (revision > revisionMax) {
-    // The replay stops before the restore. No write has a revision in between, so this is the state at `revisionMax`.
+    // A point-in-time replay ends among the revisions that the restore skips. They all denote the state before it.
     state.revision = Math.max(state.revision, revisionMax);
     return;
   }

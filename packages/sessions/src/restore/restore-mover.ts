@@ -33,7 +33,7 @@ export async function finishRestore(ports: RestoreMoverPorts, isStopped: () => b
     state.counters = new ShardCounters(state.counters.shards);
     restore.phase = 'moving';
   }
-  // Discount the changes that were already unflushed, so that a small restore does not block requests for a checkpoint.
+  // Exclude earlier unflushed changes from `flushBytes`, or a small restore could make requests wait for a checkpoint.
   let earlierBytes = 1.25 * records.dirtyBytes;
   while (restore.phase === 'moving' && !isStopped()) {
     if (restore.moved === restore.chunks) {

@@ -116,7 +116,7 @@ function isOfCollection(item: Uint8Array): boolean {
   return item[ITEM_ID_AT] === HIDDEN_ID_BYTE || (flags & headFlags.collection) !== 0;
 }
 
-/** A backup's collection IDs are sparse, and must fit into the range that the cluster reserves for a restore. */
+/** Renumbers an item's collection ID, so that a backup's sparse IDs fit into the range reserved for the restore. */
 function withSmallCollectionId(item: Uint8Array, ranges: Map<number, number>, hashBytes: HashBytes): Uint8Array {
   try {
     const record = decodeSessionItem(item, 1, hashBytes);

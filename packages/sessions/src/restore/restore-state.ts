@@ -21,10 +21,10 @@ export interface GenerationCounters {
 export interface RestoreState {
   readonly id: string;
   readonly mode: (typeof restoreModes)[number];
-  /** Sessions deleted after this revision stay deleted; null: they come back. */
+  /** Sessions deleted after this revision stay deleted. If it is null, deleted sessions are restored too. */
   deletedAfter: number | null;
   phase: (typeof restorePhases)[number];
-  /** The log time of the restore's latest command, which in the end is its commit. */
+  /** The log time of the restore's latest command. For a completed restore, that is the time of the commit. */
   timeMs: number;
   /** The numbers of chunks that were staged, and that were applied to the live sessions. */
   chunks: number;
@@ -46,11 +46,11 @@ export interface RestoreState {
   generation: GenerationCounters | null;
   /** A merge's progress in copying the existing sessions to its `StagedGeneration`. `lastKey` is the last ID copied. */
   copy?: { readonly lastKey: Uint8Array; readonly isDone: boolean } | undefined;
-  /** Not replicated or stored: this process has applied every chunk so far, and none had a collection. */
+  /** True if this process applied every chunk so far, and none held a collection. Not replicated or stored. */
   hasNoCollections?: boolean;
 }
 
-/** Whether a restore is registered and has not taken effect. A commit takes effect only at the end of its entry. */
+/** Whether a restore has begun but not taken effect. A commit takes effect only at the end of its log entry. */
 export function isOpen(restore: RestoreState | null): boolean {
   return restore?.phase === 'staging' || restore?.phase === 'committed';
 }

@@ -20,7 +20,7 @@ import { Version5Marks } from './version-5-marks.ts';
 /** Stands for a backup of another cluster, which predates all of this cluster's deletions and has no index in its log. */
 export const positionOfOtherCluster: BackupPosition = { revision: 0, index: Number.MAX_SAFE_INTEGER };
 
-/** Everything that tells a restore which sessions were deleted. */
+/** Creates the records of deleted sessions, which a restore consults so that it does not bring them back. */
 export function deletionRecords(
   store: TableStore,
   state: MachineState,
@@ -89,7 +89,7 @@ export class Restores {
     return this.#record.isRecording;
   }
 
-  /** Whether the open restore needs more steps of `restore-copy` before its commit. */
+  /** Whether `restore-copy` commands must still check uploaded sessions against new deletions before the commit. */
   get needsRecheck(): boolean {
     return this.#ports.state.misses.recheckFrom !== null;
   }

@@ -67,7 +67,7 @@ export class StagedGeneration {
         if (this.#target.staysDeleted({ id, idHash })) this.#supersede(id, idHash, undefined);
       } else if (!isHiddenId(id) || (isPageId(id) && this.#isKept({ id, data: noData }))) {
         const current = live.records.get(id, idHash);
-        // Even if the live session has expired or was evicted, a later chunk must not restore its older version.
+        // Record the removal, even an expiry or eviction, so that a later chunk cannot restore an older version.
         if (current === undefined && marks.isRecording && !isHiddenId(id)) marks.add([id], []);
         this.#supersede(id, idHash, current);
       }
@@ -128,7 +128,7 @@ export class StagedGeneration {
     this.#target.replace(staged, current && plain(current));
   }
 
-  /** Queues the live page cleanup jobs in the staged state. `follow` cannot copy them, because job numbers would collide. */
+  /** Carries pending page cleanup jobs over to the restored state. `follow` skips them, as their numbers may clash. */
   #adoptLiveJobs(): void {
     const { state, contents } = this.#ports;
     for (let number = state.collections.firstJob; number < state.collections.nextJob; number++) {

@@ -20,15 +20,15 @@ export const tombstoneRetention = new Threshold('sessions.tombstoneKeptMs', 7 * 
 export const TOMBSTONE_KEPT_MS = tombstoneRetention.defaultValue;
 const SALVAGE_RETENTION_MS = 3_650 * 86_400_000;
 /**
- * The `deletedAfter` of a backup from another cluster, whose revisions mean nothing here. A deletion then counts if it
- * followed the creation of the session. Before version 4, this value has the effect of null.
+ * The `deletedAfter` of another cluster's backup, whose revisions mean nothing here. A session then stays deleted if
+ * its tombstone is newer than its creation time. Before state machine version 4, this value acts as null.
  */
 export const REVISION_OF_OTHER_CLUSTER = Number.MAX_SAFE_INTEGER;
 /** From version 5, `Version5Marks` stores metadata under this prefix, so sessions with it get no tombstones. */
 export const RESERVED_PREFIX = '\0holdfast:';
-/** Expiries are rounded up to this, so that the jitter of a recomputed TTL rarely counts as shortening. */
+/** Expiries are rounded up to a multiple of this, so that jitter in a recomputed TTL rarely causes a tombstone. */
 const RESOLUTION_MS = 1_000;
-/** f64 revision, f64 until. From version 4, an f64 deletion time follows. */
+/** A tombstone is f64 `revision` and f64 `untilMs`. From state machine version 4, f64 `deletedAt` follows. */
 export const TOMBSTONE_BYTES = 16;
 export const TIMED_TOMBSTONE_BYTES = 24;
 const UNTIL_AT = 8;
@@ -90,7 +90,7 @@ export class Tombstones {
     const minimumMs =
       isDeleted && version >= sinceVersion.deletionTime && !isLikeLock ? timeMs + tombstoneRetention.value : 0;
     const untilMs = Math.max(earlier?.untilMs ?? 0, restorableUntil(record, timeMs), minimumMs);
-    // Keep the deletion after the creation, even if the session was restored from a cluster whose clock was ahead.
+    // `deletedAt` must not precede `createdAt`, which may come from the backup of a cluster whose clock was ahead.
     const deletedAt = record.createdAt > timeMs ? record.createdAt + 1 : timeMs;
     this.set(record, { revision, untilMs, deletedAt }, version);
   }

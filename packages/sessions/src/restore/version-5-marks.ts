@@ -1,8 +1,7 @@
 /**
  * The predecessor of `MissedDeletions`, before state machine version 6. It uses tombstones to record deletions of
  * absent sessions, and which backups are unsafe to restore. Old logs must replay unchanged, so it has no size limit,
- * and treats a scope of database 0 as all databases. After an upgrade, `MergeRule` still reads its deletions until they
- * expire.
+ * and treats a scope of database 0 as all databases. After an upgrade, `MergeRule` still reads its unexpired deletions.
  */
 import {
   type BackupPosition,
@@ -23,12 +22,12 @@ export interface Revocation {
 }
 
 const markIds = {
-  /** A backup may hold deleted sessions if its revision or log index is below the `revision` of the respective tombstone. */
+  /** These two tombstones store a revision and a log index in `revision`. Earlier backups may hold deleted sessions. */
   doubtedRevision: `${RESERVED_PREFIX}doubt:revision`,
   doubtedIndex: `${RESERVED_PREFIX}doubt:index`,
   /**
-   * Written when a recovery drops damaged sessions, which backups below its `revision` may hold. Its `deletedAt` is
-   * infinite until the next write.
+   * Written when a recovery drops damaged sessions. Backups below this tombstone's `revision` may hold those sessions.
+   * Its `deletedAt` is infinite until the next write.
    */
   salvage: `${RESERVED_PREFIX}salvage`,
   /** Exists if the user has any `ofRevocation` tombstone, so that one lookup can rule them all out. */

@@ -23,9 +23,9 @@ interface RebuiltDirectory {
 }
 
 /**
- * The segment begins after the nearest earlier block that holds no session records: that is another segment's directory,
- * or a deleted block.
- * @param lastBlock the number of the lost directory
+ * Reads backwards from the lost directory to find the segment's blocks. It stops at a block without session records,
+ * which is either another segment's directory or a deleted block.
+ * @param lastBlock the block number of the lost directory
  */
 export function rebuildDirectory({ io, format }: RunSet, lastBlock: number): RebuiltDirectory | undefined {
   const read = (number: number) => (number < 0 ? undefined : unlessDamaged(() => io.read(number)));

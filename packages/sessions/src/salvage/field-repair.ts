@@ -5,8 +5,8 @@ import { withoutFieldRevisions } from '../restore/restore-source.ts';
 import type { SessionRecord } from '../types.ts';
 
 /**
- * A session item whose field revisions are unusable, because a name's length overflowed or the item is too large for a
- * snapshot, loses them but keeps its data. Every field then counts as changed at the record's revision.
+ * Strips a session item's field revisions if a name's length overflowed, or if the item is too large for a snapshot.
+ * The data is kept, and every field then counts as changed at the record's revision.
  */
 export function withSoundFields(item: Uint8Array, decode: (item: Uint8Array) => SessionRecord | undefined): Uint8Array {
   const head = 6 + viewOf(item).getUint16(0);

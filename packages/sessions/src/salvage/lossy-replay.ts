@@ -39,7 +39,7 @@ export class LossyReplay {
   /** The sessions that a skipped write may have changed, so that their stored versions cannot be trusted. */
   readonly doubtfulIds = new Set<string>();
   readonly skippedWrites: LoggedWrite[] = [];
-  /** The mode of a committed restore, which the replay always skips. Of several, `replace` takes precedence. */
+  /** The mode of a committed restore that the replay skipped. If it skipped several, `replace` takes precedence. */
   lostRestore: 'merge' | 'replace' | undefined;
   /** The modes of the restores that have begun, by ID. */
   readonly openRestores = new Map<string, 'merge' | 'replace'>();
@@ -53,13 +53,11 @@ export class LossyReplay {
   readonly #droppedUsers = new Set<string>();
   /** Tokens that may be missing. A `create-token` for one is skipped, since it may have been refused as a duplicate. */
   readonly #doubtfulTokens = new Set<string>();
-  /**
-   * IDs where an unconditional `store` may have overwritten a lost session. Only `createdAt` and `createdRevision` are
-   * uncertain.
-   */
+  /** IDs where a `store` may have overwritten a lost session. Only `createdAt` and `createdRevision` may be wrong. */
   readonly #overwritten = new Set<string>();
-  /** The leader's last batch of Redis executions with a skipped `effects` command, and whether the last one was applied. */
+  /** The leader's latest batch of Redis commands in which an `effects` command was skipped. */
   #doubtfulRound: number | undefined;
+  /** Whether the latest `effects` command with writes was applied. */
   #areEffectsInStep = true;
   /** Upper bounds on the size of a lost or outdated session, and on the quota usage and work of the skipped writes. */
   #sessionBytesMax: number;
@@ -135,7 +133,7 @@ export class LossyReplay {
     const users = affectedUsers(command as ClientCommand);
     const mayRepeat = isOfLostClient && this.#clients?.mayRepeat(logged.identity, machine.logTimeMs) === true;
     const overwritten = this.#overwrite(command);
-    // Commands that are not checked are administrative, and harmless if they run twice or early.
+    // Only these commands need checking. The rest are administrative, and harmless if they run twice or early.
     const isChecked = ids.length + users.length > 0 || command.type === 'effects' || command.type === 'create-token';
     const isUncertain = (): boolean => mayRepeat || this.#mayHitLimit(logged, ids, workBytes);
     if ((command.type === 'create-token' || command.type === 'revoke-token') && isUncertain())
@@ -172,8 +170,8 @@ export class LossyReplay {
   }
 
   /**
-   * Without `lostHashes`, any absent ID may be a lost session. An unconditional `store` can be replayed regardless, so
-   * this adds the absent IDs that it writes to `#overwritten`, and returns them.
+   * If `lostHashes` is unknown, any absent ID may be a lost session, but an unconditional `store` is still safe to
+   * replay. In that case, this adds the absent IDs that the command stores to `#overwritten`, and returns them.
    */
   #overwrite(command: Command): string[] {
     if (this.#salvage.lostHashes !== undefined) return [];
@@ -204,8 +202,8 @@ export class LossyReplay {
     if (command.type === 'effects') {
       const { dependencies, revision, index } = command;
       if (dependencies !== undefined) return dependencies.round === this.#doubtfulRound;
-      // The revision cannot be checked once it has drifted. Effects with a log `index` are still valid unless earlier
-      // ones failed.
+      // After a skipped write, the replay's revision may lag, so `revision` cannot be checked. Effects that name their
+      // log `index` need no such check: they can be stale only if earlier effects failed.
       return this.#drift.max > 0 && revision !== null && (index === undefined || !this.#areEffectsInStep);
     }
     if (command.type === 'create-token') return this.#doubtfulTokens.has(command.name);
@@ -240,7 +238,7 @@ export class LossyReplay {
       if (userIndex.untracked > 0) this.#droppedUsers.add(user);
     }
     this.#doubt(logged, command, [...doubted]);
-    // A large reply would have deferred the client's next writes, so the rest of the entry is uncertain.
+    // This write's reply may have been large enough to defer later writes, so treat the rest of the entry as uncertain.
     if (cachedBytesMaxOf(command) === undefined) this.#uncounted.workBytes = Number.POSITIVE_INFINITY;
     if (command.type === 'effects') {
       this.#doubtfulRound = command.dependencies?.round;
@@ -263,7 +261,7 @@ export class LossyReplay {
       .map((effect) =>
         effect.type === 'delete' ? { ...effect, ids: effect.ids.filter((id) => !doubted.has(id)) } : effect,
       );
-    // Check only the dependencies that have expired: the keys that the leader read cannot have changed otherwise.
+    // Only expiry can have changed the keys that the leader read, so check only those that have expired since.
     const hasExpired = ({ expiresAt }: KeyRead) => expiresAt !== null && expiresAt <= machine.logTimeMs;
     const dependencies = command.dependencies && {
       ...command.dependencies,

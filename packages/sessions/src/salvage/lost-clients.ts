@@ -17,7 +17,7 @@ interface Seen {
  */
 export class LostClients {
   readonly #surviving: ReadonlySet<string>;
-  /** No client that was created later can have been in the checkpoint. */
+  /** Clients created after this time cannot be in the checkpoint, so their records cannot have been lost. */
   readonly #createdMsMax: number;
   readonly #seen = new Map<string, Seen>();
 

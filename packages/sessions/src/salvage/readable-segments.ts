@@ -25,7 +25,7 @@ export interface UnreadableRange {
 /** The damage found in one table's stored rows. */
 export class SetDamage {
   rows = 0;
-  /** Whether any damage was found. Even damage that loses no row would fail in normal operation. */
+  /** Whether any damage was found. The table is then unusable without repair, even if no row is lost. */
   isFound = false;
   /** The key hashes of the lost rows, where known. */
   readonly hashes = new Set<number>();
@@ -38,11 +38,11 @@ export class SetDamage {
 interface SegmentSource {
   readonly set: RunSet;
   readonly damage: SetDamage;
-  /** Its rows are session records, whose keys are text and whose lengths can be derived. */
+  /** Whether the table's rows are sessions. If so, their keys are text, and a lost directory can be rebuilt. */
   readonly holdsSessions: boolean;
 }
 
-/** @param fields a segment of the root's layout */
+/** @param fields the segment's entry in the checkpoint's manifest: its directory's block and its live row count */
 export function loadReadableSegment(source: SegmentSource, fields: Fields): void {
   const { set, damage, holdsSessions } = source;
   const { io } = set;
@@ -58,7 +58,7 @@ export function loadReadableSegment(source: SegmentSource, fields: Fields): void
   }
   const segment = set.addSegment(new Run(), rebuilt?.firstBlock ?? lastBlock - directory.blocks, directory);
   const live = liveBitmapOf(io.engine, segment, liveRows, rebuilt?.isTruncated === true);
-  // If no bitmap matches a rebuilt directory, it may lack the segment's first blocks, whose keys are then unknown.
+  // A rebuilt directory that matches no bitmap of live rows may lack its first blocks, so unknown keys may be lost.
   damage.hasUnknownHashes ||= rebuilt !== undefined && live === undefined;
   const scan = new SegmentScan(source, segment, live);
   for (let block = 0; block < directory.blocks; block += 1) scan.add(block);

@@ -8,7 +8,7 @@ import type { SessionMachine } from '../session-machine.ts';
 export class RevisionDrift {
   max = 0;
   readonly #machine: SessionMachine;
-  /** Revisions up to this one are those that clients saw. */
+  /** Up to this revision, the replay's revisions equal the original ones. */
   #lastExact = Number.POSITIVE_INFINITY;
   /** By session ID: the first revision above `#lastExact` at which it was written. */
   readonly #firstInexact = new Map<string, number>();
@@ -50,7 +50,7 @@ export class RevisionDrift {
         );
       case 'save': {
         const { id, baseRevision, ownChanges, policy } = command;
-        // `baseRevision` can precede `createdRevision`, which voids the save, only if an earlier session had this ID.
+        // A save fails if the session was created after `baseRevision`. That can happen only if its ID was reused.
         const isReused = (this.#machine.get(id)?.createdRevision ?? 0) > (this.#firstInexact.get(id) ?? Infinity);
         if (policy !== 'reject' && !isReused && written === undefined) return false;
         return check(id, baseRevision) || ownChanges.some(({ revision }) => check(id, revision));

@@ -77,7 +77,7 @@ export class UserIndexRepair {
     return new Map([...this.#broken].map(([user, rebuilt]) => [user, missing(rebuilt)]));
   }
 
-  /** Listed sessions keep their order, and the others follow by age. */
+  /** Yields the rebuilt indexes. Sessions that the old index listed keep their order, and the rest follow by age. */
   *rebuiltItems(): Generator<Uint8Array> {
     for (const [user, { listedIds, sessions }] of this.#broken) {
       if (sessions.size === 0) continue;

@@ -11,7 +11,7 @@ export type CountVisitor = Parameters<Lister['count']>[2];
 /** Maps a session ID to its group. There must be few groups. */
 type GroupOf = (id: string) => number;
 
-/** Expiry times are summed in two halves: one sum would pass 2^53 and drift. */
+/** Expiry times are split at this value into high and low sums. A single sum would exceed 2^53 and lose precision. */
 const HALF = 2 ** 26;
 
 interface Sums {

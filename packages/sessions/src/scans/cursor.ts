@@ -37,7 +37,7 @@ function idOf(cursor: string): string | undefined {
 function checkOf(id: string, filter: ListFilter, secret: string): string {
   const conditions = Object.entries(filter)
     .filter(([, value]) => value !== undefined)
-    // Hash a scope as 0.6.0 encodes that of database 0, so that the cursor also works on a node of that release.
+    // Release 0.6.0 expresses database 0's scope as `excludedPrefix`. Hash scopes alike, so cursors work on its nodes.
     .map(([name, value]): [string, unknown] => (name === 'scope' ? ['excludedPrefix', '\u0010'] : [name, value]))
     .sort(([left], [right]) => (left < right ? -1 : 1));
   const { bytes, length } = utf8(JSON.stringify([secret, conditions, id]));

@@ -7,8 +7,8 @@ import { expiryOf } from '../records/session-format.ts';
 type Pass = Generator<string | undefined, void>;
 
 /**
- * Finds expired sessions by the expiry times in change lists and segment directories. A pass continues across calls, so
- * consecutive calls return different IDs even before those are deleted.
+ * Finds expired sessions from the expiry times kept for unflushed and stored rows. A pass over the table continues
+ * across calls, so consecutive calls return different IDs even before those are deleted.
  */
 export class DueFinder {
   readonly #records: RecordStore;
@@ -28,8 +28,7 @@ export class DueFinder {
       const { table } = this.#records;
       let pass = this.#passes.get(table);
       if (pass === undefined) {
-        // A pass can miss a session that a checkpoint or compaction moves, so `earliestMs` decides whether to repeat
-        // it.
+        // A pass can miss sessions that a checkpoint or compaction moves, so repeat it while `earliestMs` is due.
         const parts = [...table.changes.lists, ...table.stored.segments];
         if (ids.size > 0 || parts.every(({ bounds }) => bounds.earliestMs > nowMs)) break;
         pass = this.#pass(table);
@@ -74,7 +73,7 @@ export class DueFinder {
       address = entries.find(hash, view, valueAt - keyAt, keyAt);
       if (address === 0) return textOf(bytes, keyAt, valueAt);
     }
-    // A running checkpoint may have just written this row from the entry. Its expiry must not be cleared then.
+    // The row is not outdated if a running checkpoint has just written it from this cache entry. Keep its expiry then.
     const isCurrent =
       !changes.isFresh(address) &&
       !entries.hasMark(address, marks.deleted) &&

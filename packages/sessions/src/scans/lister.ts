@@ -31,7 +31,7 @@ export type ListPage = Omit<RequestOf<'list'>, 'type'>;
 const ITEM_BYTES = 100;
 /** Scans end at this key, because internal records, such as collection pages, sort after all sessions of their shard. */
 const firstHiddenKey = Uint8Array.of(HIDDEN_ID_BYTE);
-/** The cost of a lookup that reads a block, in scanned records. */
+/** A lookup that reads a block counts as much work as scanning this many records. */
 const LOOKUP_COST = 16;
 
 export interface ListerOptions {

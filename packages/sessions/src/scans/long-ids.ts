@@ -58,8 +58,8 @@ function firstPage(members: readonly Member[], limit: number): Member[] {
 }
 
 /**
- * Reorders a scan from `scanStartOf(after)`, so that long IDs with a common prefix are sorted by `positionOf`. Read at
- * most one page plus one result: beyond that, IDs may be missing.
+ * Reorders a scan from `scanStartOf(after)`, so that long IDs with a common prefix are sorted by `positionOf`. The
+ * caller must stop after one page plus one result, because later IDs may have been dropped.
  */
 export async function* inListOrder(
   slices: AsyncIterable<readonly SessionHead[]>,

@@ -13,7 +13,7 @@ import { encodePreamble, preambles } from './snapshot-preamble.ts';
 import { verifiedItems } from './verified-items.ts';
 
 const ENTRY_HEAD_BYTES = 16;
-/** Commands that backups omit: membership, and `set-version`, which had no effect because a range never spans versions. */
+/** Backups omit these commands. A range has one state machine version, so any `set-version` in it had no effect. */
 const leftOut: ReadonlySet<number> = new Set([
   operationCodes['allocate-member'],
   operationCodes['update-member'],

@@ -11,7 +11,7 @@ import { RECORD_HEAD_AT, writePreface } from '../records/stored-record.ts';
 import { ID_LENGTH_BYTES, userIndexAt } from '../records/user-indexes.ts';
 import { damagedSnapshot } from './snapshot-items.ts';
 
-/** MessagePack headers: the short form and its limit, then the forms with 8, 16 and 32 bits. */
+/** The type bytes of a MessagePack type: its one-byte form, up to `shortMax`, and its 8-, 16- and 32-bit forms. */
 interface Header {
   readonly short: number;
   readonly shortMax: number;
@@ -77,7 +77,7 @@ export class ItemLoader {
   readonly #hashBytes: HashBytes;
   readonly #row = new Row();
   readonly #userIndex = new ByteBuffer();
-  /** The whole buffer behind the item, which many items share. */
+  /** The underlying buffer of the current item. Many items share it. */
   #bytes: Uint8Array = new Uint8Array(0);
   #view: DataView = new DataView(this.#bytes.buffer);
   #at = 0;

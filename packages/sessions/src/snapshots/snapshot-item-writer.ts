@@ -35,7 +35,7 @@ export class SnapshotItemWriter {
     this.end();
   }
 
-  /** Removes the full chunks, and at the end of the stream also the rest. */
+  /** Removes and returns the full chunks. With `isEnd`, it includes the final partial chunk. */
   takeChunks(isEnd = false): Uint8Array[] {
     const { contents } = this.#buffer;
     if (!chunkBytes.isReachedBy(contents.length) && !isEnd) return [];
