@@ -1,5 +1,5 @@
 const RETRY_MS = 500;
-/** Bounds the memory in a long outage. Beyond it, the deletion that has waited longest is given up. */
+/** The limit on pending deletions, to bound memory in a long outage. Beyond it, the longest-waiting one is dropped. */
 const PENDING_MAX = 10_000;
 
 /** Retries failed deletions until they succeed. The retries do not keep the process alive. */

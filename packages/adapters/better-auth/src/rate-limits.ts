@@ -1,6 +1,6 @@
 import { idOf } from '@holdfast/key-store';
 
-/** The most local counters, to bound memory in a flood of addresses or paths. Normally few exist, as they expire quickly. */
+/** The limit on local counters. They expire quickly, so only a flood of addresses or paths would fill the memory. */
 const COUNTS_MAX = 10_000;
 
 /**

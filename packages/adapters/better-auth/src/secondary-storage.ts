@@ -57,7 +57,7 @@ export function secondaryStorage(options: SecondaryStorageOptions): HoldfastSeco
     async increment(key, ttlSeconds) {
       const ttlMs = ttlMsOf(ttlSeconds, 1_000);
       const count = () => store.increment(key, COUNTER, ttlMs);
-      // A TTL of 0 creates no counter, so this attempt counts as the first.
+      // With a TTL of 0, `count` creates no counter and may return undefined. Report that as a count of 1.
       return (RateLimits.counts(key) ? await limits.count(key, ttlMs, count) : await count()) ?? 1;
     },
     async set(key, value, ttlSeconds) {

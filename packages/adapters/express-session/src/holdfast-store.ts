@@ -146,7 +146,7 @@ export class HoldfastStore extends Store {
     const value = cookieOf(session);
     // The cookie is saved only if more than its expiry changed, since the cluster tracks the expiry.
     const cookie = value === undefined ? undefined : { name: 'cookie', value, isSame: isSameCookie };
-    // The touch waits for the saves in flight, which may make it unnecessary.
+    // Queue the touch behind this request's saves. They also extend the expiry, so the touch may then be skipped.
     await this.#store.touch(sessionId, ttlMs, this.#chains.of(session, sessionId), cookie);
   }
 

@@ -21,14 +21,14 @@ export interface HoldfastStoreOptions extends SessionStoreOptions, CookieTtlOpti
 type Session = Parameters<FastifySessionStore['set']>[1];
 
 /**
- * The session field that carries the state as read to the next save, since @fastify/session copies only a session's
- * fields.
+ * The extra field in which `get` puts the session's original state (`Baseline`), so that `set` can save only the
+ * changes. It must be a field, because @fastify/session copies nothing else into its own session object.
  */
 const CARRIER = '@holdfast';
 /** The field in which @fastify/session keeps a session's generation, which changes when the session is regenerated. */
 const METADATA_FIELD = '__fastifySessionMetadata';
 
-/** Wraps a baseline so that JSON serialization omits its field. */
+/** The value of the `CARRIER` field. Its `toJSON` returns undefined, so the field never appears in the session's JSON. */
 class Carried {
   readonly baseline: Baseline;
   constructor(baseline: Baseline) {
@@ -49,7 +49,7 @@ class Carried {
 export class HoldfastStore implements FastifySessionStore {
   readonly #options: HoldfastStoreOptions;
   readonly #store: SessionStore;
-  /** The save queue of each session object. It tracks the last saved state, whereas `CARRIER` keeps the state as read. */
+  /** The save queue of each session object. It tracks the last saved state; `CARRIER` keeps the original state. */
   readonly #chains = new SaveChains();
 
   /** @throws {RequestError} VALIDATION */
@@ -132,9 +132,10 @@ export class HoldfastStore implements FastifySessionStore {
     }
 
     const isExpected = (metadata: unknown) => generationOf(metadata, sessionId) === generation;
-    // Destroying an expired session could end a newer generation, so it is saved with the shortest time to live.
+    // Give an expired session a TTL of 1 ms. Destroying it instead could delete a newer generation with the same ID.
     const leftMs = isExpired ? 1 : ttlMs;
-    // An ordinary save needs no generation check: regenerating recreates the session, so the cluster drops older saves.
+    // If the session was read and still has the expected generation, save only its changes. The stored generation needs
+    // no check: regenerating recreates a session, and the cluster drops saves that are based on the old one.
     const isChange = chain.baseline !== undefined && isExpected(fields[METADATA_FIELD]);
     const baseline = isChange
       ? await this.#store.save(sessionId, fields, leftMs, chain, isSameCookie)

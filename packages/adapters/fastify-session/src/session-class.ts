@@ -4,9 +4,8 @@ import { makeSessionsIgnorable } from '@holdfast/session-store';
 const names = ['destroy', 'save', 'regenerate', 'reload'];
 
 /**
- * Patches the session class before the first request, so that an ignored promise cannot cause an unhandled rejection.
- * @fastify/session does not export the class. If it is not found, as in a bundle, the first save calls
- * `prepareClassOf`.
+ * Patches the session class before the first request, so that an ignored promise causes no unhandled rejection. The
+ * class is not exported. If its file is missing, as in a bundle, the first save patches it with `prepareClassOf`.
  */
 export function prepareSessionClass(): void {
   try {

@@ -31,8 +31,8 @@ interface BulkWrite {
 }
 
 /**
- * Keeps the calls for each key in order. The client does so for single requests, but a bulk write takes many. It runs
- * after the earlier writes of its keys, and before later calls for them. Timeouts start when the wait is over.
+ * Keeps the calls for each key in order. The client orders single requests, but a bulk write takes many requests. So a
+ * bulk write waits for earlier writes of its keys, and later calls for them wait for it. Timeouts start after the wait.
  */
 export class CallOrder {
   /** Single-key writes in flight, with their keys. */
@@ -69,8 +69,8 @@ export class CallOrder {
     this.#checkCapacity();
     const result = this.afterBulkWrites(range)
       .then(async (outage) => {
-        // Fail at once. If each queued bulk write waited for its own timeout, the queue would grow throughout the
-        // outage.
+        // An earlier bulk write met an outage, so fail at once. If each queued bulk write waited for its own timeout,
+        // the queue would grow throughout the outage.
         if (outage !== undefined) throw notStarted(outage);
         await Promise.allSettled([...this.#writes].flatMap(([write, key]) => (includes(range, key) ? [write] : [])));
         return call();
@@ -83,7 +83,7 @@ export class CallOrder {
 
   /** Waits for the bulk writes that affect `range`. If one failed because of an outage, resolves to its error. */
   async afterBulkWrites(range: KeyRange): Promise<RequestError | undefined> {
-    // The last bulk write with the same range already waits for the earlier ones.
+    // Skip the bulk writes before the last one with the same range, because that one already waits for them.
     const same = this.#bulkWrites.findLastIndex((other) => other.range === range);
     const ahead = this.#bulkWrites.slice(Math.max(0, same)).filter((other) => overlap(other.range, range));
     return (await Promise.all(ahead.map(({ ended }) => ended))).find((outage) => outage !== undefined);
@@ -116,7 +116,10 @@ function outageOf(error: unknown): RequestError | undefined {
   return isRequestError(error) && (isRetryable(error.failure) || mayBeApplied(error.failure)) ? error : undefined;
 }
 
-/** The error for a bulk write that never started. It is `cause`, unless that would imply that data may have been written. */
+/**
+ * The error for a bulk write that never started, because an earlier one failed with `cause`. If `cause` means that data
+ * may have been written, it would mislead the caller, so NOT_READY replaces it.
+ */
 function notStarted(cause: RequestError): RequestError {
   if (!mayBeApplied(cause.failure)) return cause;
   const problem = 'the call was not started, because the bulk write before it got no reply from the cluster';

@@ -159,8 +159,7 @@ export class KeyStore {
     const name = this.#prefix + start;
     if (name === '') return this.client.deleteMatching({}, { ...this.#deadline, except: isInOtherDatabase });
     if (headOf(name) === name) return this.client.deleteMatching(filterOf(name), this.#deadline);
-    // A hashed ID keeps only the start of its key, so the cluster cannot match a prefix this long. List the keys
-    // instead.
+    // Hashed IDs keep too little of their keys for the cluster to match a prefix this long, so list the keys.
     return mapPages(pagesOf(await this.#keys(start)), (key) => this.#delete(key));
   }
 
@@ -189,7 +188,7 @@ export class KeyStore {
   }
 }
 
-/** Rethrows an error, except that of a write which was applied although its reply was dropped. */
+/** Rethrows `error`, unless it only says that the write was applied and the cluster no longer has its reply. */
 function unlessApplied(error: unknown): undefined {
   if (!isRequestError(error) || error.code !== 'RESULT_DROPPED') throw error;
 }

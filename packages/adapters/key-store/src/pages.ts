@@ -1,6 +1,6 @@
 /**
- * Splits a call for many keys into pages, so that requests neither time out in the client's queue nor crowd out other
- * calls.
+ * Splits a call for many keys into pages. Sent all at once, the requests could time out in the client's queue, and
+ * would leave no capacity for other calls.
  */
 
 const PAGE_ITEMS_MAX = 250;

@@ -2,8 +2,8 @@
 const SAME_CLOCK_MS = 5_000;
 
 /**
- * Converts the expiry inside a stored value to the local clock. Keyv writes it by the writer's clock but checks it by
- * the reader's, so clock skew could make it delete live entries.
+ * Converts the expiry inside a stored value to the local clock. Keyv computes the expiry on the writing machine and
+ * checks it on the reading one. If their clocks differ, Keyv could otherwise delete live entries.
  */
 export function withLocalExpiry(stored: unknown, leftMs: number | undefined): unknown {
   if (leftMs === undefined) return stored;

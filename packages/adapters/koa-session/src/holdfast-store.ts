@@ -64,7 +64,7 @@ export class HoldfastStore {
     if (found === undefined) return undefined;
     const { fields, baseline, expiresAt } = found;
     const { _maxAge: maxAgeMs } = fields;
-    // koa-session requests a TTL longer than the cookie's `maxAge`, so subtract that margin.
+    // Derive the cookie's expiry from the session's. koa-session adds a margin to the TTL, which is subtracted here.
     if (typeof maxAgeMs === 'number' && expiresAt !== null && baseline.ttlMs !== null) {
       const { createdAt, lifetimeMs, ttlMs } = baseline;
       const isAtItsLimit = lifetimeMs !== null && baseline.expiresAt === createdAt + lifetimeMs;
@@ -74,16 +74,13 @@ export class HoldfastStore {
     return fields;
   }
 
-  /**
-   * Saves a new session, or the changes since the request read it. The save is dropped if the session has since been
-   * destroyed.
-   */
+  /** Saves a new session, or the changes since the request read it. The save is dropped if the session was destroyed. */
   set(key: string, session: object, maxAgeMs?: unknown, { ctx }: CallOptions = {}): Promise<void> {
     return ignorable(this.#set(key, session, maxAgeMs, ctx));
   }
 
   async #set(key: string, session: object, maxAgeMs: unknown, ctx: CallOptions['ctx']): Promise<void> {
-    // `ctx.session` exists during a save. Accessing it earlier would create a session.
+    // Patch the session's class now. Before a save, accessing `ctx.session` could create an unwanted session.
     if (ctx !== undefined) prepareClassOf(Object(ctx.session));
     const ttlMs = typeof maxAgeMs === 'number' ? maxAgeMs : this.#ttlMs;
     if (ttlMs <= 0) return this.#store.destroy(key);

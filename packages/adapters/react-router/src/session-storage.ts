@@ -64,7 +64,7 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
   function chainOf(session: Session<Data, FlashData>): SaveChain {
     const known = chains.get(session);
     if (known !== undefined) return known;
-    // Without the state that was read, a commit could only replace the session, and might undo a logout.
+    // Reject a session that was not read here. Its changes are unknown, and storing it whole might undo a logout.
     if (session.id !== '') {
       throw invalid(
         'the session has an ID but was not read from this storage',
@@ -111,8 +111,7 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
       if (ttlMs <= 0) return destroy(session).then(() => header);
       const { baseline } = chain;
       const saved = await store.save(chain.sessionId, session.data, ttlMs, chain);
-      // An unchanged session's save may be skipped (`saved === baseline`). Only a read then shows whether it still
-      // exists.
+      // A save without changes may be skipped (`saved === baseline`). In that case, check that the session exists.
       const isLive = saved !== undefined && (saved !== baseline || (await exists(chain.sessionId)));
       return isLive ? header : UNCHANGED_COOKIE;
     },

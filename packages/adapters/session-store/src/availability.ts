@@ -5,8 +5,8 @@ import type { SessionIds } from './session-ids.ts';
 
 const PROBE_AFTER_MS = 500;
 /**
- * Longer than the store's default timeout, so that the client has time to try every node. This does not delay recovery,
- * since a response is used as soon as it arrives.
+ * A probe's timeout exceeds the store's default, so that the client has time to try every node. This does not delay
+ * recovery, since a response is used as soon as it arrives.
  */
 const PROBE_TIMEOUT_MS = 5_000;
 /** The session that a probe reads, under the store's prefix. It need not exist. */
@@ -82,8 +82,7 @@ export class Availability {
     try {
       await this.#client.meta(this.#ids.of(PROBE_ID), options).catch((error: unknown) => {
         if (failureOf(error)?.code !== 'FORBIDDEN') throw error;
-        // The token's scope excludes the probe's ID. Probe with a listing instead, which the node narrows to that
-        // scope.
+        // The token may not read `PROBE_ID`. List sessions instead: the node limits a listing to the token's scope.
         return this.#client.listAll(this.#ids.filter, { ...options, pageSize: 1 }).next();
       });
     } catch {

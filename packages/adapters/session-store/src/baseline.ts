@@ -61,8 +61,8 @@ export class Baseline {
   after(changed: readonly string[], revision: number, metadata: SessionMetadata, fields: StoredFields): Baseline {
     const ownChanges = new Map(this.ownChanges);
     for (const field of changed) ownChanges.set(field, revision);
-    // Keep the revision of the read, so that the next save still treats other requests' changes since then as
-    // concurrent.
+    // Keep the revision of the read. This request has not seen what others have changed since then, so its next save
+    // must still treat their changes as concurrent.
     return new Baseline(this.id, { ...metadata, revision: this.revision }, () => fields, ownChanges);
   }
 
@@ -75,9 +75,7 @@ export class Baseline {
     return Math.abs(ttlMs - this.ttlMs) <= this.ttlMs / 100 ? this.ttlMs : ttlMs;
   }
 
-  /**
-   * Returns the time to live to send, or null if this request did not change it, which preserves concurrent changes.
-   */
+  /** Returns the TTL to send. If this request left it unchanged, returns null, so as not to undo a concurrent change. */
   newTtl(ttlMs: number | null): number | null {
     const ttl = this.ttlFor(ttlMs);
     return ttl === this.ttlMs ? null : ttl;

@@ -10,8 +10,8 @@ export type Duration = number | string;
 export const DEFAULT_TTL_MS = 86_400_000;
 
 /**
- * Checks methods, not the class, as a client may come from another copy of the package. @throws {RequestError}
- * VALIDATION
+ * Validates a client by its methods. `instanceof` would reject a client from another copy of the package.
+ * @throws {RequestError} VALIDATION
  */
 export function checkClient(client: unknown): void {
   const { getRaw, delete: deletes } = Object(client) as Record<string, unknown>;

@@ -22,10 +22,7 @@ export interface CookieTtlOptions {
   readonly disableTTL?: boolean | undefined;
 }
 
-/**
- * If the cookie's and the session's expiry differ by less than this, latency is assumed, and the cookie is left
- * unchanged.
- */
+/** A cookie's expiry is not updated if it is this close to the session's, since network latency explains the gap. */
 const LATENCY_MS = 50;
 
 /** @throws {RequestError} VALIDATION */
@@ -74,8 +71,7 @@ export function reviveExpiry(session: SessionFields, expiresAt: number | null, o
   const maxAgeMs = cookie?.originalMaxAge;
   // An expiry without a maximum age is a fixed date, which touches do not move.
   if (typeof maxAgeMs !== 'number') return;
-  // With these options, the session's expiry is independent of the cookie's, so each use restarts the cookie's maximum
-  // age.
+  // In these cases, the session's expiry says nothing about the cookie's, so count the maximum age from now.
   const isApart = options.disableTTL === true || typeof options.ttl === 'function' || expiresAt === null;
   const expiry = isApart ? Date.now() + maxAgeMs : expiresAt;
   if (!isApart && Math.abs(expiry - savedExpiry) < LATENCY_MS) return;

@@ -14,7 +14,7 @@ export type Send = (options: SendOptions) => Promise<Baseline | undefined>;
 /** Builds the request from the session's last known state. Returns undefined if nothing needs to be sent. */
 export type Prepare = (base: Baseline | Creation) => Send | undefined;
 
-/** Bounds the memory for an object that is saved under many IDs, such as a template. */
+/** The most session IDs tracked for one object. It bounds memory if an application saves one object under many IDs. */
 const IDS_PER_OBJECT_MAX = 8;
 
 /** If the retry of a save fails with one of these errors, neither attempt was applied. */
@@ -86,8 +86,8 @@ export class SaveChain {
       await this.#send(send, { timeoutMs: timeLeft(untilMs), requestId });
     } catch (error) {
       const code = failureOf(error)?.code;
-      // The cluster has forgotten the outcome, so use a new request ID. A save that creates a session handles this code
-      // itself.
+      // CLIENT_EXPIRED means that the cluster has forgotten the outcome, so resend with a new request ID. A save that
+      // creates a session never throws this code here, because it reads the session instead.
       if (code === 'CLIENT_EXPIRED') await this.#send(send, { timeoutMs: timeLeft(untilMs) });
       else if (code !== undefined && refusals.includes(code)) this.#inDoubt = undefined;
       else throw error;
@@ -102,7 +102,7 @@ export class SaveChain {
       return left;
     } catch (error) {
       if (isResultDropped(error)) {
-        // Only a touch gets here, and it leaves the baseline unchanged. Saves handle this error by rereading.
+        // A touch was applied, but its reply is lost, so keep the baseline. Saves catch this error and reread instead.
         this.#inDoubt = undefined;
         return this.baseline;
       }

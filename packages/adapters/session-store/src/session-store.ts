@@ -21,7 +21,7 @@ import { type SavedState, SessionWrites } from './session-writes.ts';
 import { SkippedTouches } from './skipped-touches.ts';
 import { type UserName, userNameOf } from './user-name.ts';
 
-/** A session, with the baseline to pass to `save` or `touch`. */
+/** A session that was read. Pass its `baseline` (the state at the read) to `save` or `touch`, to send only changes. */
 export interface ReadSession {
   readonly fields: SessionFields;
   readonly baseline: Baseline;
@@ -274,8 +274,7 @@ export class SessionStore {
 
   async #destroy(sessionId: string): Promise<void> {
     const { timeoutMs } = this.#settings;
-    // Stop later saves from creating the session. Saves in flight are harmless, as the client orders the deletion after
-    // them.
+    // Stop later saves from creating the session. Saves in flight are harmless: the client sends them first.
     this.#creations.endSession(sessionId);
     try {
       await this.#availability.watch(this.#client.delete(this.#ids.of(sessionId), { timeoutMs }));

@@ -93,7 +93,8 @@ export class SessionWrites {
     const id = this.#ids.of(baseline.id);
     const isText = this.#settings.format === 'json';
     const data = isText ? JSON.stringify(fields) : fields;
-    // Guard on the field if possible, so that saves of other fields cannot block this. Otherwise guard on the revision.
+    // Require only `field` to be unchanged, so that concurrent saves of other fields cannot fail the transaction. If
+    // the field is absent or inside JSON text, require an unchanged revision instead.
     const value = isText ? undefined : baseline.fields[field];
     const guards: TxnGuard[] = [
       value === undefined ? { type: 'revision', id, revision: baseline.revision } : { type: 'field', id, field, value },
@@ -116,7 +117,8 @@ export class SessionWrites {
   }
 
   /**
-   * Reads a session whose first save was, or may have been, applied. If it is missing, it may have been destroyed since.
+   * Reads a new session after the reply to its first save was lost. If the session is missing, the save is dropped
+   * instead of repeated, because a logout may have destroyed the session in between.
    * @param saved the fields of that save, if it is known to have been applied
    */
   async #find(creation: Creation, { timeoutMs }: SendOptions, saved?: StoredFields): Promise<Baseline | undefined> {
@@ -280,7 +282,7 @@ export class SessionWrites {
   }
 
   async #save(baseline: Baseline, changes: FieldChanges, options: SaveOptions): Promise<SaveAnswer> {
-    // The cluster merges fields. JSON text is merged here, and written only if the revision is unchanged.
+    // The cluster can merge fields, but not JSON text. `saveWhole` merges that here, and writes it by compare-and-set.
     const save = this.#settings.format === 'json' ? saveWhole : saveChanges;
     const id = this.#ids.of(baseline.id);
     try {

@@ -15,10 +15,10 @@ export interface OwnedSession {
 }
 
 /**
- * Writes a session while limiting its user's sessions under one prefix. The cluster counts across all prefixes, so
- * after it rejects the write, the user's sessions are listed. If all have this prefix, the cluster drops the oldest
- * atomically with the write. Otherwise they are deleted from here, and the write is retried with a limit for all
- * prefixes. A concurrent login causes another rejection and another round.
+ * Writes a session while limiting its user's sessions under one prefix. The cluster counts across all prefixes, so if
+ * it rejects the write, this function lists the user's sessions and retries. If all have this prefix, the cluster drops
+ * the oldest atomically with the retry. Otherwise `limitInAll` deletes the surplus, and adjusts the limit for the other
+ * prefixes. A concurrent login causes another rejection and another retry.
  * @throws {RequestError} USER_LIMIT
  */
 export async function writeWithinLimit<T>(
@@ -72,7 +72,7 @@ async function limitInAll(
   try {
     await client.delete(oldest, options);
   } catch (error) {
-    // Report a timeout, or the caller would retry its own write with this deletion's request ID.
+    // Report a timeout. OUTCOME_UNKNOWN carries this deletion's request ID, which the caller would reuse for its save.
     if (failureOf(error)?.code === 'OUTCOME_UNKNOWN')
       throw new RequestError({ code: 'TIMEOUT', ...options }, { cause: error });
     if (!isResultDropped(error)) throw error;

@@ -18,7 +18,7 @@ export function saveChanges(
   options: SaveOptions,
 ): Promise<SaveAnswer> {
   if (!fitsOneCommand(changes)) return saveWhole(client, id, baseline, changes, options);
-  // Send the revisions of this save's fields only. The others are irrelevant, and may be too many.
+  // Send `ownChanges` only for the fields in this save. The rest are irrelevant, and might not fit in one command.
   const { set = {}, unset = [] } = changes;
   const named = [...Object.keys(set), ...unset].flatMap((field) => {
     const revision = baseline.ownChanges.get(field);

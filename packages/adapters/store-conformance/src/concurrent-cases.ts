@@ -1,4 +1,4 @@
-/** Two requests of one session at the same time. Each reads, then changes, then saves; the saves come last. */
+/** Cases with two concurrent requests for one session. Both read and change the session before either saves it. */
 import assert from 'node:assert/strict';
 import { destroy, freshId, get, sessionData, set, touch } from './calls.ts';
 import type { ConformanceCase, SessionData, Store } from './types.ts';
