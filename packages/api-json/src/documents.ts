@@ -76,8 +76,8 @@ function idAfter(operation: TxnOperation | undefined): string {
 }
 
 /**
- * Converts stored values that JSON cannot represent. Bytes become `{"base64": …}`, bigints become strings, infinities
- * `inf` or `-inf`, dates ISO-8601 strings, and maps objects. JSON values are unchanged.
+ * Converts stored values that JSON cannot represent. Bytes become `{"base64": …}`, and maps become objects. Bigints,
+ * infinities (`inf`, `-inf`) and dates (ISO-8601) become strings. JSON values are unchanged.
  */
 export function toJson(value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString();

@@ -13,10 +13,7 @@ export function hasTimes(filter: ListFilter): boolean {
   return timeNames.some((name) => filter[name] !== undefined);
 }
 
-/**
- * Converts a filter's wall clock times to the Raft log's clock. Negative times are kept, so that validation rejects
- * them.
- */
+/** Converts a filter's wall clock times to the Raft log's clock. Negative times are left for validation to reject. */
 export function inLogTime<F extends ListFilter>(filter: F, wallOffsetMs: number): F {
   const times = timeNames.flatMap((name) => {
     const timeMs = filter[name];

@@ -35,8 +35,8 @@ export function readJson(
 }
 
 /**
- * Rejects oversized input before parsing, by a lower bound of one stored byte per item and character. Parsing millions
- * of values would block the node for seconds.
+ * Rejects JSON that has too many items or is too large to store. Each item and each character of a string takes at
+ * least one stored byte. This runs before parsing, because parsing millions of values would block the node for seconds.
  */
 function checkSize(json: Uint8Array, source: string, sizeBytesMax: number, itemsMax: number): void {
   let textBytes = 0;
