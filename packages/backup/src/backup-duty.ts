@@ -30,8 +30,8 @@ export function isBackupDue({ nodes }: ClusterStatus, { peerId, everyMs, sinceMs
   const times = nodes.flatMap(({ backup }) => backup?.timeMs ?? []).filter((timeMs) => isNotAhead(timeMs, nowMs));
   const dueMs = times.length === 0 ? began : Math.max(...times) + everyMs;
   const stalledAtMs = hanging.map(({ backup }) => (backup?.runningMs ?? 0) + STALLED_MS);
-  // Stagger the nodes from the schedule's start or a stall, if later, so that they do not all take an overdue backup at
-  // once.
+  // Wait one grace period for each node ranked ahead. Count from the due time, the schedule's start or the last stall,
+  // whichever is latest. Counting from the due time alone would make all nodes take an overdue backup at once.
   return nowMs >= Math.max(dueMs, began, ...stalledAtMs) + turn * graceMs(everyMs);
 }
 
@@ -40,7 +40,7 @@ export function isNotAhead(timeMs: number, nowMs: number): boolean {
   return timeMs <= nowMs + CLOCK_DIFFERENCE_MS_MAX;
 }
 
-/** How long a node waits to retry a failed backup, or to take a due backup that the node ranked before it has not begun. */
+/** How long a node waits before it retries a failed backup, or takes over from the node ranked ahead of it. */
 export function graceMs(everyMs: number): number {
   return Math.min(Math.max(everyMs / 4, GRACE_MS_MIN), GRACE_MS_MAX);
 }

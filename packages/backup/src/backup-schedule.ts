@@ -1,4 +1,4 @@
-/** Scheduled backups. They run as a client outside the node's thread, so they cost it no more than any other reader. */
+/** Scheduled backups. They run as a client outside the node's thread, and load the node like any other reader. */
 import { setTimeout } from 'node:timers/promises';
 import { formatTime } from '@holdfast/base';
 import { type BackupStatus, invalid, isRequestError, isStalled, problemOf, STALLED_MS } from '@holdfast/protocol';
@@ -56,8 +56,7 @@ export class BackupSchedule {
     try {
       this.#updateStatus({ timeMs: await series.newestMs() });
     } catch (error) {
-      // Report a wrong setting now, because this node may never be the one to take a backup. Other errors may be
-      // temporary.
+      // Report a wrong setting now, as this node may never get to take a backup. Other errors may be temporary.
       const problem = isRequestError(error) && error.code === 'VALIDATION' ? problemOf(error) : null;
       if (problem !== null) log('error', 'backup failed', { problem });
       this.#updateStatus({ problem });

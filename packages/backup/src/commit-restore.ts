@@ -24,7 +24,7 @@ export async function commitRestore(
     if (!isPending(failureOf(error))) throw error;
   });
   const query = { type: 'restore-status', restoreId } as const;
-  /** The error of a repeated commit. It is final if the restore is still staging at the next poll. */
+  /** Why a repeated commit was rejected. It is thrown only if the next poll shows that the restore is still uncommitted. */
   let refusal: Failure | undefined;
   for (let polls = 0, unanswered = 0; polls < POLLS_MAX && unanswered < UNANSWERED_POLLS_MAX; polls += 1) {
     unanswered += 1;

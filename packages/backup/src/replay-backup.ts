@@ -26,7 +26,7 @@ export interface BackupLoss {
   readonly dropped: readonly DroppedSession[];
   /** Why the replay stopped early, or does not match the backup's digests. */
   readonly problems: readonly string[];
-  /** The writes from the first entry that cannot be applied onwards. */
+  /** The writes that were not replayed: those in the first log entry that failed to apply, and in all later entries. */
   readonly lostWrites: readonly LoggedWrite[];
 }
 

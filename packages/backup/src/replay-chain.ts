@@ -32,8 +32,8 @@ interface AttemptOptions {
 }
 
 /**
- * The machine is usable even if there is a `mismatch` or `failure`.
- * @param progress in entries of the log
+ * Replays the chain up to `point`. The resulting state machine is usable even if `mismatch` or `failure` is set.
+ * @param progress receives the progress in log entries
  * @throws {RequestError | StorageError} if the files are damaged
  */
 export async function replayChain(source: ReplaySource, point: RestorePoint, progress: ProgressSink): Promise<Replay> {

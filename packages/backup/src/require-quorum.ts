@@ -1,8 +1,8 @@
 import type { BackupClient } from './ports.ts';
 
 /**
- * Fails within the client's own timeout unless a quorum answers. The steps of a backup or restore have long timeouts,
- * which an unavailable cluster would use up in silence. This is the cheapest linearizable read.
+ * Checks for a quorum with the cheapest linearizable read, under the client's normal timeout. The steps of a backup or
+ * restore have long timeouts, so without this check they would seem to hang on an unavailable cluster.
  */
 export async function requireQuorum(client: BackupClient): Promise<void> {
   await client.execute<'watch'>({ type: 'watch', from: null, filter: {}, waitMs: 0 });

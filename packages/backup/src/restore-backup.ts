@@ -27,8 +27,8 @@ export async function restoreBackup(
 
 /**
  * Finds the newest backup chain that is in the same parent directory as `given` and predates `recover --salvage`.
- * Returns null if none is newer than `given`. Chains are compared by Raft term and index, as their names show only
- * start times.
+ * Returns null if none is newer than `given`. Chains are compared by the Raft term and index of their last part,
+ * because their names show only when they began, by some node's clock.
  */
 async function betterChain(
   given: string,

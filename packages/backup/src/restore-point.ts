@@ -42,7 +42,7 @@ export function restorePoint(parts: BackupLinks, { at, toRevision, warn }: Point
     const { wallOffsetMs = 0 } = last;
     if (parts.some((part) => (part.wallOffsetMs ?? 0) !== wallOffsetMs)) warn?.(STEPPED_WARNING);
     const timeMsMax = at - wallOffsetMs;
-    // The comparison is strict, because the next part may begin with entries of the same time.
+    // Use `>`: if a part ends exactly at `timeMsMax`, the next part may begin with more entries of that time.
     return { ...endless, replayed: upTo(incremental, ({ logTimeMs }) => logTimeMs > timeMsMax), timeMsMax };
   }
   if (toRevision !== undefined) {

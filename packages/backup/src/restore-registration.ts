@@ -10,7 +10,7 @@ import type { BackupClient, RestoreHost } from './ports.ts';
 const timeout = { timeoutMs: 60_000 };
 const RENEWALS_PER_IDLE_PERIOD = 4;
 const ATTEMPT_MS = 2_000;
-/** The most attempts at `restore-begin` in `settle`: enough to outlast the previous registration's idle timeout. */
+/** How often `settle` tries `restore-begin`. A cluster may refuse it until the first registration has timed out. */
 const ATTEMPTS_MAX = 100;
 /** How a cluster before state machine version 5 refuses `restore-copy`. */
 const unsupported: readonly FailureCode[] = ['NOT_SUPPORTED', 'UPGRADE_REQUIRED'];
@@ -21,8 +21,8 @@ type Terms = Pick<RestoreBeginCommand, 'mode' | 'deletedAfter'>;
 export class Registration {
   readonly restoreId: string;
   /**
-   * Set once `restore-copy` was sent, even as a keepalive. The cluster must then finish copying its sessions before the
-   * upload.
+   * Set once `restore-copy` was sent, even if only to renew the registration. That command starts copying the existing
+   * sessions to the restore's staging area, and the copy must finish before the upload.
    */
   mayBeCopying = false;
   readonly #client: BackupClient;
@@ -66,8 +66,7 @@ export class Registration {
   }
 
   /**
-   * Has the cluster copy more of its existing sessions into the restore's staging area, which also keeps the restore
-   * open.
+   * Asks the cluster to copy more of its sessions to the restore's staging area. This also renews the registration.
    * @returns `unsupported` if the cluster cannot do that before its upgrade is complete
    */
   async copy(): Promise<'more' | 'done' | 'unsupported'> {

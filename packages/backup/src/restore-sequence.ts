@@ -26,8 +26,8 @@ import { verifyParts } from './verify-parts.ts';
 const MERGE_SESSIONS_PER_SECOND = 35_000;
 const MERGE_BYTES_PER_SECOND = 100_000_000;
 /**
- * If a merge would block the cluster this long, it merges into a copy of the sessions instead, which costs time and
- * disk.
+ * A merge that would block the cluster this long goes into a copy of the existing sessions instead. Copying takes time
+ * and disk space, but blocks no requests.
  */
 const blockingMergeMs = new Threshold('backup.blockingMergeMs', 100, [0, 1]);
 
@@ -55,15 +55,15 @@ export interface RestoreOptions extends PointOptions {
   /** Restore what is intact of a damaged backup, and report the rest as `loss`. Default false. */
   readonly salvage?: boolean | undefined;
   /**
-   * Give each session the TTL that it had left at the restore point, for sessions that a wrong clock has ended. Logouts
-   * after that point may be undone. Default false.
+   * Give each session the TTL that it had left at the restore point. Use this after a wrong clock has expired sessions.
+   * Logouts after the restore point may be undone. Default false.
    */
   readonly resumeTtls?: boolean | undefined;
   /** Called once per phase. `total` is in bytes (verify), log entries (replay) or sessions (restore). */
   readonly progressOf?: ((part: 'verify' | 'replay' | 'restore', total: number) => ProgressSink) | undefined;
   /** Called when the cluster has registered the restore. No deletion that is sent from then on is undone. */
   readonly onRegistered?: (() => void) | undefined;
-  /** Called before the registration. If the signal aborts before the commit, the restore is dropped and the reason thrown. */
+  /** Called before the restore begins. If its signal aborts before the commit, the restore fails with the abort reason. */
   readonly cancellation?: (() => AbortSignal) | undefined;
 }
 
@@ -72,7 +72,7 @@ export interface PendingSalvage {
   readonly clusterId: string;
   /** Backups with a lower revision predate that recovery. */
   readonly revision: number;
-  /** The path of the newest sibling backup that predates the recovery; null if none is newer than the one being restored. */
+  /** The newest backup from before the recovery in the same parent directory; null unless newer than the requested one. */
   readonly backup: string | null;
 }
 
@@ -81,10 +81,7 @@ export interface RestoredBackup extends RestoreOutcome {
   readonly backupRevision: number;
   /** Milliseconds since 1970 by the members' wall clocks. */
   readonly backupTimeMs: number;
-  /**
-   * Whether the backup is from another cluster. That cluster's clients must be restarted before they accept this
-   * cluster.
-   */
+  /** Whether the backup is from another cluster. That cluster's clients reject this one until they are restarted. */
   readonly isOtherCluster: boolean;
   /** Set if every session in the backup had expired. */
   readonly hasExpired?: boolean;
@@ -113,16 +110,17 @@ export async function runRestore(
   const point = restorePoint(parts, options);
   await requireQuorum(client);
   if (options.mode === undefined) await refuseOverwrite(client);
-  // Remove expired sessions first. Otherwise a session that expired earlier than in the backup would be skipped, either
-  // as still existing or as deleted during the restore.
+  // Remove expired sessions first, because the backup may hold live versions of them. Otherwise the restore would skip
+  // those versions: each session would count as still existing, or as deleted during the restore.
   if (options.includeDeleted && !(await sweep(client)))
     options.warn?.('sessions that have expired early may be skipped; if so, run cleanup and repeat the restore');
   const { clusterId } = await client.execute<'status'>({ type: 'status' });
   const isOtherCluster = clusterId !== point.full.clusterId;
   const salvageRevision = await salvageRevisionOf(client);
   const pendingSalvage = salvageRevision ? { clusterId, revision: salvageRevision, backup: null } : undefined;
-  // This backup lacks the sessions that `recover --salvage` dropped, as no chain spans a recovery. Restoring it would
-  // end the recording of logouts, which a safe restore of those sessions needs.
+  // After `recover --salvage` drops sessions, the cluster records logouts so that an earlier backup can be merged
+  // safely. Any completed restore ends that recording. So by default, decline a backup that lacks those sessions:
+  // another cluster's, or one begun after the recovery. No chain spans a recovery.
   if (pendingSalvage && (isOtherCluster || point.full.revision >= pendingSalvage.revision)) {
     if (options.mode !== 'replace' && options.abandonDropped !== true) {
       const last = lastPartOf(point);
@@ -155,8 +153,8 @@ function declined(sessions: number): RestoreOutcome {
 }
 
 /**
- * Whether the restore point may follow a restart whose wrong clocks expired sessions. Every restart raises the Raft
- * term.
+ * Whether the restore point may be too late: after the nodes restarted with wrong clocks and expired the sessions. The
+ * signs are that nothing was restored, or that the Raft term rose within the chain, as it does at every restart.
  */
 function mayFollowWrongStart(point: RestorePoint, outcome: RestoredBackup): boolean {
   if (outcome.isInDoubt) return false;
@@ -226,8 +224,8 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
     onBlocking: () => options.warn?.(blockingWarning(seconds)),
     signal,
   };
-  // Leave plain sessions for the cluster to validate, unless it is too old (no `target`) or their times are shifted
-  // here.
+  // Skip the local validation of chunks without collections, since the cluster validates them. They still need it if
+  // the cluster is too old for that (no `target`), or if times are shifted, which works only on valid chunks.
   const chunks = shifted(state.chunks(target !== undefined && shiftMs === 0), shiftMs);
   const nowMs = target?.logTimeMs ?? host.nowMs();
   let hasExpired = state.sessions > 0;

@@ -6,10 +6,7 @@ import { commitRestore } from './commit-restore.ts';
 import type { BackupClient, ProgressSink, RestoreHost } from './ports.ts';
 import type { Registration } from './restore-registration.ts';
 
-/**
- * The limit on unacknowledged chunk bytes: enough to keep the cluster busy, but low because other writes queue behind
- * them.
- */
+/** The limit on unacknowledged chunk bytes. It keeps the cluster busy, and more would delay other clients' writes. */
 const IN_FLIGHT_BYTES_MAX = 1_500_000;
 const timeout = { timeoutMs: 60_000 };
 /** The timeout of `sweep`. It is under a minute, because a restore that is idle for that long may be replaced by another. */
@@ -26,7 +23,7 @@ interface RestorePlan {
   readonly mayBlock: boolean;
   /** Called before the upload if the commit will block the cluster. */
   readonly onBlocking: () => void;
-  /** If it aborts before the commit, its reason is thrown. */
+  /** If this signal aborts before the commit, the restore throws the abort reason. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -80,8 +77,8 @@ async function copyExisting(
 }
 
 /**
- * Has the cluster remove its expired sessions, a side effect of `stats`. Only then does a restore treat a session that
- * expired earlier than in the backup as deleted. A timeout does not fail the restore.
+ * Makes the cluster remove its expired sessions, a side effect of `stats`. A session may have expired here but still be
+ * live in the backup. A restore counts it as deleted only after this removal. A timeout does not fail the restore.
  * @returns whether the removal is complete
  */
 export async function sweep(client: BackupClient): Promise<boolean> {
@@ -117,8 +114,8 @@ class Upload {
         this.#inFlight.shift();
       } catch (error) {
         if (!isRequestError(error) || error.code !== 'VALIDATION') throw error;
-        // The cluster rejects a chunk that retries have reordered. Resend all pending chunks in order; it ignores
-        // duplicates.
+        // Retries can reorder chunks, and the cluster rejects one that arrives early. Resend all pending chunks in
+        // order, which is safe because the cluster ignores duplicates.
         for (const { number, chunk } of this.#inFlight.splice(0)) await this.#send(number, chunk);
       }
     }

@@ -34,8 +34,8 @@ export async function takePart(
   const chainId = before?.chainId ?? backupId;
   try {
     refuseWrong(begun, backup, before);
-    // Retain the Raft log now, or it may be compacted during a long full backup. For an incremental one, it is already
-    // retained.
+    // Ask the cluster to retain its Raft log now, or the log may be compacted during a long full backup. For an
+    // incremental backup, the previous part has already asked for that.
     if (before === undefined) await hold(client, chainId, begun.index);
     const progress = progressOf(before === undefined ? begun.sizeBytes : begun.index - before.index);
     try {

@@ -12,8 +12,8 @@ export interface TemporaryDirectory {
 }
 
 /**
- * Cleanup removes a directory only if this file in it holds the directory's name, which protects users' folders and
- * copies.
+ * A file that marks a directory as temporary, and contains the directory's name. Cleanup requires that name to match,
+ * so that it never removes a user's own directory or a renamed copy.
  */
 const MARKER_FILE = 'temporary';
 const removal = { recursive: true, force: true, maxRetries: 5 } as const;

@@ -21,7 +21,7 @@ export async function timeOf(client: BackupClient): Promise<ClusterTime | undefi
 /** Returns the offset to add to a backup's times, so that its TTLs shrink by the elapsed wall clock time. */
 export function shiftBetween(backup: ClusterTime, target: ClusterTime | undefined): number {
   const shiftMs = backup.wallOffsetMs - (target?.wallOffsetMs ?? 0);
-  // A backup from the future was taken with clocks that were ahead. It counts as taken now.
+  // If the backup is dated in the future, its clocks were ahead. Cap the shift, so that it counts as taken now.
   const mostMs = (target?.logTimeMs ?? Number.POSITIVE_INFINITY) - backup.logTimeMs;
   return shiftMs > mostMs + AGREEMENT_MS ? mostMs : shiftMs;
 }
