@@ -81,8 +81,7 @@ export type ClientAction = (
 
 /**
  * Runs `action` with a client for the cluster that the options and the environment name. The client connects on its
- * first request. Without a token file, `packageTokenFile` may connect earlier, to check whether the cluster requires a
- * token.
+ * first request. Without a token file, `packageTokenFile` may connect earlier, to check whether a token is required.
  */
 export async function withClient(io: Io, options: ClusterOptions, action: ClientAction): Promise<void> {
   const nodes = nodesOf(io, options);

@@ -24,7 +24,7 @@ export const EXIT_CODES_TEXT = `Exit codes:
   6 no quorum, not ready or no space   7 not authorised   8 timeout, outcome unknown   9 corrupt
   10 warnings (doctor, --strict), merge declined   129 terminal closed   130 interrupted   143 terminated`;
 
-/** A record, so that a new failure code does not compile until it has an exit code. */
+/** The exit code for each failure. The `Record` type makes a missing failure code a compile error. */
 export const exitCodeByFailure: Record<FailureCode, number> = {
   VALIDATION: exitCodes.usage,
   TOO_LARGE: exitCodes.usage,

@@ -1,8 +1,8 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 /**
- * The size limit of V8's young generation; each semi-space gets a third. Unused network buffers are freed only when it
- * is collected, so a larger size would lengthen each pause and let them pile up until they trigger a full collection.
+ * The size limit of V8's young generation; each semi-space gets a third. Unused network buffers are freed only by a
+ * scavenge. A larger size would lengthen each pause, and let the buffers pile up until they trigger a full collection.
  */
 export const YOUNG_GENERATION_MB = 24;
 const v8Flags = [
@@ -22,9 +22,9 @@ export function tuneGarbageCollector(): void {
 }
 
 /**
- * Caps the main thread's young generation at `YOUNG_GENERATION_MB`. V8's own limit cannot change after startup, so
- * after each collection this sets the growth factor: 1 at the cap, and 2 below it. Nodes instead run in a worker thread
- * with its own limit, which would cost a proxy a second heap.
+ * Caps a proxy's young generation at `YOUNG_GENERATION_MB`. V8's own limit cannot change after startup. So after each
+ * collection, this turns growth off at the cap, or on again if V8 has shrunk the generation while idle. Nodes set the
+ * limit on a worker thread instead, but a worker would cost each proxy a second heap.
  */
 export function limitYoungGeneration(): void {
   let factor = 2;

@@ -10,7 +10,7 @@ import { unknownVariables } from './unknown-variables.ts';
 const imageDefaults = ['HOLDFAST_DATA=/var/lib/holdfast', 'HOLDFAST_LISTEN=[::]:7400', 'HOLDFAST_HTTP=[::]:8400'];
 
 /**
- * Wraps a command's action so that omitted options are read from environment variables, which errors then name.
+ * Wraps a command's action to read omitted options from environment variables. Errors name the variable, not the flag.
  * @param run also gets a description of each variable that is unknown or overridden
  */
 export function withVariables<Options extends object>(

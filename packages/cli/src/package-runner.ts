@@ -24,8 +24,7 @@ export function onRunnerEnd(listener: () => void): void {
   let endedBefore = false;
   const timer = setInterval(() => {
     const ended = process.ppid !== parent || !isAlive(between);
-    // Wait for a second poll: if a closing terminal ended the runner, its SIGHUP arrives shortly and should be handled
-    // first.
+    // Wait one more poll. If a closing terminal ended the runner, its SIGHUP is due and should be handled first.
     if (ended && endedBefore) {
       clearInterval(timer);
       listener();

@@ -77,7 +77,7 @@ function notAnAddress(name: string, value: string): RequestError {
   return usageError(`${name} "${value}" is not an address`, `write it as HOST:PORT, ${example}`);
 }
 
-/** Rejects a value that looks unlike a local path, such as a URL, unless that path exists and so may already hold data. */
+/** Rejects a value that does not look like a local path, such as a URL. An existing path passes, as it may hold data. */
 export function pathOption(name: string): (value: string) => string {
   return (value) => {
     const problem = pathProblem(value);

@@ -41,8 +41,8 @@ export function processIo(): ProcessIo {
     onStop: (listener) => signals.listen(listener),
     onUserSignal: (listener) => void process.on('SIGUSR2', listener),
     end: async (exitCode) => {
-      // Stop waiting for stalled readers after a stop request, or if a node ran here: a failed node must exit to be
-      // restarted.
+      // Limit the wait for stalled readers of the output once a stop is requested. If this process ran a node, always
+      // limit it, because a failed node must exit before its supervisor can restart it.
       const givenUp = (hasNode ? Promise.resolve() : signals.requested).then(() => sleep(READER_GRACE_MS, undefined));
       const problem = await Promise.race([stdout.end(), givenUp]);
       const isLost = problem !== undefined && exitCode === exitCodes.ok && !signals.isRequested;

@@ -26,7 +26,7 @@ export class StopSignals {
     });
     process.on('SIGTERM', () => this.#requestStop('SIGTERM', exitCodes.terminated));
     process.on('SIGHUP', () => {
-      // Ignore SIGHUP under nohup, detected by stdin not being a terminal. Node.js resets nohup's own signal handling.
+      // Ignore SIGHUP under nohup, since Node.js undoes nohup's own setting. Assume nohup if stdin is not a terminal.
       this.#isHungUp = !hasTerminal;
       if (!this.#isHungUp) this.#requestStop('SIGHUP', exitCodes.hungUp);
     });

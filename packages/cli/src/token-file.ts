@@ -60,10 +60,7 @@ export async function readSecrets(
   return next === undefined || isSameAuthCode(current, next) ? [current] : [current, next];
 }
 
-/**
- * @throws {RequestError} VALIDATION, also if the file holds a client token, which as the root secret would grant all
- *   rights
- */
+/** @throws {RequestError} VALIDATION, also if the file holds a client token, whose holder would gain all rights */
 export async function readRootSecrets(path: string, warn: (warning: string) => void): Promise<Secrets> {
   const secrets = await readSecrets(path, warn, ROOT_SECRET_HINT);
   const at = secrets.findIndex((secret) => tokenNameOf(secret) !== null);
@@ -79,10 +76,7 @@ function isDenied(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EACCES';
 }
 
-/**
- * The hint for an unreadable token file. Clients are not told to chown it, because the node could then no longer read
- * it.
- */
+/** The hint for an unreadable token file. Only the service's user should chown it, or the node would lose access. */
 function accessHint(isClient: boolean): string {
   if (isClient) return 'run the command with sudo, or specify a token file that this user can read';
   // The hint uses the numeric ID, because a container's user may have no name on the host.

@@ -3,7 +3,7 @@ import type { Io } from './io.ts';
 
 /** Variables that cause no warning, because client commands, HAProxy, install scripts or tests use them. */
 const forOtherPrograms = /^HOLDFAST_(NODE|TOKEN_FILE|REDIS_URL|MONITOR_TOKEN|VERSION|TEST_\w+)$/;
-/** Kubernetes sets these for each Service whose name begins with holdfast. Matches `NAME=value`. */
+/** Matches the variables, as `NAME=value`, that Kubernetes sets for each Service whose name begins with holdfast. */
 const serviceLink = /^\w+_(SERVICE_(HOST|PORT)\w*=|PORT_\d+_(TCP|UDP|SCTP)\w*=|PORT=(tcp|udp|sctp):)/;
 const TYPOS_MAX = 2;
 

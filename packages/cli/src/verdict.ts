@@ -13,7 +13,7 @@ export async function healthOf(
   if (overview?.checks !== undefined)
     return { verdict: overview.verdict, checks: overview.checks, offsiteBackup: overview.offsiteBackup ?? null };
   const { verdict, checks } = judge(judgedStatus(status, nowMs));
-  // Claim only a quorum, because `status` does not show whether writes are accepted.
+  // The title reports a quorum instead of full health, because `status` does not show whether writes are accepted.
   const title =
     verdict.level === 'good' ? 'A quorum is available; the other checks need a token without a scope' : verdict.title;
   return { verdict: { ...verdict, title }, checks };

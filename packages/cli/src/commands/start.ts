@@ -79,7 +79,7 @@ async function runNode(io: Io, options: StartOptions, ignoredVariables: readonly
   const ended = await Promise.race([stopRequested, node.failed]);
   if (ended instanceof Error) {
     logUnexpected(settings.log, ended);
-    // The data is already durable, and the shutdown may hang on the same fault, so the wait is bounded.
+    // Limit the wait, because the fault that failed the node may also hang its shutdown. The data is already durable.
     await Promise.race([stop().catch(() => undefined), sleep(STOP_AFTER_FAILURE_MS)]);
     throw ended;
   }

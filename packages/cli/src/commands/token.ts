@@ -107,7 +107,7 @@ function createToken(io: Io, name: string, options: CreateOptions): Promise<void
     const info = await client.execute<'create-token'>(command);
     if (scope !== undefined && hasQuotaOptions(options)) {
       await changeQuota(client, scope, options).catch(async (error: unknown) => {
-        // Revoke the token to free its name. A failure is harmless, because the token was never printed.
+        // The quota failed, so revoke the token to free its name. Ignore errors: nobody has seen the token yet.
         await client.execute<'revoke-token'>({ type: 'revoke-token', name }).catch(() => undefined);
         throw error;
       });

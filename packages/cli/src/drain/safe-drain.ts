@@ -1,15 +1,15 @@
 /**
- * Drains a node only if a quorum remains, even while other drains run. There is no lock: each drain first marks its node
- * and then surveys the others, so of two drains, at least one sees the other's mark. The node with the higher peer ID
- * then gives way.
+ * Drains a node only if a quorum remains, even while other drains run. There is no lock. Each drain first marks its
+ * node as drained and then queries the other voters, so of two drains, at least one sees the other's mark. If both
+ * together would break the quorum, the drain of the node with the higher peer ID backs off.
  */
 import { isRequestError, isRetryable, type MemberInfo, problemOf, RequestError } from '@holdfast/protocol';
 import { type DrainPorts, type Survey, type SurveyedNode, survey } from './survey.ts';
 
 const RETRY_MS = 500;
 /**
- * How long to wait for concurrent drains to back off. It is under the 5 s after which a drained node drops its Redis
- * clients.
+ * How long to wait for concurrent drains to back off. A node disconnects its Redis clients 5 s after it is marked as
+ * drained, so the wait must end before then.
  */
 const TIE_MS = 3_000;
 
@@ -36,8 +36,8 @@ export class SafeDrain {
   readonly #ports: DrainPorts;
   readonly #request: DrainRequest;
   /**
-   * Whether this run marked the node as drained, and so may undo that. An operator may be relying on an earlier run's
-   * mark.
+   * Whether this drain marked the node as drained, and so may remove the mark. An earlier drain's mark must stay,
+   * because its operator may be about to stop the node.
    */
   #ownsMark = false;
 
@@ -71,8 +71,8 @@ export class SafeDrain {
     const { member, waits, report } = this.#request;
     let seen = this.#requireQuorum(await this.#survey());
     if (waits) {
-      // Stagger concurrent drains by peer ID, because even a drain that then backs off drives clients away from its
-      // node.
+      // Stagger concurrent drains by peer ID, so that they rarely collide. Marking a node as drained moves its clients
+      // away, even if the drain then backs off.
       await sleep(RETRY_MS * seen.otherVoters.filter(this.#hasPriority).length);
       seen = this.#requireQuorum(await this.#survey());
     }
@@ -102,8 +102,8 @@ export class SafeDrain {
   }
 
   /**
-   * Marks the node as drained. Without `waits`, most failures only warn, since an unresponsive node may still be
-   * stopped.
+   * Marks the node as drained, and returns whether that succeeded. Without `--wait`, most failures cause only a
+   * warning, because an operator must be able to stop an unresponsive node.
    */
   async #mark({ target }: Survey): Promise<boolean> {
     const { member, forMs, waits, report } = this.#request;

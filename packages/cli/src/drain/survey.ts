@@ -3,7 +3,7 @@ import { type ClusterStatus, isRequestError, type NodeStatus, type Overview } fr
 import type { SessionClient } from '../io.ts';
 import { overviewOf } from '../verdict.ts';
 
-/** A voter that needs longer to apply what was committed before the survey is lagging. */
+/** The time that a voter gets to apply the entries committed before the survey. After that, it counts as lagging. */
 const CATCH_UP_MS = 1_000;
 const CATCH_UP_POLL_MS = 100;
 /** How long to wait for gossip about a node that cannot be queried directly. Nodes gossip every two seconds. */
@@ -37,8 +37,7 @@ export async function survey(ports: DrainPorts, targetPeerId: string): Promise<S
   const voters = status.nodes.filter(({ role }) => role === 'leader' || role === 'follower');
   const gossipedAtMs = ports.monotonicMs() + GOSSIP_MS;
   const examine = async (node: NodeStatus): Promise<SurveyedNode> => {
-    // Query the node being drained even if it is reported as down: if it is running, it must still be marked as
-    // drained.
+    // Skip nodes that are reported as down, except the one to drain: if it is in fact running, it needs draining.
     if (node.state === 'down' && node.peerId !== targetPeerId) return { ...node, condition: 'down' };
     const condition =
       (await queryDirectly(ports, node, status)) ?? (await queryByGossip(ports, node, status, gossipedAtMs));
@@ -77,7 +76,7 @@ async function queryDirectly(
   }
 }
 
-/** The fallback for an operator who can reach only one node, for example through a forwarded port. */
+/** Infers a node's condition from gossip. An operator may reach only one node, for example through a forwarded port. */
 async function queryByGossip(
   { client, monotonicMs, sleep }: DrainPorts,
   node: NodeStatus,

@@ -22,7 +22,7 @@ export const URL_HELP =
   'redis://HOST:PORT, redis://:PASSWORD@HOST:PORT/DATABASE, rediss://…, valkey[s]://… or unix:///PATH (or - for HOLDFAST_REDIS_URL)';
 export const FOLLOW_HELP = 'keep copying changes; Ctrl-C copies the remaining ones and exits';
 
-/** The most key names that the report prints for each reason why keys were skipped or altered. */
+/** The report groups skipped or altered keys by reason, and prints at most this many names for each group. */
 const NAMES_MAX = 5;
 
 export function withTlsOptions(command: Command): Command {

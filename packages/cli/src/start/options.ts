@@ -231,8 +231,7 @@ function addOptions(command: Command): Command {
       .option(
         '--backup-dir <dir>',
         'directory for scheduled backups; requires --backup-every',
-        // Do not reject a URL here: earlier releases accepted one, and the node must still start. Only its backups
-        // fail.
+        // Earlier releases accepted a URL here, so a node with one must still start. Only its backups fail.
         uncheckedPathOption('--backup-dir'),
       )
       .option(
@@ -270,8 +269,8 @@ const dataPath = (value: string) => (value === '' ? value : pathOption('--data')
 const interval = durationOption('--cleanup-interval', 0);
 
 /**
- * Accepts 500 ms to 4 s. A Lua script could outlast a shorter timeout, and after 4 s a silent peer is disconnected
- * anyway.
+ * Accepts 500 ms to 4 s. A Lua script could outlast a shorter election timeout. A longer one would be useless, because
+ * a peer that is silent for 4 s is disconnected anyway.
  */
 function electionTimeout(value: string): number {
   const timeoutMs = durationOption('--election-timeout', 1)(value);
