@@ -40,10 +40,7 @@ const CONNECTIONS_MAX = 4_096;
 const bytesPerConnection = { plain: 16_384, tls: 65_536 };
 /** Above this share of the connection limit, idle connections are closed, so that probes can still connect. */
 const CROWDED_SHARE = 0.9;
-/**
- * The size limit of a request line and its headers. It fits a percent-encoded Redis key of 32 KiB, plus 16 KiB of
- * headers.
- */
+/** The size limit of a request line plus headers: a percent-encoded Redis key of 32 KiB, and 16 KiB of headers. */
 const HEAD_BYTES_MAX = 112 * 1_024;
 
 export class HttpPort {

@@ -51,10 +51,7 @@ function conditionalRead(response: HttpResponse, id: string, headers: IncomingHt
   return cached === '*' || cached?.includes(etag) ? { status: 304, headers: { etag }, body: '' } : response;
 }
 
-/**
- * Writes by compare-and-set on one revision. After a conflict, retries if the current revision also satisfies the
- * headers.
- */
+/** Writes by compare-and-set on one revision. After a conflict, retries if the new revision satisfies the headers. */
 async function conditionalWrite(
   run: Operation['run'],
   call: AnyCall,
@@ -69,7 +66,7 @@ async function conditionalWrite(
     return revision === null ? { ifAbsent: true } : { ifRevision: revision };
   };
   const only = noneMatch === '*' ? null : match !== '*' && match?.length === 1 ? match[0] : undefined;
-  // The write is sent even if its guard must fail, because a retried request must get its first attempt's result.
+  // Send the write even if its guard cannot hold. It may be a retry, which must get its first attempt's cached result.
   let guard = guardFor(
     only === undefined ? ((await call.requester.meta(call.id, readOptions))?.revision ?? null) : only,
   );
@@ -80,7 +77,7 @@ async function conditionalWrite(
       if (!isRequestError(error) || error.failure.code !== 'CONFLICT') throw error;
       guard = guardFor(error.failure.currentRevision);
       if (guard === neverHolds) throw new Refusal(412, error.failure);
-      // Do not retry with a request ID: the cluster would return the same cached conflict.
+      // If the caller gave a request ID, do not retry: the cluster would return the conflict cached under that ID.
       if (requestId !== undefined) throw error;
     }
   }

@@ -37,8 +37,8 @@ export function routeOf(operation: Operation, backend: HttpBackend): Route {
       const { id, ...others } = given;
       if (!backend.hasStarted()) throw new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
       const { requester } = request;
-      // Authorize before the body is read. Without this check, a deletion whose filter matches nothing would skip
-      // authorization.
+      // Authorize before the body is read. A deletion whose filter matches nothing submits no write, so without this
+      // check it would skip authorization.
       if (method !== 'GET') requester.require('write', operation.name);
       const call = {
         requester,

@@ -5,7 +5,7 @@ import { ClientBuffers } from './client-buffers.ts';
 
 /** The limit on the total size of all buffered request bodies. */
 export const HELD_BYTES_MAX = 256 * 1_048_576;
-/** The most unread body bytes that are discarded before a response is sent. */
+/** The most bytes of an unread request body that `dropRest` reads and discards before the response is sent. */
 const REST_BYTES_MAX = 48 * 1_048_576;
 const REST_WITHIN_MS = 2_000;
 
@@ -18,7 +18,7 @@ export class Bodies {
   readonly #onChunk: (sizeBytes: number) => void;
   #heldBytes = 0;
   readonly #held = new Map<IncomingMessage, number>();
-  /** A callback that fails each unfinished upload, starting with the upload that has been silent longest. */
+  /** One callback per unfinished upload, which fails that upload. The upload that has been silent longest comes first. */
   readonly #uploads = new Set<(error: Error) => void>();
 
   constructor(heldBytesMax = HELD_BYTES_MAX, onChunk: (sizeBytes: number) => void = () => {}) {

@@ -28,7 +28,7 @@ export interface Ports {
   readonly bodies: Bodies;
 }
 
-/** Treats a half-closed connection as a departed client, because the HTTP server sends no response on one. */
+/** Tracks whether the client has gone. A half-closed connection counts, because the HTTP server cannot respond on it. */
 class HttpSender extends Sender {
   readonly #socket: Socket;
 
@@ -38,8 +38,8 @@ class HttpSender extends Sender {
   }
 
   override isLate(nowMs: number): boolean {
-    // Pass `isReset` as false, so that a multi-write request, such as a bulk deletion, continues while it makes
-    // progress.
+    // Report an orderly close, not a reset. A request with several writes, such as a bulk deletion, then continues for
+    // as long as it makes progress.
     if (!this.#socket.readable) this.onClose(nowMs, false);
     return super.isLate(nowMs);
   }

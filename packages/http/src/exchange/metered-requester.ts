@@ -2,7 +2,7 @@ import { belongsInSlowLog, firstIdOf, type MeteredRequest, Requester } from '@ho
 import { isErrorCode } from '@holdfast/monitoring';
 import { type FailureCode, isWrite, operationCodes, type Request } from '@holdfast/protocol';
 
-/** Submits the operations of one HTTP request, and records them in the statistics as one request, named after the first. */
+/** Submits the operations of one HTTP request. Statistics count them as one request, under the first operation's name. */
 export class MeteredRequester extends Requester {
   #first: Request | undefined;
   #startedAtMs = 0;

@@ -30,7 +30,7 @@ export const events = operation({
     const from = request.headers['last-event-id']?.toString() || fromQuery;
     const { signal } = request;
     const cursor = cursorOf(from, fromQuery, fromRevision);
-    // Check the cursor before streaming, so that compacted events are reported by an HTTP status.
+    // Check the cursor before streaming. If its events are no longer retained, the HTTP status can still report that.
     if (cursor !== undefined)
       await requester.execute<'watch'>({ type: 'watch', from: cursor, filter, waitMs: 0 }, options);
     reserveStream(requester.service, signal);

@@ -120,7 +120,7 @@ function axis(direction: 'x' | 'y', labels: readonly string[]): Child {
   return vnode('div', { class: `axis ${direction}` }, ...labels.map((label) => vnode('span', {}, label)));
 }
 
-/** Rounds the peak up to an even round number, so that the axis's middle label is a whole number. */
+/** Rounds the peak up for the top of the axis. The result is even, so that the middle label is a whole number. */
 function axisMaximum(peak: number): number {
   const step = 2 * 10 ** Math.floor(Math.log10(Math.max(1, peak / 2)));
   return Math.max(1, Math.ceil(peak / step)) * step;

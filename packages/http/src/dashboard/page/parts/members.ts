@@ -6,7 +6,10 @@ import { table } from './table.ts';
 const CHARACTERS_MAX = 1_000;
 const typeNames = { hash: 'Hash', set: 'Set', list: 'List', zset: 'Sorted set', stream: 'Stream' } as const;
 
-/** Shows one page of a collection. @param offsets the start of each page so far, for Previous, since page lengths vary */
+/**
+ * Shows one page of a collection.
+ * @param offsets the start of each page up to this one. The Previous button needs them, because page lengths vary.
+ */
 export function members(
   { type, count, items, nextOffset }: MemberPage,
   offsets: readonly number[],

@@ -3,7 +3,7 @@ import { type Child, vnode } from '../markup/vnode.ts';
 
 const loopback = /^(127\.[\d.]+|localhost|\[::1\]):/;
 
-/** Where another node serves this same page; undefined when that is not known, or it is down. */
+/** Returns the URL of another node's dashboard, or undefined if the URL is unknown or the node is down. */
 export function dashboardUrl({ http, address, state }: NodeOverview): string | undefined {
   if (http === null || state === 'down') return undefined;
   // A link to the loopback address of another host would open the wrong node.

@@ -13,7 +13,7 @@ export interface Banner {
   readonly findings: readonly { readonly text: string; readonly command: string | null }[];
 }
 
-/** Returns the cluster's verdict while it is current, and otherwise describes why this node is not reporting. */
+/** Returns a banner with the cluster's health. If updates have stopped, the banner says why instead. */
 export function bannerOf(feed: ClusterFeed): Banner {
   const { overview, refusal, isOld } = feed;
   if (overview !== undefined && !isOld) return overview.verdict;
@@ -81,7 +81,7 @@ export function verdict(feed: ClusterFeed, isWhole: boolean): Child {
   );
 }
 
-/** Adds `--node` to a suggested command while a node is down, because the default local node may be that one. */
+/** Adds `--node` to a suggested command while any node is down. By default, the command might connect to that node. */
 function addressed(text: string, overview: Overview | undefined): string {
   const { nodes = [] } = overview ?? {};
   const up = nodes.filter(({ state }) => state === 'up').map(({ address }) => address);
