@@ -8,10 +8,7 @@
 const { setImmediate } = globalThis;
 const monotonicMs = performance.now.bind(performance);
 
-/**
- * The longest that `afterAccepts` postpones work. It is one Raft heartbeat interval, because that work includes
- * heartbeats.
- */
+/** `afterAccepts` postpones work for at most this long: one heartbeat interval, as heartbeats are postponed too. */
 const DRAIN_MS_MAX = 100;
 /** After this many consecutive accepted connections, `isAcceptFlood` returns true. */
 const FLOOD_ACCEPTS = 32;

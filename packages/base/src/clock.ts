@@ -17,11 +17,11 @@ export interface Clock {
   /** Milliseconds since 1970 by this machine's clock; may jump. */
   wallMs(): number;
   /**
-   * CPU time used by this thread, or by the process if that is unavailable. If absent, all elapsed time counts as CPU
-   * time.
+   * This thread's CPU time, or the whole process's as a fallback. If a clock lacks this method, callers treat all
+   * elapsed time as CPU time.
    */
   cpuMs?(): number;
-  /** Time that the event loop has spent waiting for events. Without it, the loop counts as idle. */
+  /** The time that the event loop has spent waiting for events. If this method is absent, the loop counts as idle. */
   idleMs?(): number;
   /** Calls `run` once, `delayMs` from now, never before this call returned. */
   after(delayMs: number, run: () => void): Timer;

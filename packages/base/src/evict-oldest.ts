@@ -1,13 +1,10 @@
-/**
- * Evicts the oldest items in constant memory: one scan builds a histogram of ages, and a second removes items above a
- * cutoff.
- */
+/** Evicts the oldest items in constant memory. One scan finds a cutoff age, and a second removes the older items. */
 
 /** Each bucket of the age histogram is this much wider than the previous one. */
 const GROWTH = 1.1;
 const STEP_MS = 100;
 
-/** The items that may be evicted. An item's weight is its size under a limit on bytes, or 1 under a limit on the count. */
+/** The items that may be evicted. An item's weight is its size if bytes are limited, or 1 if the count is. */
 export interface EvictionCandidates<Item> {
   /** The first scan: calls `add` for every candidate. */
   visit(add: (ageMs: number, weight: number) => void): Promise<unknown>;

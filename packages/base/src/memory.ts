@@ -9,10 +9,7 @@ export interface Cache {
 export interface MemoryPressure {
   /** Writes that add data must be refused. */
   readonly isExhausted: boolean;
-  /**
-   * A factor of at most 1 for the size limits of queues that cannot be dropped to free memory, such as replication
-   * queues.
-   */
+  /** Scales the size limits of queues whose contents cannot be dropped, such as replication queues. At most 1. */
   readonly queueScale: number;
   /** Reports an allocation of about this size, so that memory use is also checked during long synchronous work. */
   allocated(sizeBytes: number): void;

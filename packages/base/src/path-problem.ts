@@ -1,7 +1,4 @@
-/**
- * Matches a URL, even if its `//` was normalized to `/`. One-letter schemes are excluded, because they are Windows
- * drives.
- */
+/** Matches a URL, even if its `//` was normalized to `/`. A Windows drive letter does not count as a scheme. */
 const url = /^([\w.+@-]{2,}:\/|(s3|gs|arn):)/i;
 /** Matches rclone's `:backend:…` and `remote:bucket/…`, and scp's `user@host:…`, but not a time such as `12:30`. */
 const remote = /^(:\w+[:,]|[\w.+-]{2,}:[a-z].*\/|[\w.-]+@[\w.-]+:(?!\d))/i;
