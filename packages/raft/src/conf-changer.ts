@@ -43,7 +43,7 @@ export class ConfChanger {
     return this.enterJoint(transition !== 'jointExplicit', changes);
   }
 
-  /** Changes at most one voter: old and new majorities overlap by themselves (thesis §4.1). */
+  /** Changes at most one voter. Old and new majorities then overlap, so joint consensus is not needed (thesis §4.1). */
   simple(changes: readonly ConfChangeSingle[]): Configuration {
     const draft = this.#draft();
     if (draft.votersOutgoing.size > 0) throw new ConfChangeProblem("can't apply simple config change in joint config");

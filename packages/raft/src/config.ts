@@ -47,10 +47,7 @@ export interface RaftConfig {
    * policy and `electionTicks`. Default `readIndex`.
    */
   readonly readPolicy?: 'readIndex' | 'lease';
-  /**
-   * Enables clock-based leases, which followers grant whatever their own `readPolicy`. Default: leases are measured in
-   * ticks.
-   */
+  /** Measures leases with a clock instead of ticks. A follower then grants leases regardless of its own `readPolicy`. */
   readonly leaseTiming?: LeaseTiming;
   /**
    * Skips the ReadIndex heartbeat round when the requesting voter and the leader form a quorum, as in a three-node

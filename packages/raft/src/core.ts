@@ -117,8 +117,8 @@ export class Core {
   }
 
   /**
-   * Queues a message. Votes take their term from `fields`, forwarded requests have none, and all others get the current
-   * term.
+   * Queues a message. Vote messages take their term from `fields`. Requests that are forwarded to the leader carry no
+   * term, and all other messages carry the current one.
    */
   send(type: MessageType, to: NodeId, fields: Partial<Message> = {}): void {
     const hasOwnTerm = isVote(type) || type === 'MsgProp' || type === 'MsgReadIndex';
@@ -177,8 +177,7 @@ export class Core {
       state: this.state,
       electionElapsed: this.electionElapsed,
       heartbeatElapsed: this.heartbeatElapsed,
-      // A leader never uses this timeout, and draws a new one when it steps down. Saving 0 keeps equivalent states
-      // equal.
+      // A leader never uses this timeout, and redraws it on stepping down. Saving 0 keeps equivalent states equal.
       randomizedElectionTicks: isLeader ? 0 : this.randomizedElectionTicks,
       leadTransferee: this.leadTransferee,
       pendingConfIndex: this.pendingConfIndex,

@@ -23,8 +23,8 @@ export function stepFollower(core: Core, message: Message): StepProblem | undefi
       if (core.lead !== NONE) core.send('MsgTransferLeader', core.lead, { from: message.from });
       return;
     case 'MsgForgetLeader':
-      // Forgetting the leader lets this node vote sooner. Skip it with tick-based leases, which forbid an early vote
-      // anyway.
+      // Forgetting the leader lets this node vote before its election timeout. With tick-based leases it must refuse
+      // votes until then anyway, so the request is ignored.
       if (core.config.readPolicy !== 'lease' || core.config.leaseTiming !== undefined) core.lead = NONE;
       return;
     case 'MsgTimeoutNow':

@@ -15,8 +15,8 @@ export function sendHeartbeat(core: Core, id: NodeId): void {
   // Never commit beyond the peer's match index: its later entries may differ from the leader's.
   const commit = Math.min(progress.match, core.log.committed);
   const context = core.reads.lastRound;
-  // `index` asks the follower not to vote for that many ms. Every heartbeat with a ReadIndex round must ask, because
-  // its response also confirms earlier rounds, which may extend the lease.
+  // In a heartbeat, `index` is how many ms the follower must refuse to vote. It is set whenever a ReadIndex round is
+  // open, because the response also confirms all earlier rounds, and any of them may extend the lease.
   core.send('MsgHeartbeat', id, { commit, context, index: context === 0 ? 0 : core.lease.requestMs });
   progress.sentCommit(commit);
 }

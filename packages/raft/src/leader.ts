@@ -117,8 +117,7 @@ function onAppendAccepted(core: Core, { from, index }: Message, progress: Progre
 function onHeartbeatResponse(core: Core, { from, context }: Message, progress: Progress): void {
   progress.recentActive = true;
   progress.isFlowPaused = false;
-  // If the in-flight limit is reached, this sends an empty append, whose response reveals whether earlier ones were
-  // lost.
+  // At the in-flight limit, this sends an empty append. Its response reveals whether earlier appends were lost.
   if (progress.match < core.log.lastIndex() || progress.state === 'StateProbe') sendAppend(core, from);
   confirmReads(core, from, context);
 }

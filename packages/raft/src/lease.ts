@@ -33,23 +33,20 @@ export class Lease {
     return this.#remaining() > 0;
   }
 
-  /** Whether to renew the lease. With `leaseTiming`, only after recent reads, because a lease delays a failover. */
+  /** Whether to renew the lease. A clock-based lease is renewed only after recent reads, because it delays a failover. */
   get isWanted(): boolean {
     return this.#isAvailable() && (this.#timing === undefined || this.#nowTicks < this.#wantedUntilTicks);
   }
 
   /**
-   * How long heartbeats ask followers not to vote, or 0. Tick-based leases use 0, because every heartbeat implies the
-   * request.
+   * How long each heartbeat asks followers not to vote. It is 0 without a lease. It is also 0 with a tick-based lease,
+   * for which followers refuse votes without being asked.
    */
   get requestMs(): number {
     return this.#timing !== undefined && this.#isAvailable() ? this.#timing.promiseMs : 0;
   }
 
-  /**
-   * Records a read, and returns the lease's state. `expiring` means that the lease covers the read, but should be
-   * renewed now.
-   */
+  /** Records a read, and returns the lease's state. An `expiring` lease covers the read, but should be renewed now. */
   use(): 'held' | 'expiring' | 'none' {
     if (!this.#isAvailable()) return 'none';
     this.#wantedUntilTicks = this.#nowTicks + IDLE_TICKS;
@@ -73,9 +70,8 @@ export class Lease {
   }
 
   /**
-   * Disables leases for the rest of this term. Call it when sending `MsgTimeoutNow`: the election that it starts
-   * ignores leases, and the message may arrive at any later time, even after the transfer was aborted
-   * (etcd-io/raft#99).
+   * Disables leases for the rest of this term. Call it when sending `MsgTimeoutNow`. That message starts an election
+   * that ignores leases, and may arrive at any time, even after the transfer was aborted (etcd-io/raft#99).
    */
   revoke(): void {
     this.#isRevoked = true;
@@ -150,8 +146,8 @@ export class VotePromise {
   }
 
   /**
-   * A promise not to vote is not persisted, so a starting node assumes that it has just made one. With `leaseTiming`,
-   * it does so whatever its read policy and stored term, because any follower may have granted a clock-based lease.
+   * A starting node refuses votes as if it had just received a heartbeat, because it may have granted a lease before it
+   * stopped. With `leaseTiming`, this applies regardless of its read policy and stored term.
    */
   onStart(hasTerm: boolean): void {
     const { leaseTiming } = this.#config;

@@ -33,7 +33,7 @@ function afterChange(core: Core): void {
     return;
   }
   if (maybeCommit(core)) {
-    // Fewer voters may mean that more is committed now.
+    // With fewer voters, more entries may have reached a quorum. Send the new commit index.
     broadcastAppend(core);
   } else {
     // Probe new members now, instead of at the next heartbeat.

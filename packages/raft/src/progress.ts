@@ -35,7 +35,7 @@ export class Progress {
     this.inflights = inflights;
   }
 
-  /** Returns this progress for a peer whose role changes between voter and learner. */
+  /** Returns a copy with the given voter or learner role, or this object if the role is unchanged. */
   withRole(isLearner: boolean): Progress {
     if (this.isLearner === isLearner) return this;
     const changed = new Progress(this.next, isLearner, this.inflights);

@@ -166,10 +166,7 @@ export class RawNode {
     step(this.#core, createMessage('MsgTransferLeader', this.id, { from: target }));
   }
 
-  /**
-   * Forgets the leader without changing the term, so that this node can grant votes again. Its own campaigns still use
-   * pre-vote.
-   */
+  /** Forgets the leader, so that this node can grant votes again. The term stays, and campaigns still use pre-vote. */
   forgetLeader(): void {
     this.#local('MsgForgetLeader');
   }

@@ -7,7 +7,7 @@ import { type LogIndex, NONE } from './types.ts';
 /** Responds once a majority, which may include the requester, confirms that this node still leads. */
 export function requestRead(core: Core, request: ReadRequest): void {
   if (!core.hasCommittedInTerm) {
-    // A new leader does not yet know how far its predecessor had committed.
+    // A new leader does not yet know how far its predecessor had committed, so the read waits for its first commit.
     core.reads.postpone(request);
     return;
   }
@@ -35,9 +35,9 @@ function openRound(core: Core, request: ReadRequest | undefined): void {
 }
 
 /**
- * Whether a read can skip the heartbeat round, whose purpose is to show that a majority had no higher term after the
- * read began. The leader knows this of itself, and a requester with a higher term ignores the response. So if those two
- * form a majority, no round is needed.
+ * Whether a read can skip the heartbeat round, because the leader and the requesting follower form a majority. The
+ * round would show that a majority had no higher term after the read began. The leader knows its own term, and the
+ * follower ignores the response if it has a higher one.
  */
 function isConfirmedByRequester(core: Core, { from }: ReadRequest): boolean {
   return core.config.askerConfirmsRead && core.tracker.quorumOf((id) => (id === core.id || id === from ? 1 : 0)) === 1;

@@ -13,11 +13,11 @@ export interface Round {
   readonly request: ReadRequest | undefined;
   /** The commit index when the request arrived, which the read must observe. */
   readonly index: LogIndex;
-  /** The end of the lease, if any, that confirming this round grants. */
+  /** Once a quorum confirms this round, the lease lasts until this time. Undefined if the round grants no lease. */
   readonly leaseEnd: number | undefined;
 }
 
-/** Further read requests are dropped. The driver batches reads, so only overload reaches this limit. */
+/** Read requests beyond this many are dropped. The driver batches reads, so only overload reaches this limit. */
 const PENDING_MAX = 4_096;
 
 /**
@@ -40,10 +40,7 @@ export class ReadRequests {
     return this.#rounds.at(-1)?.id ?? 0;
   }
 
-  /**
-   * Queues a request until the leader's first commit in its term. If too many wait, it is dropped, and its sender
-   * retries.
-   */
+  /** Queues a read until the leader's first commit in its term. A full queue drops it, and its sender retries. */
   postpone(request: ReadRequest): void {
     if (this.#postponed.length < PENDING_MAX) this.#postponed.push(request);
   }

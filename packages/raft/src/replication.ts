@@ -6,8 +6,8 @@ import { releasePostponedReads } from './read-index.ts';
 import type { Entry, EntryType, NodeId, Term } from './types.ts';
 
 /**
- * In `StateProbe`, entries above this share of `inflightBytesMax` are not resent at each heartbeat, to spare a slow
- * network.
+ * In `StateProbe`, the leader repeats its append after every heartbeat response. If the append exceeds this share of
+ * `inflightBytesMax`, the repeats carry no entries, because they would congest a slow network.
  */
 const LARGE_PROBE_SHARE = 1 / 64;
 
@@ -26,14 +26,14 @@ export function appendEntries(
   }));
   if (!increaseUncommitted(core, payloadsSizeBytes(entries))) return false;
   const index = core.log.append(entries);
-  // The leader counts itself only once its own write is durable, in parallel with the followers (thesis §10.2.1).
+  // The leader writes in parallel with the followers, and counts itself once its write is durable (thesis §10.2.1).
   core.send('MsgAppResp', core.id, { index });
   return true;
 }
 
 /**
- * Returns false if `uncommittedBytesMax` refuses the payload. Empty ones always pass, as a new leader's first entry
- * must.
+ * Adds a payload to `uncommittedBytes`, or returns false if it is refused for exceeding `uncommittedBytesMax`. An empty
+ * payload is always accepted, because a new leader must be able to append its first entry.
  */
 function increaseUncommitted(core: Core, sizeBytes: number): boolean {
   const isOver = core.uncommittedBytes + sizeBytes > core.config.uncommittedBytesMax;
@@ -60,8 +60,7 @@ export function maybeSendAppend(core: Core, to: NodeId, sendIfEmpty: boolean): b
   const previousTerm: Term | undefined = core.log.term(previousIndex);
   if (previousTerm === undefined) return maybeSendSnapshot(core, to, progress);
 
-  // At the in-flight limit, send an empty append. Otherwise replication would stall forever if all in-flight appends
-  // were lost.
+  // At the in-flight limit, send an empty append. Otherwise losing all in-flight appends would stall the peer forever.
   const hasWindow = progress.state === 'StateReplicate' ? !progress.inflights.isFull : !progress.hasLargeProbe;
   const entries = hasWindow ? core.log.entries(progress.next, core.config.messageBytesMax) : [];
   if (entries === undefined) return maybeSendSnapshot(core, to, progress);
@@ -89,7 +88,7 @@ export function broadcastAppend(core: Core): void {
   for (const id of core.tracker.progress.keys()) if (id !== core.id) sendAppend(core, id);
 }
 
-/** Advances the commit index to the quorum's match, if that entry is of this term (thesis §3.6.2). True if it advanced. */
+/** Commits the highest index that a quorum has, if its entry is of this term (thesis §3.6.2). True if it advanced. */
 export function maybeCommit(core: Core): boolean {
   if (!core.log.maybeCommit(core.tracker.committedIndex(), core.term)) return false;
   releasePostponedReads(core);

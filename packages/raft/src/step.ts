@@ -24,7 +24,7 @@ export function step(core: Core, message: Message): StepProblem | undefined {
       onAppendDone(core, message);
       return;
     case 'MsgStorageApplyResp':
-      // If leaving the joint configuration is refused (overload, a transfer), the next applied entry retries.
+      // Leaving joint consensus may be refused under overload or in a leadership transfer. The next apply retries it.
       if (onApplyDone(core, message)) stepLeader(core, leaveJoint(core));
       return;
     case 'MsgVote':
@@ -103,8 +103,7 @@ function handleOldTerm(core: Core, { type, from, snapshot }: Message): void {
     // Tell the candidate the current term. Otherwise one with a lower term but the newest log might never be elected.
     core.send('MsgPreVoteResp', from, { term: core.term, reject: true });
   } else if (type === 'MsgStorageAppendResp' && snapshot !== undefined) {
-    // This local write began in an older term. Its entries may have been replaced since, but its snapshot is still
-    // valid.
+    // This write began in an older term. Its entries may have been replaced since, but its snapshot is still valid.
     onSnapshotDone(core, snapshot);
   }
 }

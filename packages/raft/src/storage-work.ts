@@ -27,8 +27,8 @@ export function createAppendWork(
 }
 
 /**
- * Whether the term has advanced since this acknowledgement was queued. A newer leader may have replaced its entries
- * before they were written. Dropping it is safe, and the old leader has no use for it.
+ * Whether a queued acknowledgement is from an earlier term. It must then be dropped, because a newer leader may have
+ * replaced the acknowledged entries before they were written. Raft tolerates the loss.
  */
 function isOutdatedAck(core: Core, { type, reject, term }: Message): boolean {
   return type === 'MsgAppResp' && !reject && term < core.term;

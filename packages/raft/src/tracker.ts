@@ -56,7 +56,7 @@ export class Tracker {
     return this.quorumOf((id) => this.progress.get(id)?.match);
   }
 
-  /** The highest value that `reached` meets or exceeds for a quorum of voters. */
+  /** The highest number N for which a quorum of voters has `reached(id) >= N`. */
   quorumOf(reached: (id: NodeId) => number | undefined): number {
     return jointCommittedIndex(this.config.voters, this.config.votersOutgoing, reached);
   }

@@ -89,10 +89,7 @@ export interface Message {
   readonly to: NodeId;
   readonly from: NodeId;
   readonly term: Term;
-  /**
-   * The term of the entry before `entries` (MsgApp), of the candidate's last entry (votes), or at `rejectHint`
-   * (MsgAppResp).
-   */
+  /** The term of the entry before `entries` (MsgApp), the last entry (vote requests), or `rejectHint` (MsgAppResp). */
   readonly logTerm: Term;
   /** A log index, except in MsgHeartbeat: there, the milliseconds for which the follower must not vote, to grant a lease. */
   readonly index: LogIndex;
@@ -107,10 +104,7 @@ export interface Message {
   readonly snapshot: SnapshotMeta | undefined;
   readonly reject: boolean;
   readonly rejectHint: LogIndex;
-  /**
-   * The request ID in ReadIndex messages, the round ID in heartbeats, or 1 in the vote requests of a leadership
-   * transfer.
-   */
+  /** The request ID in ReadIndex messages, the round ID in heartbeats, or `CAMPAIGN_BY_TRANSFER` in vote requests. */
   readonly context: number;
   /** Only in storage messages: to be delivered once the work is durable (append) or applied (apply). */
   readonly responses: readonly Message[];
