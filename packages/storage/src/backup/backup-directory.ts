@@ -85,7 +85,7 @@ export class BackupDirectory {
     return this.#parts;
   }
 
-  /** The files that `open` found to belong to no complete part, minus those that a new part has since overwritten. */
+  /** The stray files that `open` found: unrelated ones, and those of an unfinished part until it is overwritten. */
   get remaining(): RemainingFiles {
     return this.#remaining;
   }

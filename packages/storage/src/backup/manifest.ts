@@ -144,7 +144,7 @@ function parse(json: string): BackupPart | undefined {
 
 /**
  * The wall clock time up to which `part` contains the cluster's changes.
- * @param last the backup's newest part. Its clock offset is used, because a clock change is usually a correction.
+ * @param last the backup's newest part. Its `wallOffsetMs` is the most reliable, as clocks are usually set to fix them.
  */
 export function wallTimeOf(part: BackupPart, last: BackupPart = part): number {
   return part.logTimeMs + (last.wallOffsetMs ?? 0);

@@ -54,7 +54,7 @@ export class DataDirectory {
     });
     const directory = new DataDirectory(path, disk, lock);
     try {
-      // The lock may have used the last free space.
+      // Creating the lock may have used the last free space, so release the reserved space if startup needs it.
       await freeSpaceForStartup(disk, path);
       await directory.#refuseFiles();
     } catch (error) {
@@ -123,8 +123,7 @@ export class DataDirectory {
   }
 
   /**
-   * Returns the directory's random ID. The first call stores it, so that an interrupted join is retried under the same
-   * identity.
+   * Returns the directory's random ID. The first call stores it, so that an interrupted join retries with the same ID.
    * @throws {StorageError} `DIRECTORY_UNUSABLE`, `NO_SPACE`, `IO`
    */
   async nonce(generate: () => string): Promise<string> {

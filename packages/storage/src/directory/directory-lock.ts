@@ -36,9 +36,8 @@ interface HeldLock {
 const held = new Set<HeldLock>();
 
 /**
- * Locks a directory against other processes, including those in other containers, and against other callers in this
- * process. The system releases the lock when the process ends, so it is never stale. Nothing else in the directory is
- * accessed.
+ * Locks a directory against other processes, even in other containers, and against other callers in this process. The
+ * system releases the lock when the process ends, so it is never stale. Nothing else in the directory is accessed.
  * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `NO_SPACE`
  */
 export async function acquireLock(directory: string): Promise<DirectoryLock> {

@@ -47,8 +47,8 @@ export interface NodeRecord {
   /** Raised at every start. */
   readonly bootCounter: number;
   /**
-   * The `bootCounter` of the last start that checked that no running peer is older than 0.6.0. Older releases do not
-   * update this field, so if it differs from `bootCounter`, the check is repeated.
+   * At startup, a node checks that no running peer is older than 0.6.0, and then copies `bootCounter` here. Older
+   * releases do not update this field, so the check is repeated if the two differ.
    */
   readonly peersCheckedBoot?: number;
   /** False until the Raft log has been created. After that, a missing log means data loss, and must not be recreated. */

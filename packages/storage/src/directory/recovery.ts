@@ -56,7 +56,7 @@ export async function settleRecovery(disk: Disk, directory: string): Promise<boo
   if (journal !== undefined) {
     const record: Partial<NodeRecord> = journal.record ?? {};
     if (!isNodeRecord(record)) throw unusable(`${directory}/${JOURNAL}`, 'missing or invalid fields', DAMAGED_HINT);
-    // A process that was killed may have left the journal visible but not durable.
+    // Sync first, because a killed process may have left `recovery.json` visible but not durable.
     await disk.syncDirectory(directory);
     if (journal.isArchived !== true) {
       await archive(disk, directory, recoveryArchivePath(directory, record.epoch ?? 0));

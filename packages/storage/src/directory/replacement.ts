@@ -29,10 +29,7 @@ const data = [
 ] as const;
 
 export interface Replacement {
-  /**
-   * `damaged`: the files fail the checks at startup. `rolled-back`: peers report that the node lacks data that it
-   * acknowledged.
-   */
+  /** `damaged`: the files fail the checks at startup. `rolled-back`: peers report that acknowledged data is missing. */
   readonly cause: 'damaged' | 'rolled-back';
   /** A description for operators. */
   readonly problem: string;

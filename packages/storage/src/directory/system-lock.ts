@@ -41,7 +41,10 @@ export async function lockBySystem(directory: string): Promise<ClassicLevel | un
   }
 }
 
-/** Resets a damaged lock database. This is safe while it is locked: `LOCK` stays, and the holder never rereads the rest. */
+/**
+ * Resets a damaged lock database by deleting every file but `LOCK`. This is safe even if another process holds the
+ * lock, because that process never rereads the deleted files.
+ */
 async function emptyDatabase(directory: string): Promise<void> {
   for (const name of await readdir(directory)) {
     if (name !== LOCK_FILE) await rm(join(directory, name), { recursive: true, force: true });

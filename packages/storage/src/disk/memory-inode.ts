@@ -94,8 +94,7 @@ export function read(inode: Inode, target: Uint8Array, position: number): number
 export function truncate(inode: Inode, sizeBytes: number): void {
   inode.undoSize ??= inode.size;
   if (sizeBytes > inode.size) reserve(inode, sizeBytes);
-  // Zero the removed bytes, in case the file grows again. They are saved first, because a crash may undo the
-  // truncation.
+  // Zero the removed bytes, in case the file grows again. They are saved first, because a crash may restore them.
   else zeroAfter(inode, sizeBytes);
   inode.size = sizeBytes;
 }

@@ -7,8 +7,8 @@ import { FreeSpace } from './free-space.ts';
 import { makeDirectories } from './make-directories.ts';
 
 /**
- * A write up to this size is copied into one buffer, which beats `writev`: 8 µs instead of 19 µs for 130 parts of 300
- * B. They break even at three parts of 38 KiB, and larger writes are faster with `writev`.
+ * The parts of a write up to this size are copied into one buffer. For 130 parts of 300 B, the write then takes 8 µs,
+ * compared with 19 µs for `writev`. Above about three parts of 38 KiB, `writev` is faster.
  */
 const COPY_SIZE_BYTES_MAX = 65_536;
 /** The unit of preallocation, small enough not to delay a concurrent fsync of the log. */

@@ -1,4 +1,4 @@
-/** Describes a file error. Common ones omit the path, which the caller already shows. */
+/** Describes a file error. The descriptions of common errors omit the path, which the caller already shows. */
 export function reasonOf(error: unknown): string {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   switch (code) {

@@ -1,7 +1,4 @@
-/**
- * Keys that begin with `ff fe` hold data blocks, which are immutable. The key ends with an ascending, big-endian block
- * number.
- */
+/** Keys that begin with `ff fe` hold immutable data blocks. They end with an ascending, big-endian block number. */
 export function isBlockKey(key: Uint8Array): boolean {
   return key[0] === 0xff && key[1] === 0xfe;
 }

@@ -98,8 +98,8 @@ export async function settleStagedEngine(directory: string, hasState: () => Prom
 }
 
 /**
- * The paths for replacing an engine. If `directory` is a symlink, they are beside its target, and include `.holdfast`
- * so that they cannot collide with an operator's own copies.
+ * The temporary paths used to replace an engine. If `directory` is a symlink, they lie beside its target, on the same
+ * disk. Their names then include `.holdfast`, so that they cannot collide with an operator's own copies.
  */
 function replacementPaths(directory: string): Record<'current' | 'stem' | 'staged' | 'replaced', string> {
   const current = followLinks(resolve(directory));

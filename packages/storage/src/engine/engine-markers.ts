@@ -29,10 +29,7 @@ export interface MarkerState {
   readonly sequence: number;
 }
 
-/**
- * The key of the marker record that shows that batch `sequence` was written. Big-endian, so that markers sort
- * numerically.
- */
+/** The key of the marker that shows that batch `sequence` was written. Big-endian, so that markers sort by number. */
 export function markerKey(sequence: number): Uint8Array {
   const key = new Uint8Array(MARKER_PREFIX_BYTES + 8);
   key.set(markersFrom);
@@ -68,10 +65,7 @@ export async function writeCheckpoint(database: LevelDatabase, from: number, seq
   await batch.write({ sync: true });
 }
 
-/**
- * Checks the per-batch marker records for gaps. Returns a string that describes any damage, or undefined for an empty
- * database.
- */
+/** Checks the batches' markers for gaps. Damage is returned as a string, and an empty database as undefined. */
 export async function readMarkers(database: LevelDatabase): Promise<MarkerState | string | undefined> {
   let checkpoint: number | undefined;
   const sequences: number[] = [];
@@ -93,7 +87,7 @@ export async function readMarkers(database: LevelDatabase): Promise<MarkerState 
   if (checkpoint > 0 && !sequences.includes(checkpoint)) return `batch ${checkpoint}, the last checkpoint, was lost`;
   let sequence = checkpoint;
   for (const next of sequences) {
-    // Markers before the checkpoint are left over when their removal was lost.
+    // Skip markers up to the checkpoint. Older ones remain if a crash has undone their deletion.
     if (next <= checkpoint) continue;
     if (next !== sequence + 1) return `batch ${sequence + 1} was lost, but batch ${next} was not`;
     sequence = next;

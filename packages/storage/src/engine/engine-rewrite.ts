@@ -4,7 +4,7 @@ import { type LevelDatabase, views } from './level-port.ts';
 
 const SLICE_VALUES = 96;
 const SLICE_BYTES = 393_216;
-/** Old copies are compacted away as the rewrite proceeds, so that it needs little extra space. */
+/** The rewritten range is compacted after this many batches, so that the old values take little extra space. */
 const SLICES_PER_COMPACTION = 32;
 
 interface RewritePorts {

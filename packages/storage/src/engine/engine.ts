@@ -65,8 +65,8 @@ export type EngineWrite =
       readonly key: Uint8Array;
       readonly value: Uint8Array;
       /**
-       * If the value packs many records, their mean size, which is compared with the compression threshold. Default:
-       * `value.length`.
+       * The mean size of the records packed into `value`. The value is compressed only if this size reaches the
+       * compression threshold. Default: `value.length`.
        */
       readonly recordBytes?: number | undefined;
     }
@@ -76,8 +76,8 @@ export interface EngineSnapshot {
   /** The bytes at `key`, or undefined. */
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
   /**
-   * Up to `limit` pairs with `from` <= key < `to` in the engine's order, and about `sizeBytesMax` of keys and values, but
-   * at least one.
+   * Reads the pairs with `from` <= key < `to`, in the engine's order. It stops after `limit` pairs, or after about
+   * `sizeBytesMax` of keys and values. The first pair is returned whatever its size.
    */
   read(range: EngineRange): Promise<EnginePair[]>;
   release(): Promise<void>;
@@ -85,8 +85,8 @@ export interface EngineSnapshot {
 
 export interface EngineRange {
   /**
-   * Encryption hashes the secret parts of keys (`SecretParts`), so neither bound may end inside such a part, or at its
-   * end.
+   * With encryption, session IDs and user names in keys are stored as hashes (`SecretParts`), which do not preserve
+   * order. So `from` and `to` must not end inside an ID or name, or exactly at its end.
    */
   readonly from: Uint8Array;
   readonly to: Uint8Array;

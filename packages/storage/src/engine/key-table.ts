@@ -115,10 +115,7 @@ export class KeyTable {
     return [...new Set(this.#stored.map(({ keyId }) => keyId))];
   }
 
-  /**
-   * Durably starts a new epoch, with a key derived from the newest master key. After a failure, it may or may not be on
-   * disk.
-   */
+  /** Durably starts an epoch, whose key derives from the newest master key. Even a failed call may have stored it. */
   async renew(): Promise<void> {
     const begun = nextEpoch(this.#stored, this.#keyring);
     const epoch = this.#withCipher(begun);
@@ -139,16 +136,13 @@ export class KeyTable {
     return { number, keyId, cipher: this.#keyring.key(keyId, this.#directory).sealer(salt, 'engine') };
   }
 
-  /**
-   * Writes the table with an fsync: a record that survived a crash could never be decrypted if its epoch's salt was
-   * lost.
-   */
+  /** Writes and syncs the table. If a crash lost an epoch's salt, that epoch's records could never be decrypted. */
   async #save(epochs: readonly StoredEpoch[]): Promise<void> {
     const batch = this.#database.batch();
     const keyTable = encodeKeyTable({ nameKey: this.#nameKey, epochs }, this.#keyring.newest);
     batch.put(keyTableKey, wrapValue(keyTableKey, keyTable), views);
     await batch.write({ sync: true });
-    // Third-party engine modules may ignore `sync`.
+    // Flush as well, because third-party engine modules may ignore `sync`.
     await this.#database.flush?.();
     this.#stored = epochs;
   }
@@ -165,7 +159,7 @@ function nextEpoch(epochs: readonly StoredEpoch[], keyring: Keyring): StoredEpoc
   return { number, keyId: keyring.newest.id, salt: new Uint8Array(randomBytes(SALT_BYTES)) };
 }
 
-/** Serializes the table. `nameKey` is always encrypted with nonce 0, so each call derives a new key from a fresh salt. */
+/** Serializes the table. Each call encrypts `nameKey` under a newly derived key, so that always using nonce 0 is safe. */
 function encodeKeyTable({ nameKey, epochs }: Contents, key: MasterKey): Uint8Array {
   const salt = new Uint8Array(randomBytes(SALT_BYTES));
   const wrapped = Buffer.concat(key.sealer(salt, NAME_KEY_PURPOSE).seal(0, nothing, [nameKey]));

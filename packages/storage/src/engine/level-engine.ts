@@ -29,10 +29,7 @@ export class LevelEngine implements Engine {
   #database: LevelDatabase;
   #records: RecordFormat;
   readonly #packer: ValuePacker;
-  /**
-   * Whether each batch writes a numbered marker record, so that a gap reveals a lost batch. False for an in-memory
-   * database.
-   */
+  /** Whether each batch writes a numbered marker, so that a gap reveals a lost batch. False for in-memory databases. */
   readonly #hasMarkers: boolean;
   /** The number of the last batch written. */
   #sequence = 0;
@@ -207,8 +204,9 @@ export class LevelEngine implements Engine {
       const records = this.#records;
       const perTurn = records.keyTable !== undefined ? ENCRYPTED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
       const { copiesValues = false, ordersBlocks = false } = this.#database.supports;
-      // A numbered marker record reveals lost batches. A batch of only data blocks omits it where possible: its key
-      // sorts after all blocks, so the batch's table file would overlap all later ones and cause compactions.
+      // Batches end with a numbered marker record, so that a gap reveals a lost batch. If the database has
+      // `ordersBlocks`, a batch of only data blocks omits the marker. The marker's key sorts after all blocks, so it
+      // would make the batch's table file overlap all later ones, which causes compactions.
       let needsMarker = !ordersBlocks;
       const packer = this.#packer;
       const put = (key: Uint8Array, packed: readonly Uint8Array[]): void => {

@@ -13,7 +13,7 @@ export interface LevelEngineOptions {
   readonly open: () => Promise<LevelDatabase>;
   /** Whether the directory already held a database. If so, an empty database means data loss. */
   readonly existed: boolean;
-  /** Undefined if the database defaults to the `view` encoding. Passing it on every call doubles a batch's cost. */
+  /** The encoding to pass on each call. Undefined if the default is `view`, because passing it doubles a batch's cost. */
   readonly encoding: LevelEncoding | undefined;
   /** Removes a closed database's files, durably and atomically. Without it, `clear` deletes key by key. */
   readonly discard: (() => Promise<void>) | undefined;

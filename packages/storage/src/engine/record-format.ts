@@ -17,10 +17,7 @@ export interface RecordFormat {
 
 export interface EngineSealing {
   readonly keyring: Keyring;
-  /**
-   * Locates session IDs and user names in record keys, so that they are hashed. Only the format of release 0.1.0 has
-   * any.
-   */
+  /** Locates the session IDs and user names to hash in record keys. Only keys in the format of 0.1.0 contain any. */
   readonly secretParts?: SecretParts;
 }
 

@@ -9,7 +9,7 @@ import {
 } from '../envelope/compression.ts';
 import { CompressionThread } from '../envelope/compression-thread.ts';
 
-/** Limits on a group of values that are compressed together. The results are checksummed or encrypted without yielding. */
+/** Limits on the values sent to the worker at once, since checksumming or encrypting the results blocks this thread. */
 const GROUP_BYTES = 393_216;
 const GROUP_VALUES = 96;
 /** A smaller group is compressed on this thread, so that a nearly idle node needs no worker. */
@@ -18,10 +18,7 @@ const THREAD_BYTES_MIN = 32_768;
 /** Receives a packed value, which is valid during the call. */
 type Put = (key: Uint8Array, packed: readonly Uint8Array[]) => void;
 
-/**
- * Compresses an engine's values and adds their headers. With `offThread`, it collects groups of values for a worker
- * thread.
- */
+/** Compresses an engine's values and adds their headers. With `offThread`, a worker compresses them in groups. */
 export class ValuePacker {
   readonly #compression: Compression;
   readonly #thread = new CompressionThread();

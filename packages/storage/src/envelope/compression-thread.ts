@@ -12,8 +12,8 @@ export interface CompressionJob {
   readonly method: 'brotliCompressSync' | 'deflateRawSync';
   readonly options: readonly object[];
   /**
-   * Shared memory with consecutive payloads. Payload `i` ends at `ends[i]`. Its result is written at its start offset
-   * in `output`.
+   * Shared memory with consecutive payloads. Payload `i` ends at `ends[i]`. Each compressed result starts at the same
+   * offset in `output` as its payload does here.
    */
   readonly input: Uint8Array;
   readonly output: Uint8Array;

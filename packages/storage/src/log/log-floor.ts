@@ -4,11 +4,12 @@ import { type Segment, writeFloor } from './log-segment.ts';
 const syncsPerFloor = new Threshold('storage.syncsPerFloor', 64, [1, 4]);
 
 /**
- * Decides when to rewrite the floor, the highest record sequence known to be durable, in the segment header. Records
- * carry the floor too, but damage at the end of the log destroys those copies, and would then look like a torn write.
+ * The floor is the sequence number of the last log record known to be durable. This class decides when to write it to
+ * the segment header. Records store the floor too, but damage at the end of the log destroys those copies. Without the
+ * header's copy, recovery would mistake that damage for a torn write.
  */
 export class FloorSchedule {
-  /** Records up to this sequence need no further update of the header's floor. */
+  /** `poll` schedules an update of the header only once the floor exceeds this sequence number. */
   #covered: number;
   #syncs = 0;
   #isDue = false;
@@ -31,8 +32,8 @@ export class FloorSchedule {
   }
 
   /**
-   * Call periodically. Schedules an advanced floor to be written with the next sync.
-   * @returns true if the log is idle and that sync has not come. The caller then forces one with an empty record.
+   * Call periodically. If `floor` has advanced, the next sync writes it to the header.
+   * @returns true if the log is idle and an earlier update still waits. The caller must then sync an empty record.
    */
   poll(floor: number, isIdle: boolean): boolean {
     const isOverdue = this.#isDue && isIdle;

@@ -36,10 +36,7 @@ export interface LogOptions {
   readonly cacheBytes?: number | undefined;
   /** Limit on the bytes waiting to be written. Default 256 MiB. */
   readonly queueSizeBytesMax?: number | undefined;
-  /**
-   * Truncates the last segment at a damaged record, losing durable entries. Only for rescuing data from a copy of a
-   * damaged log.
-   */
+  /** Truncates the last segment at a damaged record, losing durable entries. Use it only on a copy, to rescue data. */
   readonly truncatesDamage?: boolean | undefined;
   /** Called if opening the log has truncated an incomplete write. */
   readonly onTornTail?: ((tail: TornTail) => void) | undefined;

@@ -281,8 +281,7 @@ class Replay {
     } else if (entries.length === 0) {
       return;
     } else if (previous.index < this.index.base.index && this.#isBaseTrimmed) {
-      // This append replaced conflicting entries in a segment that has since been deleted, so the log restarts at
-      // `previous`.
+      // This append overwrote entries in a segment that has since been deleted, so the log restarts at `previous`.
       this.index.reset(previous);
     } else if (this.index.term(previous.index) !== previous.term) {
       throw new RangeError(`entries after ${previous.index} are not contiguous with the log`);
@@ -331,8 +330,7 @@ class Replay {
 
 /**
  * Truncates the file after its last record, then rewrites and syncs the records not known to be durable. After a kill,
- * they may be only in the page cache. A sync alone is not enough, because an earlier failed sync marks their pages
- * clean.
+ * they may be only in the page cache. A sync alone would skip pages that an earlier failed sync has marked clean.
  */
 async function makeDurable(segment: Segment, provenBytes: number): Promise<void> {
   const { file, path, usedBytes } = segment;

@@ -105,8 +105,8 @@ function entriesProblem(meta: Uint8Array, data: Uint8Array): string | undefined 
 }
 
 /**
- * Returns no entries for malformed metadata. Its checksum was valid, so it is no torn write, and replay reports it as
- * damage.
+ * Lists an append record's entries, or none if its metadata is malformed. The metadata has passed its checksum, so this
+ * is not a torn write. Recovery reports it as damage when it replays the record.
  */
 function entryHeads(meta: Uint8Array): readonly EntryHead[] {
   try {
@@ -117,8 +117,8 @@ function entryHeads(meta: Uint8Array): readonly EntryHead[] {
 }
 
 /**
- * Searches from `offset` for records of this segment, and returns their highest floor, or 0. A floor is a sequence that
- * was known to be durable, so no record up to it can be a torn tail.
+ * Searches from `offset` for records of this segment, and returns their highest `floor`, or 0. A record's `floor` is
+ * the last sequence number that was durable when it was written. An invalid record up to that number is damage.
  */
 export async function floorBeyond(window: FileWindow, offset: number, segmentId: Uint8Array): Promise<number> {
   let floor = 0;
@@ -141,8 +141,8 @@ export async function floorBeyond(window: FileWindow, offset: number, segmentId:
 }
 
 /**
- * The last durable sequence according to the record at `position`, or 0 if its header or metadata is invalid. Its data
- * may be torn.
+ * Returns the `floor` (last durable sequence number) stored in the record at `position`, or 0 if the record's header or
+ * metadata is invalid. The entry data is not checked, and may be torn.
  */
 async function provenFloor(window: FileWindow, position: number, segmentId: Uint8Array): Promise<number> {
   const head = await window.view(position, RECORD_HEADER_BYTES);

@@ -41,7 +41,7 @@ export interface Segment {
 export interface SegmentHeader {
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  /** 8 random bytes that every record repeats, which distinguishes it from leftovers in a recycled file. */
+  /** 8 random bytes. Every record repeats them, so that old records in a recycled file are not mistaken for new ones. */
   readonly segmentId: Uint8Array;
   readonly firstSequence: number;
   /** Undefined without encryption. */

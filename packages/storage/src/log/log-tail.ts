@@ -3,8 +3,8 @@ import type { Entry, LogIndex } from '@holdfast/raft';
 /** The memory that an entry uses in addition to its data. */
 const ENTRY_OVERHEAD_BYTES = 128;
 /**
- * The newest entry over this size does not count toward the cache limit, because rereading it would block the event
- * loop.
+ * Of the entries above this size, the newest does not count toward the cache limit. Otherwise it would be evicted, and
+ * reading it back to send or apply it would block the event loop.
  */
 const LARGE_ENTRY_BYTES = 2 * 1_048_576;
 /** The array is compacted only after this many leading slots are unused. */

@@ -155,7 +155,7 @@ export class LogWriter {
     this.#fail(error);
   }
 
-  /** Whether the caller must append an empty record, to get the last durable sequence synced to the segment header. */
+  /** Whether the header's record of the last durable write is overdue. The caller must then sync an empty record. */
   pollFloor(): boolean {
     return this.#floors.poll(this.#floor, this.isIdle);
   }
@@ -303,10 +303,7 @@ export class LogWriter {
     return true;
   }
 
-  /**
-   * Fills in the header of the record at `offset`. Returns the entry data to write after it, encrypted if encryption is
-   * on.
-   */
+  /** Fills in the header of the record at `offset`. Returns the entry data that follows it, encrypted if necessary. */
   #complete(active: Segment, work: LogWork, record: Uint8Array, offset: number): Uint8Array[] {
     this.#sequence += 1;
     writeRecordHeader(record, {

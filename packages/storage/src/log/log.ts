@@ -17,8 +17,8 @@ const FIRST_SEGMENT_BYTES = 1_048_576;
 const empty = new Uint8Array(0);
 
 /**
- * One node's Raft log, term and vote on disk (docs/reference/files-on-disk.md). Snapshots come from the state machine
- * instead. Entries are readable as soon as they are passed to `append`, and durable when its `done` is called.
+ * One node's Raft log, term and vote on disk (docs/reference/files-on-disk.md). It stores no snapshot data. Entries are
+ * readable as soon as they are passed to `append`, and durable when its `done` is called.
  */
 export class Log implements Omit<LogView, 'snapshot'> {
   readonly #options: LogOptions;
@@ -80,8 +80,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 
   /**
-   * Creates a log after the snapshot `base`: the bootstrap state (index 1, term 1), or the base given to a joining
-   * node.
+   * Creates a log after the snapshot `base`: the bootstrap state (index 1, term 1), or a joining node's first state.
    * @throws {StorageError} `LOG_EXISTS`, `NO_SPACE`, `IO`, `LOG_FAILED`
    */
   static async create(
@@ -172,10 +171,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return [...new Set(ids.filter((id) => id !== undefined))];
   }
 
-  /**
-   * Requests a new segment under the newest key. Segments under older keys are removed as soon as `compact` may trim
-   * them.
-   */
+  /** Requests a new segment, encrypted with the newest key. `compact` removes those with older keys as soon as it can. */
   renewKey(): void {
     const { keyring } = this.#options;
     const active = this.#writer.segments.at(-1)?.cipher;
@@ -188,8 +184,8 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 
   /**
-   * The latest hard state passed to `append`, and the membership at the last checkpoint. The state machine's may be
-   * newer.
+   * Returns the latest hard state passed to `append`, and the membership at the last checkpoint. The state machine may
+   * know a newer membership.
    */
   initialState(): { readonly hardState: HardState; readonly conf: ConfState } {
     return { hardState: this.#hardState, conf: this.#checkpoint.conf };

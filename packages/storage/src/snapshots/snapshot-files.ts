@@ -101,10 +101,7 @@ export class SnapshotFiles {
     }
   }
 
-  /**
-   * Writes a snapshot while yielding its chunks. The file is durable when the iteration ends, and removed if it stops
-   * early.
-   */
+  /** Writes a snapshot while yielding its chunks. A full iteration makes the file durable. Stopping early removes it. */
   async *tee(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,

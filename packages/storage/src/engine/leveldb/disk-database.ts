@@ -149,7 +149,7 @@ export class DiskDatabase implements LevelDatabase {
 
   /**
    * Truncates LevelDB's diagnostic log when it is large. LevelDB keeps writing at its old offset, which leaves a sparse
-   * file. Windows would fill the gap with zeros, so it is skipped.
+   * file. On Windows this does nothing, because the system would fill the gap with zeros.
    */
   async #trimDiagnostics(): Promise<void> {
     const path = join(this.#leveldb.location, DIAGNOSTICS_FILE);

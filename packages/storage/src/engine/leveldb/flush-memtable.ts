@@ -15,8 +15,7 @@ export function flushMemtable(leveldb: ClassicLevel<Uint8Array, Uint8Array>): Pr
     const before = await newestLog(leveldb.location);
     await leveldb.compactRange(beyondAllKeys, beyondAllKeys);
     if ((await newestLog(leveldb.location)) > before) return;
-    // No new log file appeared, so the flush failed. If LevelDB has recorded an earlier error, this dummy write throws
-    // it.
+    // No new log file appeared, so the flush failed. This dummy write throws any error that LevelDB has recorded.
     await leveldb.del(beyondAllKeys);
     throw Object.assign(new Error('LevelDB cannot create a log file, probably because of too many open files'), {
       code: 'EMFILE',

@@ -67,16 +67,13 @@ export async function copyReadableRecords(source: string, target: string, rootKe
   }
 }
 
-/**
- * The last checkpoint's metadata records, from LevelDB's files (`metadata`) or the METADATA file (`copy`), whichever is
- * newer.
- */
+/** The last checkpoint's metadata, from the newer source: LevelDB's files (`metadata`) or the METADATA file (`copy`). */
 function newestCheckpoint(metadata: readonly Put[], copy: readonly Put[], rootKey: Uint8Array): Put[] {
   const isRoot = ({ key }: Put) => Buffer.compare(key, rootKey) === 0;
   const committed = metadata.reduce((last, put) => (isRoot(put) ? Math.max(last, put.sequence) : last), -1);
   const batchesOf = (puts: readonly Put[]) => puts.flatMap(({ key }) => batchOf(key) ?? []).sort((a, b) => a - b);
-  // Find the batch that last wrote `rootKey`. Each batch ends with a record of its number, so take the first one after
-  // that write.
+  // Find the number of the batch that last wrote `rootKey`. Each batch ends with a marker record that holds its number,
+  // so use the first marker after that write.
   const [rootBatch = 0] = committed < 0 ? [] : batchesOf(metadata.filter(({ sequence }) => sequence > committed));
   const usesCopy = copy.some(isRoot) && (batchesOf(copy).at(-1) ?? 0) >= rootBatch;
   const puts = usesCopy ? copy : metadata.filter(({ sequence }) => sequence <= committed);

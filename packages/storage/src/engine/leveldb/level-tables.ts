@@ -25,8 +25,7 @@ interface BlockHandle {
 }
 
 /**
- * Verifies one table file. A missing file is skipped: either a compaction removed it, or LevelDB itself reports the
- * loss.
+ * Verifies one table file. A missing file is skipped: either a compaction removed it, or LevelDB reports the loss.
  * @throws {StorageError} `ENGINE_DAMAGED`
  */
 export async function checkTable(directory: string, number: number, pause: () => Promise<void>): Promise<void> {
@@ -99,10 +98,7 @@ function entryAt(reader: FieldReader, table: Uint8Array): { shared: number; suff
   return { shared, suffix: table.subarray(valueAt - suffixBytes, valueAt), value: table.subarray(valueAt, reader.at) };
 }
 
-/**
- * Yields the entries of all blocks that pass their checksum. Each key still ends with LevelDB's type and sequence
- * number.
- */
+/** Yields the entries of all blocks with a valid checksum. Keys still end with LevelDB's type and sequence number. */
 export function* intactTableEntries(table: Uint8Array): Generator<EnginePair> {
   for (const block of unlessDamaged(() => indexedBlocks(table)) ?? leadingBlocks(table)) {
     if (unlessDamaged(() => checkBlock(table, block)) === undefined) continue;
@@ -139,7 +135,8 @@ function leadingBlocks(table: Uint8Array): BlockHandle[] {
 function dataBlockAt(table: Uint8Array, offset: number): BlockHandle {
   const reader = new FieldReader(table, offset);
   let entries = 0;
-  // The entries end at the first restart offset, which is 0. No entry begins with four zero bytes.
+  // The entries are followed by the restart offsets, the first of which is 0. No entry begins with four zero bytes, so
+  // those bytes mark the end of the entries.
   for (; viewOf(table).getUint32(reader.at) !== 0; entries += 1) entryAt(reader, table);
   return checkBlock(table, { offset, sizeBytes: reader.at - offset + 4 * Math.ceil(entries / RESTART_INTERVAL) + 4 });
 }

@@ -8,8 +8,7 @@ import { messageOf } from '../level-failures.ts';
  */
 export async function loadLevelDb(): Promise<typeof ClassicLevel> {
   try {
-    // Do not import this through a wrapper ES module: if loading fails, Node.js 20 would also report an unhandled
-    // rejection.
+    // Import it directly. Through a wrapper ES module, a failure would also be an unhandled rejection on Node.js 20.
     return (await import('classic-level')).default.ClassicLevel;
   } catch (cause) {
     const [reason] = messageOf(cause).split('\n');

@@ -15,7 +15,7 @@ const metadataFrom = Uint8Array.of(0xff, 0xff);
 /** Larger metadata is not copied. This suffices for 100 GiB of data, but the format of release 0.1.0 can exceed it. */
 const COPY_BYTES_MAX = 32 * 1_048_576;
 
-/** Not synced, and failures are ignored: the copy is redundant, and its reader checks whether it is whole and current. */
+/** Writes the copy without a sync, and ignores failures. Its reader checks whether it is complete and current. */
 export async function saveMetadataCopy(leveldb: ClassicLevel<Uint8Array, Uint8Array>): Promise<void> {
   const path = join(leveldb.location, FILE);
   try {

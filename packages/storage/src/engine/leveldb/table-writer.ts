@@ -9,7 +9,7 @@ import type { LevelBatch } from '../level-port.ts';
 import { flushMemtable } from './flush-memtable.ts';
 import { saveMetadataCopy } from './metadata-copy.ts';
 
-/** The most deleted blocks in one compaction. LevelDB removes their files while holding the mutex that reads need. */
+/** Limits the deleted blocks per compaction, because LevelDB blocks reads while it removes their files. */
 const RANGE_BLOCKS_MAX = 1_024;
 /** Deleted blocks this far apart are compacted separately, to avoid rewriting the live blocks between them. */
 const RANGE_GAP_MAX = 128;
@@ -85,7 +85,7 @@ export class TableWriter {
     return this.#enqueue(() => this.#leveldb.compactRange(first, last));
   }
 
-  /** Compacts a range of deleted blocks in the background. LevelDB would not: deletions are too small to trigger it. */
+  /** Compacts a range of deleted blocks in the background. Deletions are too small to trigger LevelDB's own compaction. */
   reclaim(range: KeyRange): void {
     this.#deletedRanges.push(range);
     if (this.#reclaimTimer === undefined) this.#reclaimNext();
