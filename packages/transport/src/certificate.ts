@@ -3,7 +3,7 @@
  * temporary key, which the peer's identity key signs in an extension. Only the identity matters, so validity dates are
  * ignored, and a machine with a wrong clock can still connect.
  *
- * Node.js cannot create certificates, and the libraries that can take half a second to load.
+ * They are encoded by hand, because Node.js cannot create certificates, and libraries take half a second to load.
  */
 import { generateKeyPairSync, randomBytes, sign, type X509Certificate } from 'node:crypto';
 import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys';

@@ -127,8 +127,8 @@ export class StreamChannel implements Channel {
     } finally {
       clearInterval(stalled);
     }
-    // If the peer's half is still open, wait for the stream's close event. After the timeout, finish without a reset,
-    // which would make a slow reader lose data.
+    // If the peer's half is still open, wait up to `FAR_CLOSE_MS` for the stream's close event. Do not reset the stream
+    // even then, because a peer that reads slowly would lose data.
     if (this.#receiver.farEnded) this.#finish(undefined);
     else if (!this.#isClosed()) this.#farTimer = setTimeout(() => this.#finish(undefined), FAR_CLOSE_MS);
   }
@@ -150,8 +150,7 @@ export class StreamChannel implements Channel {
   #streamClosed(error: Error | undefined): void {
     if (error !== undefined) this.#finish(this.#broken(error));
     else if (this.#state === 'closing') this.#finish(undefined);
-    // If the peer closed gracefully, frames may still be undelivered. The receiver closes the channel after delivering
-    // them.
+    // After a graceful close by the peer, the receiver first delivers its remaining frames, then closes the channel.
     else if (!this.#receiver.farEnded) this.#finish(this.#broken(undefined));
   }
 

@@ -72,8 +72,7 @@ function refusalOf(cause: unknown, address: string, protocol: string): Error {
   if (code.endsWith('_ALERT_NO_APPLICATION_PROTOCOL')) {
     return new TransportError({ code: 'PROTOCOL_NOT_SUPPORTED', address, protocol }, { cause });
   }
-  // A node sends only the alerts `no_application_protocol` and `internal_error`, so any other comes from a different
-  // server.
+  // Nodes send only the alerts `no_application_protocol` and `internal_error`. Any other means this is not a node.
   const problem = code.endsWith('_ALERT_INTERNAL_ERROR')
     ? 'the node is not accepting more connections'
     : 'the server is not a Holdfast node';

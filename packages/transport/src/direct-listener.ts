@@ -22,7 +22,10 @@ const REFUSAL_TIMEOUT_MS = 500;
  * other work, such as leading the cluster.
  */
 const HANDSHAKES_PER_TURN = 4;
-/** A batch gains one handshake for each interval of this length that it waited, so that a slow event loop keeps up. */
+/**
+ * One extra handshake starts for every this many ms since the batch was scheduled. Otherwise a slow event loop would
+ * lower the rate of handshakes.
+ */
 const TURN_MS_PER_HANDSHAKE = 10;
 
 /** An accepted socket that has not finished its handshake. */

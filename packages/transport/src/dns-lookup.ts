@@ -18,8 +18,8 @@ const QUICK_TIMEOUT_MS = 1_000;
 /** After the A or AAAA response, how long to wait for the other. Some name servers never answer one of the two types. */
 const OTHER_FAMILY_MS = 100;
 /**
- * If DNS finds nothing within this time, `getaddrinfo` is tried too. After a slower failure, it would block just as
- * long.
+ * If DNS fails to find a name within this time, `getaddrinfo` is tried too. It is skipped after a slower failure,
+ * because it would wait just as long for the same name servers.
  */
 const PROMPT_RESPONSE_MS = 1_000;
 
@@ -153,17 +153,13 @@ async function search(plainName: string, plan: SearchPlan, send: Send): Promise<
     if (typeof outcome !== 'string') return outcome;
     if (outcome === 'absent') continue;
     miss = outcome;
-    // If a search domain's query timed out or was refused, skip the later domains: they might resolve to a different
-    // host.
+    // After a timeout or refusal for one search domain, skip the later ones, which might name a different host.
     skipsDomains ||= name !== plainName && outcome !== 'failed';
   }
   return miss;
 }
 
-/**
- * Tries each server until one knows whether the name exists. If none does, returns the error of the last one that
- * responded.
- */
+/** Tries each server until one knows whether the name exists. Otherwise returns the last responding server's error. */
 async function queryInTurn(servers: readonly string[], query: (server: string) => Promise<Outcome>): Promise<Outcome> {
   let miss: Miss = 'unreachable';
   for (const server of servers) {
@@ -206,7 +202,7 @@ async function queryBoth(
   if (addresses.length > 0 && !(onlyFamily && failure)) return addresses;
   if (failure === undefined) return 'absent';
   // If one of the A and AAAA queries found nothing and the other failed, return `failed`, so that `search` tries the
-  // next domain.
+  // next domain. A server that mishandles one query type must not end the search.
   return misses.includes('absent') ? 'failed' : failure;
 }
 

@@ -79,8 +79,7 @@ export function dialProblemOf(error: unknown): string {
   const text = problemOf(error);
   const [errno, problem = text] = dialProblems.find(([known]) => text.includes(known)) ?? [];
   const host = /connect E[A-Z]+ (\S+):\d+/.exec(text)?.[1];
-  // Name the IP version, which a host name does not show. The peer may listen only on IPv4, or this machine may lack
-  // one version.
+  // Add the IP version, since a host name hides it. The peer may listen only on IPv4, or this host may lack a route.
   if (errno !== undefined && host?.includes(':')) return `${problem} (IPv6)`;
   return host !== undefined && errno === 'ENETUNREACH' ? `${problem} (IPv4)` : problem;
 }

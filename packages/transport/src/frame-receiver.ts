@@ -89,8 +89,8 @@ export class FrameReceiver {
     try {
       this.#deliver();
       if (this.#streamPaused && !this.#held()) {
-        // `resume` emits the stream's buffered data before it unblocks the peer, so a pause by a frame handler would be
-        // lost. `#delivering` is still set, so that data is only queued, and is delivered after `resume` returns.
+        // The stream emits its buffered data during `resume`, and would forget a `pause` that a frame handler called
+        // then. So `#delivering` stays set, which only queues that data. It is delivered after `resume` returns.
         this.#resumeStream();
         this.#deliver();
       }

@@ -3,7 +3,10 @@ import { FrameQueue } from './frame-queue.ts';
 import { queueMicrotask } from './timers.ts';
 import { atTurnEnd } from './turn.ts';
 
-/** `onDrain` fires when the queue is below this size (half the flow control window), if it had reached `DRAIN_BYTES_MIN`. */
+/**
+ * `onDrain` fires after a flush that leaves less than this queued, which is half the flow control window. It fires only
+ * if the queue has reached `DRAIN_BYTES_MIN` since the previous call.
+ */
 const DRAIN_BYTES = 524_288;
 const DRAIN_BYTES_MIN = 65_536;
 

@@ -20,7 +20,7 @@ const createGossipsub = gossipsub({
   floodPublish: true,
   maxInboundDataLength: GOSSIP_BYTES_MAX,
   maxOutboundBufferSize: 1_048_576,
-  // By default, gossipsub silences peers that share an IP address, as nodes on one machine or behind a gateway do.
+  // Turn off the penalty for peers that share an IP address. It would silence nodes on one host or behind a gateway.
   scoreParams: { IPColocationFactorWeight: 0 },
 });
 
@@ -126,9 +126,9 @@ export class GossipsubGossip implements Gossip {
 }
 
 /**
- * Resets a non-member's stream when its first bytes arrive. An immediate reset could arrive with the protocol
- * negotiation, where the peer's gossipsub misses it. That peer would then never reopen the stream, even after joining
- * the cluster.
+ * Resets a non-member's stream when its first bytes arrive, without reading them. An immediate reset could arrive with
+ * the protocol negotiation, where the peer's gossipsub misses it. That peer would then never reopen the stream, even
+ * after joining the cluster.
  */
 function refuse(stream: Stream): void {
   const reset = (): void => stream.abort(restricted());

@@ -44,8 +44,8 @@ function lazy(stream: YamuxInternals): YamuxInternals {
     announced = true;
     update();
   };
-  // yamux grows a window only if it is used up within a few idle round-trip times. A busy node never reads that fast,
-  // so let callers force it.
+  // yamux grows a window only if it is used up within a few round trips, as timed on an idle connection. A busy node
+  // never reads that fast, so this method lets callers grow the window.
   stream.widenWindow = () => {
     stream.recvWindow = stream.maxStreamWindowSize;
   };

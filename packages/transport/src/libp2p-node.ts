@@ -72,8 +72,7 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
           yamux({
             maxInboundStreams: 1_024,
             maxOutboundStreams: 1_024,
-            // A paused stream may still receive a full window of data. The read buffer must hold that, or the stream is
-            // reset.
+            // A paused stream may still receive a full window. The read buffer must hold that, or the stream is reset.
             streamOptions: { maxStreamWindowSize: 1_048_576, maxReadBufferLength: 8 * 1_048_576 },
           }),
         ),
@@ -91,8 +90,7 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
       // Callers redial by themselves.
       reconnectRetries: 0,
     },
-    // The monitor would open a stream to every peer every ten seconds. yamux and our protocols have their own
-    // keepalives.
+    // The monitor would open a stream to each peer every 10 s. yamux and our protocols already have keepalives.
     connectionMonitor: { enabled: false },
     logger: quietLogger,
   };
@@ -140,8 +138,8 @@ async function startWithGossip(options: Libp2pOptions): Promise<Pick<RunningNode
 }
 
 /**
- * Resolves the host name to listen on. If it has several addresses, the system chooses, as for the node's other
- * listeners. A slow `getaddrinfo` is harmless here, because a node resolves nothing else before it listens.
+ * Resolves the host name to listen on, which must belong to this machine. The system chooses among several addresses,
+ * as for other listeners. A slow `getaddrinfo` is harmless, because a node resolves nothing else before it listens.
  */
 async function resolveListen(listen: string): Promise<Pick<Address, 'host' | 'port'>> {
   const { host, port } = parseAddress(listen);

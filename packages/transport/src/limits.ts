@@ -4,10 +4,7 @@ export interface HostLimits {
   readonly frameBytesMax: number;
   /** Open connections in all; more are refused. */
   readonly connectionsMax: number;
-  /**
-   * Limit on connections still in their handshake. It must be high enough that a flood of idle sockets cannot lock out
-   * peers.
-   */
+  /** Limit on connections in their handshake. It must be so high that a flood of idle sockets cannot lock out peers. */
   readonly pendingConnectionsMax: number;
   /** New connections from one IP address in a second. */
   readonly connectionsPerSecondMax: number;

@@ -77,7 +77,7 @@ export interface Host extends Dialler {
    * @param options.anyone also accept direct connections from clients without a peer ID. Default false.
    */
   handle(protocol: string, onChannel: (channel: Channel) => void, options?: { readonly anyone?: boolean }): void;
-  /** Called when a peer's connection closes, with all its channels. This takes milliseconds if its process dies. */
+  /** Called when a peer's connection closes, with all its channels. A dead process is noticed within milliseconds. */
   onPeerDisconnect: ((peerId: string) => void) | undefined;
   /** Best-effort broadcasts to subscribed peers. Undefined on a host that only dials. */
   readonly gossip: Gossip | undefined;

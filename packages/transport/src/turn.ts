@@ -10,10 +10,7 @@ let uncorks: (() => void)[] = [];
 let scheduled = false;
 const FLUSH_ROUNDS_MAX = 6;
 
-/**
- * Runs `flush` at the end of this event loop iteration. Calls are not deduplicated, so register it only once per
- * iteration.
- */
+/** Runs `flush` at the end of this event loop iteration. Register it only once, because calls are not deduplicated. */
 export function atTurnEnd(flush: () => void): void {
   flushes.push(flush);
   schedule();
