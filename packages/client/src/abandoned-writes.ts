@@ -22,7 +22,7 @@ export class AbandonedWrites {
   readonly #fencesAll: boolean;
   #writes: AbandonedWrite[] = [];
 
-  /** @param fencesAll every new write fences all abandoned writes, because the keys of a proxy's writes are unknown */
+  /** @param fencesAll makes every new write fence all abandoned ones. A proxy needs this, as its writes hide their keys. */
   constructor(fencesAll = false) {
     this.#fencesAll = fencesAll;
   }

@@ -52,7 +52,7 @@ export class Client extends Operations implements AsyncDisposable {
     this.#dispatcher = new Dispatcher(this.#settings, options.clusterId, dialler);
     this.#earlier = new EarlierClients((id) => {
       const { clusterId } = this.#dispatcher.known;
-      // An earlier client's writes are rarely retried, so they get no second connection to the leader.
+      // This dispatcher only retries another client's writes. That is too rare to justify a connection to the leader.
       return new Dispatcher({ ...this.#settings, leaderWrites: false }, clusterId, dialler, new EarlierIdentity(id));
     });
   }

@@ -26,7 +26,7 @@ export class ClusterTime {
     return this.#offsetMs === undefined ? undefined : Math.round(this.#steadyMs() + this.#offsetMs);
   }
 
-  /** Uses a handshake's time only until a response has been sampled: a node that has just started may be behind. */
+  /** Takes the time from a handshake, unless a response has supplied it already. A newly started node's time may lag. */
   onWelcome(reportedMs: number, waitedMs: number): void {
     if (this.#learnedAtMs < 0) this.sample(reportedMs, waitedMs);
   }

@@ -94,7 +94,7 @@ export class Connection {
   advice: string | null;
   /** The client presented no credential. */
   readonly isAnonymous: boolean;
-  /** Whether the connection has carried a request that any node could serve. If not, `NodeChoice` never leaves it. */
+  /** Set once a request that any node could serve was sent here. Until then, `NodeChoice` seeks no better node. */
   hasMovableWork = false;
   /** The backups that have begun here and not ended. They keep a draining connection open. */
   backups = 0;

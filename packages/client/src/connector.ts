@@ -20,8 +20,8 @@ import { jittered, pause, withAttemptTimeout } from './waits.ts';
 
 const { staggerMs, roundStepMs, retryMsMax, justFailedMs } = timeouts.client;
 /**
- * Losing a connection to a node at its connection limit counts as this many failures. That lengthens the backoff,
- * because each redial costs the node a whole handshake.
+ * The number of failures that the backoff counts when a node at its connection limit drops this client. The longer
+ * pause protects the node, which pays for a whole handshake on each redial.
  */
 const FULL_FAILURES = 25;
 
@@ -41,7 +41,7 @@ export interface ConnectorOptions extends Pick<Settings, 'environment' | 'nodes'
   readonly events: ConnectorEvents;
 }
 
-/** Maintains the client's main connection: to the first node that answers, and to another when that fails or is left. */
+/** Maintains the client's main connection. It uses the first node that answers, and changes nodes when necessary. */
 export class Connector {
   readonly nodes: NodeList;
   readonly #options: ConnectorOptions;
@@ -49,7 +49,7 @@ export class Connector {
   /** The address of the node in use. Unless that node has failed, it is dialled first for a new connection. */
   #address: string | undefined;
   #clusterId: string | null;
-  /** The highest recovery epoch seen in the cluster. */
+  /** The highest epoch that a node has reported. Each disaster recovery raises the cluster's epoch. */
   #epoch = 0;
   #connection: Connection | undefined;
   readonly #draining = new Set<Connection>();
@@ -154,8 +154,7 @@ export class Connector {
           if (this.#isWanted) this.ensureConnected();
           return;
         }
-        // If the connection has already ended, adopting it would leave the client waiting for an `onLost` that never
-        // comes.
+        // Do not adopt a connection that has already ended: no `onLost` would follow to replace it.
         if (connection.draining) this.#countFailures(1);
         else if (!connecting.signal.aborted && epochOf(connection) >= this.#epoch) return this.#adopt(connection);
         void connection.close();
@@ -190,8 +189,8 @@ export class Connector {
   }
 
   /**
-   * Leaves `current` if another connection proves better, and uses it until then. The main connection is compared with the
-   * candidates, which are dialled in turn. Any other is compared with the main one.
+   * Switches from `current` to a connection that passes `isBetter`, and keeps using `current` until then. If `current`
+   * is the main connection, `candidates` are dialled in turn. Otherwise the only alternative is the main connection.
    */
   async move(
     current: Connection,
@@ -209,8 +208,8 @@ export class Connector {
     const lastResorts = candidates.filter((address) => address === current.address || this.hasJustFailed(address));
     let onTrial = 0;
     const attempt = async (address: string, stopped: AbortSignal): Promise<Connection> => {
-      // Delay last-resort dials while another node is being probed. If that node cannot serve either, there is probably
-      // an election, which more dials would slow down.
+      // While a candidate is being probed, delay dialling the current node and those that have just failed. If the
+      // candidate cannot serve either, there is probably an election, which more dials would slow down.
       if (onTrial > 0 && lastResorts.includes(address)) await pause(clock, justFailedMs, stopped);
       stopped.throwIfAborted();
       const other = await this.dial(address, stopped);
@@ -261,8 +260,8 @@ export class Connector {
   }
 
   /**
-   * Lets a proxy treat a password as wrong once as many nodes have refused it as have yet to answer. A proxy checks few
-   * passwords at a time, so waiting for a frozen node would block other logins.
+   * Whether a proxy may reject a password early: the nodes that refused it are at least as many as those yet to answer.
+   * A proxy checks few passwords at a time, so waiting for a frozen node would block other logins.
    */
   readonly #isWrongPassword = (errors: readonly unknown[], silent: number, untried: readonly string[]): boolean => {
     const { proxy, token } = this.#options;

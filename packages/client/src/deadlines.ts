@@ -5,7 +5,7 @@ import type { OpenRequest } from './open-request.ts';
 
 /** Open requests are checked at this interval, and also at the earliest deadline. */
 const CHECK_MS = 250;
-/** A check that is later than this shows that the process could not read replies for a while. */
+/** If a check runs more than this late, the process was paused, and overdue requests get an extension. */
 const LATE_MS_MIN = 50;
 
 export interface DeadlinesPorts {

@@ -31,7 +31,7 @@ interface Executor {
 
 /** The maximum number of passes over the list. A session that changed during one pass is retried in the next. */
 const PASSES_MAX = 20;
-/** The first this many passes always skip sessions that changed after they were listed. */
+/** The number of initial passes that, for any filter, delete a session only if it is unchanged since it was listed. */
 const GUARDED_PASSES = 2;
 /** Filter conditions that an ordinary save does not affect, so a session that was saved after listing still matches. */
 const labelConditions: readonly string[] = ['prefix', 'shard', 'user', 'tag'];
@@ -115,13 +115,12 @@ async function deleteInSteps(
   if (user !== undefined && except === undefined && Object.keys(others).length === 0) {
     const { deleted, left } = await revoke(client, user, prefix, each);
     if (deleted > 0) count(deleted);
-    // If a prefix matched nothing, go on to list it: only a list reports FORBIDDEN for a prefix outside the token's
-    // scope.
+    // If the prefix matched nothing, it may be outside the token's scope. Only listing reports that, as FORBIDDEN.
     if (left === 0 && (deleted > 0 || prefix === '')) return;
   }
   const isByLabels = Object.keys(filter).every((name) => labelConditions.includes(name));
   for (let pass = 0; ; pass += 1) {
-    // If the filter allows it, later passes ignore revisions. Otherwise constant saves could keep a session alive.
+    // If a save cannot affect the match, later passes ignore revisions, so constant saves cannot keep a session alive.
     const isGuarded = pass < GUARDED_PASSES || !isByLabels;
     let missed: string | undefined;
     let cursor: string | null = null;
@@ -181,7 +180,7 @@ async function counted(step: Promise<Answers['delete']>, left = 1): Promise<Answ
   }
 }
 
-/** Reports a partial deletion as a retryable TIMEOUT. The step's own error would claim that nothing was written. */
+/** Once some sessions are deleted, turns an error that would mean "nothing was written" into a retryable TIMEOUT. */
 function failAfter(deleted: number): (error: unknown) => never {
   return (error) => {
     if (deleted === 0 || !isRequestError(error) || error.code === 'CONFLICT' || mayBeApplied(error.failure))

@@ -54,7 +54,7 @@ import { Retries } from './retries.ts';
 import { SessionOrder } from './session-order.ts';
 import { GracefulAbort, SignalWatch } from './signal-watch.ts';
 
-/** Reported if a new client ID is refused too. A starting node reports an old time, so IDs created with it look expired. */
+/** The failure when even a fresh client ID counts as expired. Its creation time came from a starting node that lags. */
 const clockBehind: Failure = { code: 'NOT_READY', problem: "the node has not caught up with the cluster's time" };
 
 /** Requests of one turn of the event loop share a frame, and one timer serves all deadlines. */
@@ -187,10 +187,7 @@ export class Dispatcher implements ConnectorEvents {
     this.#makeReady(request);
   };
 
-  /**
-   * With lease reads, linearizable session reads (which have `ids`) go to the leader. Other queries may be
-   * node-specific.
-   */
+  /** With lease reads, linearizable reads (those with `ids`) go to the leader. Other queries may be node-specific. */
   #queueOf({ isWrite, ids }: OpenRequest): ReadyQueue {
     if (isWrite) return this.#readyWrites;
     return ids.length > 0 && this.#leader.servesReads ? this.#readyLeaderReads : this.#readyReads;
@@ -292,7 +289,7 @@ export class Dispatcher implements ConnectorEvents {
     else if (step === 'retry') this.#retry(connection, request, failure);
     else if (step === 'renew') this.#renew(request, createdInFutureMs(failure));
     else if (step === 'unknown') this.#fail(request, outcomeUnknown(request, this.#connectivity));
-    // If an earlier attempt may have delivered the messages, report no definite failure: they would be published again.
+    // If an earlier attempt may have delivered the messages, say so. A plain failure would make the caller republish.
     else if (request.operation === 'redis-publish-batch')
       this.#fail(request, unlessUnknown(failure, request, this.#connectivity));
     else if (failure.code === 'NOT_FOUND' && request.absentAsUndefined) {
@@ -304,8 +301,7 @@ export class Dispatcher implements ConnectorEvents {
   #retry(connection: Connection, request: OpenRequest, failure: Failure): void {
     if (failure.code === 'OVERLOADED') request.identity?.refused(request.lowestUnanswered);
     if (needsAnotherNode(failure)) {
-      // Tolerate one NO_QUORUM, which any node returns during an election. A second one suggests that the node is cut
-      // off.
+      // Any node may return one NO_QUORUM during an election. A second one suggests that this node is cut off.
       const isUnavailable = failure.code === 'NOT_READY' || ++connection.refusals > 1;
       const mustLeave = connection === this.#leader.connection || (isUnavailable && this.#connector.hasAlternatives);
       if (mustLeave) this.#connector.leave(connection, 'refusing');
@@ -335,7 +331,7 @@ export class Dispatcher implements ConnectorEvents {
     else this.#identity = this.#newIdentity(this.time.nowMs());
   }
 
-  /** Announces the client ID on both connections. It reconnects only if necessary, because that ends subscriptions. */
+  /** Sends the client ID on the main and leader connections. Reconnecting is a last resort, as it ends subscriptions. */
   #announceIdentity(reason: LeaveReason): void {
     const main = this.#connector.connection;
     if (main?.identify(this.#identity) === false) this.#connector.leave(main, reason);
@@ -387,7 +383,7 @@ export class Dispatcher implements ConnectorEvents {
   }
 
   onRefused(failure: Failure, final: boolean): void {
-    // A proxy must tell a caller that its password is wrong, also while some node is down.
+    // For a proxy, NOT_AUTHORISED is final even if other nodes are down, so that it can report a wrong password.
     const isWrongPassword = this.#settings.proxy !== undefined && failure.code === 'NOT_AUTHORISED';
     if (!final && !isWrongPassword) return;
     for (const request of [...this.#open.values()])
@@ -411,7 +407,7 @@ export class Dispatcher implements ConnectorEvents {
 
   #fail(request: OpenRequest, failure: Failure): void {
     if (request.settled) return;
-    // A failed repeat counts as unknown, so that the caller can retry its request ID again.
+    // If the caller reused an earlier request ID, keep the write's outcome open, so that the ID can be retried again.
     this.#settle(request, { isUnknown: request.isRepeat || failure.code === 'OUTCOME_UNKNOWN' });
     // OUTCOME_UNKNOWN carries the last failure as its cause.
     const { lastFailure = this.#connector.lastFailure } = request;
@@ -419,7 +415,7 @@ export class Dispatcher implements ConnectorEvents {
     request.reject(new RequestError(failure, isExplained ? { cause: new RequestError(lastFailure) } : undefined));
   }
 
-  /** Stops tracking a request, but leaves its promise to the caller. `keptBytes` is the size of its cached response. */
+  /** Stops tracking a request, without settling its promise. `keptBytes` is its response's size in the cluster's cache. */
   #settle(request: OpenRequest, { isUnknown = false, keptBytes = 0 } = {}): void {
     assert(!request.settled, 'a request is settled once');
     request.settled = true;

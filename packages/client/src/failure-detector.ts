@@ -11,11 +11,11 @@ import { pause } from './waits.ts';
 const { client } = timeouts;
 const probeAfterMs = new Threshold('client.probeAfterMs', client.probeAfterMs, [1, 50]);
 const patienceMs = new Threshold('client.patienceMs', client.patienceMs, [1, 100]);
-/** Each resend of a request multiplies `patienceMs` by this, because the request itself may be what slows nodes down. */
+/** Each resend multiplies the wait before changing nodes (`patienceMs`) by this, as the request itself may be slow. */
 const PATIENCE_FACTOR = 4;
 const CHECK_MS = 50;
 
-/** Exists from the first probe of a node until that node serves again. */
+/** The state of a node that may have failed. It lasts from the first probe until the node serves again. */
 interface Suspicion {
   readonly probedAtMs: number;
   /** The time allowed for transferring the requests that are ahead of the probe. */
@@ -58,7 +58,8 @@ export class FailureDetector {
 
   readonly #checkAll = (): void => {
     const nowMs = this.#clock.monotonicMs();
-    // If this process was paused, replies may be unread in its sockets, so judge the nodes as of the previous check.
+    // After a pause of this process, replies may still be unread in its sockets, so judge the nodes as of the previous
+    // check. The event loop reads those replies before the next one.
     const readUntilMs = nowMs - this.#checkedAtMs > 2 * CHECK_MS ? this.#checkedAtMs : nowMs;
     this.#checkedAtMs = nowMs;
     for (const connection of this.#watched.keys()) {
@@ -102,14 +103,13 @@ export class FailureDetector {
         this.#connector.leave(connection, 'failed');
         return;
       }
-      // Stop expecting replies to ended requests, or an idle client would keep searching for as long as there is no
-      // quorum.
+      // Stop expecting replies to abandoned requests, or an idle client would keep dialling until a quorum returns.
       liveness.owedSinceMs = Number.POSITIVE_INFINITY;
     }
     if (!connection.isProbing) void connection.probe();
     if (this.#connector.awaitsElection) return;
-    // A follower gets extra time to receive large requests before other nodes are tried. A leader gets none, because
-    // only another node can report that it was deposed.
+    // A follower gets extra time to receive large requests before other nodes are tried. A leader gets none: it may
+    // have been deposed, and the client can learn that only by trying another node.
     const excusedMs = connection.isLeader ? 0 : suspicion.transferMs;
     if (suspicion.search !== undefined || waitedMs < patienceMsOf(connection, suspicion) + excusedMs) return;
     patienceMs.hits += 1;
@@ -125,7 +125,7 @@ export class FailureDetector {
     });
   }
 
-  /** Resolves to true once `other` has answered enough probes while `suspect` has not; to false if it no longer can. */
+  /** Probes `other` until it proves healthy (true). False if `suspect` recovers, `other` closes, or `signal` aborts. */
   async #isBetter(other: Connection, suspect: Connection, suspicion: Suspicion, signal: AbortSignal): Promise<boolean> {
     const { liveness } = suspect;
     const { probedAtMs: sinceMs } = suspicion;

@@ -87,8 +87,8 @@ export async function handshake(
 }
 
 /**
- * Authenticates the node. Only a local node without a root secret may omit its auth code, and never for a token: the
- * client would have more rights than the token grants.
+ * Checks that the node knows one of the credentials. A node on loopback without a root secret is exempt, unless the
+ * client uses a token: that node would give the client more rights than the token grants.
  * @returns the credential that the node knows
  */
 function verifyNode(

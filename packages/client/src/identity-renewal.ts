@@ -6,7 +6,7 @@ const quietMs = new Threshold('client.quietMs', timeouts.quietClientMs, [50, 5_0
 
 /**
  * Replaces the client ID before the first write after a long idle period. The cluster forgets idle IDs and refuses
- * their writes. If the refused attempt were a retry, the outcome of the write could no longer be determined.
+ * their writes. If it forgot an ID between two attempts of a write, that write's outcome could not be determined.
  */
 export class IdentityRenewal {
   readonly #steadyMs: () => number;
@@ -37,8 +37,8 @@ export class IdentityRenewal {
   }
 
   /**
-   * Keeps the client ID until long after a write with an unknown outcome has timed out. Only a later write under the
-   * same ID can make the cluster refuse a delayed copy of it.
+   * Postpones the renewal until long after a write with an unknown outcome has timed out. A delayed copy of that write
+   * may still arrive, and only a later write under the same client ID can make the cluster refuse it.
    */
   onAbandoned({ timeoutMs }: OpenRequest): void {
     this.#keptUntilMs = Math.max(this.#keptUntilMs, this.#checkedAtMs + timeoutMs + timeouts.quietClientMs);

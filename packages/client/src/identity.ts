@@ -3,10 +3,7 @@ import { excerpt, invalid, limits } from '@holdfast/protocol';
 /** Identifies a write. Its text form is `HEX:CREATED:SEQUENCE`, or `HEX:SEQUENCE` if the creation time is unknown. */
 export interface RequestId {
   readonly clientId: Uint8Array;
-  /**
-   * The log time at which the client ID was created. Without it, a retry is safe only while the cluster remembers the
-   * ID.
-   */
+  /** The client ID's creation time in log time. Without it, a retry is safe only while the cluster remembers the ID. */
   readonly createdMs: number | undefined;
   readonly sequence: number;
 }
@@ -36,7 +33,7 @@ export interface Identity {
   readonly clientId: Uint8Array;
   /** The log time at which the ID was created. Undefined until the first handshake reports the time. */
   createdMs: number | undefined;
-  /** The watermark to send with this write. The cluster may discard cached responses below it. */
+  /** The lowest sequence number whose response is still needed. Writes carry this watermark to free older responses. */
   lowestUnanswered(sequence: number): number;
   /**
    * Allocates the sequence number of a new write. Undefined while the window or the response cache is full.
@@ -130,7 +127,7 @@ export class ClientIdentity implements Identity {
     if (!this.#hasCapacity(0) || this.#states.includes(ABANDONED_UNCOUNTED)) this.#giveUpLowest();
   }
 
-  /** A repeated write may be below the window, if it was answered or given up. */
+  /** False for a write that was already answered or given up, which its caller may still retry by request ID. */
   #isInWindow(sequence: number): boolean {
     return sequence >= this.#lowest && sequence < this.#next;
   }
@@ -165,7 +162,7 @@ export class EarlierIdentity implements Identity {
     this.createdMs = createdMs;
   }
 
-  /** The lowest watermark that the window allows, because the client may still need any other cached response. */
+  /** Returns the lowest value allowed, so that the cluster keeps every response that the earlier client may still need. */
   lowestUnanswered(sequence: number): number {
     return Math.max(1, sequence - limits.clientWindow + 1);
   }

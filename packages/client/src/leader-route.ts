@@ -48,8 +48,7 @@ export class LeaderRoute {
       this.#servesReads = connection.welcome.extensions?.leaseReads === true;
       const address = connection.isLeader ? null : connection.leader;
       if (address === this.#address) return;
-      // If the old leader did not itself report losing leadership, it may be frozen, so its connection counts as
-      // failed.
+      // A leader that was replaced without reporting it may be frozen, so treat its connection as failed.
       this.drop(connection.leader === this.#address ? 'voluntary' : 'failed');
       this.#address = address;
       this.#backoff.reset();
@@ -90,8 +89,8 @@ export class LeaderRoute {
 
   #dialled(connection: Connection, connecting: AbortController, wasAvoided: boolean): void {
     const mainMs = this.#connector.connection?.liveness.roundTripMs ?? Number.POSITIVE_INFINITY;
-    // A slow handshake counts only against a node that was already avoided, because all clients dial a new leader at
-    // once.
+    // A new leader's handshakes are often slow, because all clients dial it at once. So a slow handshake disqualifies
+    // the leader only if it was already marked as unhealthy.
     const isStillSlow = wasAvoided && connection.liveness.isOutrunBy(mainMs);
     if (isStillSlow) this.#connector.avoid(connection);
     // Check `draining`, because a connection that has ended since its handshake will not call `onLost` again.

@@ -29,8 +29,8 @@ export function withdraw(connection: Connection, reason: LeaveReason, identity: 
 }
 
 /**
- * Takes overdue requests off a connection that the client has left, to resend them. Probes cannot replace this: a
- * throttled node can answer them all, yet forward each write to the leader only after it has expired.
+ * Takes overdue requests off a draining connection, to resend them. Health probes would miss this case: a throttled
+ * node can answer every probe, yet forward writes so late that they expire before they reach the leader.
  */
 export function withdrawOverdue(left: Connection, main: Connection | undefined, nowMs: number): void {
   if (left.hasEnded || main === undefined || main.leader === null || nowMs < left.liveness.stalledUntilMs) return;
@@ -38,7 +38,7 @@ export function withdrawOverdue(left: Connection, main: Connection | undefined, 
   left.drain((request) => request.sentAtMs <= sentByMs && canFollow(request, main.identity));
 }
 
-/** A write under an earlier client ID cannot move, because other connections carry the new ID. */
+/** Whether a request can be resent on another connection. A write cannot if its client ID has since been replaced. */
 function canFollow(request: OpenRequest, identity: Identity): boolean {
   return passesQuorum(request) && (request.identity ?? identity) === identity;
 }

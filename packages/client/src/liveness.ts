@@ -6,7 +6,7 @@ import type { OpenRequest } from './open-request.ts';
 const unavailable: ReadonlySet<FailureCode> = new Set(['TIMEOUT', 'OUTCOME_UNKNOWN', 'NO_QUORUM', 'NOT_READY']);
 /** Requests that name no sessions, but are still confirmed by a quorum. */
 const confirmedReads: ReadonlySet<Operation> = new Set(['redis-read', 'redis-watch']);
-/** Besides the reads of sessions, these queries concern the whole cluster, so any node can serve them. */
+/** Queries about the whole cluster. Like reads of sessions, they can be served by any node. */
 const clusterQueries: ReadonlySet<Operation> = new Set(['redis-call', 'stats', 'cleanup', 'time', 'restore-status']);
 /** The weight of a new sample, as in TCP's smoothed round-trip time. */
 const SAMPLE_WEIGHT = 1 / 8;
@@ -25,10 +25,7 @@ export class Liveness {
   heardAtMs: number;
   /** When the node last showed that it reaches a quorum, or was sending a large reply. */
   servedAtMs = Number.NEGATIVE_INFINITY;
-  /**
-   * Since when the node has owed a reply to a write or lookup, even one that its caller gave up. Infinity if it owes
-   * none.
-   */
+  /** Since when a write or lookup has been unanswered, even if its caller has given up. Infinity if there is none. */
   owedSinceMs = Number.POSITIVE_INFINITY;
   /** The node has announced that it is blocked until then. */
   stalledUntilMs = Number.NEGATIVE_INFINITY;
@@ -57,16 +54,15 @@ export class Liveness {
 
   /**
    * Whether the last reply was slow, and took over `LAG_FACTOR` times as long as another connection's (`otherMs`).
-   * @param probeMs this node's probe time, which must be that slow too, since a slow write may merely have been queued
+   * @param probeMs this node's probe time. It must be as slow, since a slow write alone may just have been queued.
    */
   isOutrunBy(otherMs: number, probeMs = Number.POSITIVE_INFINITY): boolean {
     return this.#lag !== undefined && Math.min(this.#lag.tookMs, probeMs) > LAG_FACTOR * otherMs;
   }
 
   /**
-   * The expected duration of a probe. It is longer if the node recently answered one slowly, which shows that it is
-   * busy but alive. Otherwise all clients would keep dialling other nodes, and their handshakes would worsen the
-   * overload.
+   * The expected duration of a probe. A node that recently answered one slowly is busy but alive, so it gets longer.
+   * Without that allowance, all clients would keep dialling other nodes, and the handshakes would add to the overload.
    */
   expectedMs(nowMs: number): number {
     const busyMs = nowMs - this.servedAtMs < 2 * busyMsMax ? Math.min(2 * this.#busyMs, busyMsMax) : 0;
@@ -108,7 +104,7 @@ export class Liveness {
     this.#lag = sinceMs < this.heardAtMs && this.isOutrunBy(pauseMs) ? { ...this.#lag, sinceMs } : undefined;
   }
 
-  /** A partial frame counts as progress, because no other reply can overtake it. */
+  /** Counts part of a large reply as a sign of health, because even a probe's reply has to wait behind it. */
   onPartialFrame(nowMs: number): void {
     this.heardAtMs = nowMs;
     this.servedAtMs = nowMs;
@@ -118,7 +114,7 @@ export class Liveness {
     this.servedAtMs = this.heardAtMs;
     this.#busyMs = Math.min(this.#busyMs, this.heardAtMs - sentAtMs);
     this.roundTripMs += SAMPLE_WEIGHT * (Math.min(this.heardAtMs - sentAtMs, SAMPLE_MS_MAX) - this.roundTripMs);
-    // Replies delayed by a stall that the node announced are not lag: the request that caused it would stall any node.
+    // Ignore delays from a stall that the node announced. A slow request caused it, and would stall any other node too.
     if (sentAtMs > this.stalledUntilMs) this.#noteDuration(this.heardAtMs - sentAtMs);
   }
 
@@ -138,7 +134,7 @@ export function isBackupStep({ operation }: OpenRequest): boolean {
   return operation === 'backup-begin' || operation === 'backup-read' || operation === 'backup-end';
 }
 
-/** Whether any node could serve the request instead. A status, a backup or an administrative step belongs to its node. */
+/** Whether any node could serve the request. Status, backup and administrative queries must stay on their node. */
 export function isMovable(operation: Operation): boolean {
   const definition = definitionOf(operation);
   if (definition.kind !== 'query' || definition.isQuick === true) return true;

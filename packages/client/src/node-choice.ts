@@ -20,9 +20,9 @@ import { isOnLoopback } from './node-addresses.ts';
 import { Backoff, jittered, withAttemptTimeout } from './waits.ts';
 
 const balanceMs = new Threshold('client.balanceMs', timeouts.client.balanceMs, [500, 5_000]);
-/** The first node was picked without knowing its distance, so the first review comes after this share of `balanceMs`. */
+/** The first search for a nearer node comes early, after this share of `balanceMs`: the initial pick ignores distance. */
 const FIRST_REVIEW_SHARE = 1 / 20;
-/** A node within this round-trip time is never left for a nearer one. It covers the zones of one region. */
+/** A node within this round-trip time is never left for a nearer one. Availability zones of one region are this close. */
 const NEAR_MS = 5;
 const DISTANCE_FACTOR = 1.5;
 const PROBES = 3;
@@ -35,7 +35,7 @@ interface Move {
 export class NodeChoice {
   readonly #environment: Environment;
   readonly #connector: Connector;
-  /** Spaces out searches for a replacement of a slow or draining node, which are futile while all nodes are equally slow. */
+  /** Spaces out the searches to replace a slow or draining node. They are futile while all nodes are equally slow. */
   readonly #backoff: Backoff;
   /** Connections whose distance has been compared with that of the other nodes. */
   readonly #compared = new WeakSet<Connection>();
@@ -114,8 +114,8 @@ export class NodeChoice {
   }
 
   /**
-   * Only the main connection obeys a node's advice to leave. Leaving the leader would not help: all writes go through
-   * it.
+   * Whether the main connection's node asks clients to use another. The same request is ignored on the connection to
+   * the leader, because writes pass through the leader on any route.
    */
   #isAdvisedToLeave(connection: Connection): boolean {
     return connection.advice !== null && connection === this.#connector.connection;
@@ -131,7 +131,7 @@ export class NodeChoice {
     return true;
   }
 
-  /** The shortest of several linearizable reads. Infinity if one fails, or if they take as long as a dial may. */
+  /** The duration of the fastest of `count` probes. Infinity if one fails, or if together they exceed the dial timeout. */
   #readMs(connection: Connection, count: number): Promise<number> {
     const { clock } = this.#environment;
     return withAttemptTimeout(clock, this.#search?.signal ?? AbortSignal.abort(), async (signal) => {
@@ -147,8 +147,8 @@ export class NodeChoice {
 }
 
 /**
- * Compares one node's shortest round trip with another's read time. Comparing two read times would send every client to
- * the leader, which serves reads sooner under load.
+ * Whether even this node's shortest round trip is much longer than a read on another node. Comparing two read times
+ * instead would send every client to the leader, which serves reads sooner under load.
  */
 function isMuchFurther({ liveness }: Connection, otherReadMs: number): boolean {
   return liveness.shortestMs > DISTANCE_FACTOR * otherReadMs + NEAR_MS;

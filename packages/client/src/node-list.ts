@@ -8,7 +8,7 @@ interface KnownNode {
   /** The advertised address of the node that last answered at `address`. */
   member: string;
   readonly isConfigured: boolean;
-  /** The address is on loopback. Always false unless clients spread over the nodes. */
+  /** The address is on loopback, and so preferred. Always false without the `spread` option. */
   readonly isLocal: boolean;
   /** Breaks ties between nodes: random with the `spread` option, and otherwise 0, which keeps the given order. */
   readonly randomRank: number;
@@ -16,7 +16,7 @@ interface KnownNode {
   avoidedAtMs: number | undefined;
 }
 
-/** The order among healthy nodes. It never changes, so a fleet returns to the same distribution after every fault. */
+/** The order among healthy nodes. It is fixed, so after a fault all clients return to the nodes that they used before. */
 function byPreference(a: KnownNode, b: KnownNode): number {
   return (
     Number(b.isConfigured) - Number(a.isConfigured) ||

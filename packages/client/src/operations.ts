@@ -162,10 +162,7 @@ export abstract class Operations {
     return this.submit(command, options, decodeResponse, true) as Promise<SessionMetadata | undefined>;
   }
 
-  /**
-   * Atomically reads and deletes a session, so that only one caller receives it. Returns undefined if it does not
-   * exist.
-   */
+  /** Atomically reads and deletes a session, so only one caller gets it. Returns undefined if it does not exist. */
   take<T = unknown>(id: string, options: RequestOptions = {}): Promise<LoadedSession<T> | undefined> {
     const command = { type: 'take', id } as const;
     return this.submit(command, options, readLoaded, true) as Promise<LoadedSession<T> | undefined>;

@@ -16,8 +16,8 @@ import type { OpenRequest } from './open-request.ts';
 import { mayHappen } from './outcome.ts';
 
 /**
- * A request is refused unsent if its remaining time is below both this multiple of the latest latency and
- * `TIMEOUT_SHARE_NEEDED` of its timeout.
+ * A request is sent only if it has enough time left: this multiple of the latest latency, or `TIMEOUT_SHARE_NEEDED` of
+ * its timeout if that is less. Otherwise it is refused.
  */
 const LATENCIES_NEEDED = 3;
 const TIMEOUT_SHARE_NEEDED = 0.25;
@@ -54,8 +54,8 @@ export class ReadyQueue {
    */
   #unqueuedWrite: OpenRequest | undefined;
   /**
-   * The limit for writes in flight, halved when a node's queues are full. Resending the excess repeatedly would waste
-   * the node's time and end with unknown outcomes.
+   * The congestion window: the limit for writes in flight, halved when a node reports full queues. Without it, refused
+   * writes would be resent over and over, waste the node's time, and end with unknown outcomes.
    */
   #window = Number.POSITIVE_INFINITY;
   #halvedAtMs = Number.NEGATIVE_INFINITY;
@@ -163,8 +163,7 @@ export class ReadyQueue {
 
   #capacityWhileShedding(connection: Connection): number {
     if (!this.#shedder.isShedding || this.#requests[0]?.isWrite !== true) return Number.POSITIVE_INFINITY;
-    // Allow at least one round trip's worth of writes. Fewer would lower the throughput, which would lower this limit
-    // again.
+    // Allow at least one round trip's worth of writes, or this limit and the throughput would drag each other down.
     const served = this.#shedder.servedPerSample * Math.max(1, this.#fastestWriteMs / sampleMs.value);
     return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * served) - connection.writesInFlight;
   }

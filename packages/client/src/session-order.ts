@@ -2,14 +2,13 @@ import { TransientMap } from '@holdfast/base';
 import type { OpenRequest } from './open-request.ts';
 
 /**
- * Keeps writes to one session in submission order, by sending each only after the previous one has ended. Otherwise
- * retries could reorder them. A read waits for earlier writes to its session, so that it sees them. Nothing waits for a
- * read.
+ * Keeps writes to one session in submission order, even across retries, by sending each only after the previous one has
+ * ended. A read waits for earlier writes to its session, so that it sees them. Nothing waits for a read.
  */
 export class SessionOrder {
   /** The open writes of each session, oldest first. A single write, the usual case, is stored without an array. */
   readonly #writes = new TransientMap<string, OpenRequest | OpenRequest[]>();
-  /** Waiting reads, keyed by the last write before them. If that write ends early, they move to its predecessor. */
+  /** Waiting reads, keyed by the write that they wait for. If it ends before an older write, they then wait for that one. */
   readonly #reads = new Map<OpenRequest, OpenRequest[]>();
 
   /** Registers a request, and returns whether it may be sent at once. A read names at most one session. */

@@ -144,7 +144,7 @@ export class Watch<T> implements WatchApi<T> {
   async *#run(): AsyncGenerator<WatchEvent<T>, undefined> {
     try {
       await this.begin();
-      // Failures are retried indefinitely once a node has responded. With an explicit cursor, `begin` sent no request.
+      // Retry indefinitely only once a node has responded. One has, unless `begin` took its cursor from the options.
       let hasResponded = startCursor(this.#options) === undefined;
       for (;;) {
         const page = await this.#page(hasResponded);
