@@ -10,10 +10,7 @@ export type Failure =
   | { readonly code: 'CONFLICT'; readonly id: string; readonly currentRevision: number | null }
   /** The user has reached the session limit. */
   | { readonly code: 'USER_LIMIT'; readonly user: string; readonly sessionsMax: number }
-  /**
-   * The write would exceed the quota of a key prefix or database, and wrote nothing. Clients before 0.3.0 see
-   * VALIDATION.
-   */
+  /** The write would exceed a key prefix's or database's quota, and wrote nothing. Clients before 0.3.0 see VALIDATION. */
   | { readonly code: 'QUOTA_EXCEEDED'; readonly problem: string }
   /** Events before `revision` are no longer retained. Read the sessions again and start a new watch. */
   | { readonly code: 'COMPACTED'; readonly revision: number }
@@ -99,10 +96,7 @@ export function unsupportedFormat(problem: string): RequestError {
   return new RequestError({ code: 'UPGRADE_REQUIRED', problem });
 }
 
-/**
- * Tests for a `RequestError`. Unlike `instanceof`, it also recognizes errors from another installed copy of this
- * package.
- */
+/** Tests for a `RequestError`. Unlike `instanceof`, it also accepts errors from another copy of this package. */
 export function isRequestError(error: unknown): error is RequestError {
   if (error instanceof RequestError) return true;
   if (typeof error !== 'object' || error === null || !('failure' in error)) return false;

@@ -9,7 +9,7 @@ export interface ViewedSession {
   readonly metadata: SessionMetadata;
   /** A copy; undefined unless requested, and for a collection. */
   readonly data: Uint8Array | undefined;
-  /** Set if the value is a collection stored as a tree of pages. */
+  /** Set if the value is a collection (such as a hash or list) whose members are stored in separate pages. */
   readonly collectionKind?: CollectionKind;
   /** Set instead of `data` for a collection. */
   readonly collection?: Collection;
@@ -33,7 +33,7 @@ export interface StateView {
   wasWrittenAfter(id: string, revision: number): boolean;
   /** Present on the leader while it executes a request. Only then does the view outlast a turn of the event loop. */
   readonly leader?: LeaderView;
-  /** False: a local read that is about to block the node for long must throw `StallNoticeNeeded` first. */
+  /** Whether clients were warned that the node may block. If false, a long read must first throw `StallNoticeNeeded`. */
   readonly isStallAnnounced?: boolean;
 }
 
@@ -64,10 +64,7 @@ export interface QueryView extends StateView {
 export interface LeaderView {
   /** Disks are nearly full: data must not grow. */
   readonly isFull: boolean;
-  /**
-   * If true, a write to a missing key must be logged as a deletion, so that a pending restore does not bring the key
-   * back.
-   */
+  /** If true, a write to a missing key must be logged as a deletion, so that a pending restore cannot revive the key. */
   readonly recordsMisses?: boolean;
   /** The size of the log entries and execution results that are, or were, queued ahead of this request. */
   backlogBytes?(): number;
@@ -78,8 +75,8 @@ export interface LeaderView {
   /** Why a quota would refuse these changes; undefined if none would. */
   refuseQuota?(operations: Effects['operations']): Failure | undefined;
   /**
-   * Present while earlier log entries are unapplied: whether one of them may change this session. If so, or if the request
-   * reads such a session, its result is discarded, and it is executed again later.
+   * Whether an unapplied log entry may change this session. If this returns true, or the request reads such a session,
+   * the result is discarded and the request is executed again later. Present only while there are unapplied entries.
    */
   isPending?(id: string): boolean;
   /** Defers a statistics update, `count`, and skips it if the result is discarded. Present whenever `isPending` is. */
@@ -144,7 +141,7 @@ export interface SessionChange {
 export interface ChangeObserver {
   /** Receives the changes of one log entry, in order. */
   onChanges(changes: readonly SessionChange[]): void;
-  /** Any session may have changed, up to this revision. */
+  /** A restore or snapshot has replaced the state with one at `revision`, so any session may have changed. */
   onReplaced(by: 'restore' | 'snapshot', revision: number): void;
 }
 
@@ -166,7 +163,7 @@ export interface LocalState {
   storedBytes(id: string): number;
   /** Why a key changed at a recent revision, for keyspace notifications. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
-  /** The applied index, the state machine version there, and how many replicas besides the leader are certain to have it. */
+  /** The applied index and its state machine version. `replicas` counts the followers that certainly have that entry. */
   committed(): { readonly index: number; readonly version: number; readonly replicas: number };
   /** Wall clock time minus log time, as far as this node knows. */
   wallOffsetMs(): number;

@@ -32,7 +32,7 @@ export function isValueTooLarge(failure: Failure): boolean {
   return failure.code === 'TOO_LARGE' && failure.what === 'the session data';
 }
 
-/** Refuses a client ID whose creation time is in the future. A newly started node with a wrong clock can cause that. */
+/** The error for a client ID created in the future. That time can come from a newly started node with a wrong clock. */
 export function createdInFuture(aheadMs: number): Failure {
   return {
     code: 'VALIDATION',

@@ -6,8 +6,8 @@ export const sampleMs = new Threshold('overload.sampleMs', 200, [10, 40]);
 /** Shedding begins after this many consecutive samples in which the queue could not meet its deadlines. */
 const failingSamples = new Threshold('overload.failingSamples', 3, [1, 2]);
 /**
- * A queue counts as growing if its peak length rises by this share of the amount served in a sample. A fixed number of
- * callers that await their replies therefore never counts as growth.
+ * A queue counts as growing if, in one sample, its peak length rises by this share of the amount served. The peak is
+ * used because it stays constant when a fixed number of callers each await their reply, which is not overload.
  */
 const GROWTH_MIN = 0.1;
 /** Each sample period multiplies the weight of older samples in `MovingAverage` by this. */
@@ -15,7 +15,7 @@ const DECAY = 0.7;
 /** Shedding ends when the queue has been empty for `EMPTY_SAMPLES` sample periods, or short for `SHORT_SAMPLES`. */
 const EMPTY_SAMPLES = 2.5;
 const SHORT_SAMPLES = 5;
-/** For this many request timeouts after shedding, any queue growth restarts it: the overload has probably only paused. */
+/** For this many request timeouts after shedding, mere queue growth restarts shedding: the overload may have only paused. */
 const RESUME_TIMEOUTS = 2;
 
 const deletions: ReadonlySet<string> = new Set([
@@ -51,10 +51,10 @@ export class MovingAverage {
 }
 
 /**
- * Tells overload from a burst. A queue is served in order for as long as that can meet its deadlines, so a bulk load or a
- * short outage loses nothing. Once it has been non-empty for half the timeout and keeps growing past what the timeout allows, some
- * requests must fail in any order. It then refuses its oldest requests, so that the others are served promptly, until it has
- * been short for a while. This is CoDel, with the callers' own timeout as the delay that is tolerated at first.
+ * Tells overload from a burst. A queue is served in order while it can meet its deadlines, so a bulk load or a short
+ * outage loses nothing. It is overloaded once it has been non-empty for half the timeout, keeps growing, and holds more
+ * than it can serve in time. Some requests must then fail, so it refuses the oldest and serves the rest promptly, until
+ * it has been short for a while. This is CoDel, with the callers' timeout as the initially tolerated delay.
  *
  * Amounts are in any one unit, such as requests or bytes.
  */
@@ -86,7 +86,7 @@ export class LoadShedder {
     return this.failingTimeoutMs > 0;
   }
 
-  /** True while an empty queue need not be reported to `observe`. */
+  /** Whether the queue was empty at the last `observe`. While it stays empty, further calls can be skipped. */
   get isIdle(): boolean {
     return this.#backlogSinceMs === undefined;
   }

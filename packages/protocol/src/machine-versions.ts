@@ -29,21 +29,21 @@ export const sinceVersion = {
   exactText: 4,
   /** Quotas and eviction. */
   quotas: 4,
-  /** The `refresh` operation, which carries a lone Redis `EXPIRE`. */
+  /** The `refresh` operation, which logs a single Redis `EXPIRE` directly. */
   refresh: 4,
   /** `revoke-sessions` exists, and `delete-by-user` never stops early. */
   atomicRevocation: 4,
   /** The data that one command reads and writes is limited. Earlier versions measure it, but enforce no limit. */
   workBudget: 4,
-  /** A session's field history records no name over `limits.fieldBytesMax`. */
+  /** A session's record of which fields changed omits names longer than `limits.fieldBytesMax`. */
   boundedFields: 4,
   /** Access counts and times are stored in their own table instead of in the session records. */
   accessTable: 4,
   /** The deduplication records of idle clients move to disk, and their large cached replies are dropped. */
   spilledClients: 4,
   /**
-   * Logged Redis effects carry their log index and optionally the keys read, so execution need not await earlier
-   * entries.
+   * Logged Redis effects carry their log index and may list the keys read. Replicas check both, so the leader can
+   * execute commands before earlier entries are applied.
    */
   pipelinedExecution: 4,
   /** A tombstone records the time of the deletion. */
@@ -78,7 +78,7 @@ export const sinceVersion = {
   proxies: 6,
   /** The state records the latest backward jump of the nodes' wall clocks, and when it happened. */
   stepBack: 6,
-  /** A frame between nodes carries, with its log time, the term of the leader that supplied that time. */
+  /** When a node sends its log time to a peer, it adds the term of the leader that supplied that time. */
   timeTerm: 6,
 
   // Version 7, release 0.7.0.

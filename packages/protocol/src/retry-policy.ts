@@ -5,13 +5,13 @@ import { createdInFutureMs, isShed } from './failure-reasons.ts';
 
 export interface RetryRule {
   /**
-   * Whether the write took effect. `no` and `yes` are results of the state machine, which gives every attempt the same
-   * one. `not this attempt` says nothing about earlier attempts.
+   * Whether the write took effect. `no` and `yes` are final, because the state machine gives every attempt the same
+   * result. `not this attempt` says nothing about earlier attempts.
    */
   readonly applied: 'no' | 'yes' | 'not this attempt' | 'maybe';
   /**
-   * `if in doubt`: only while an earlier attempt may have been applied, because a retry can still learn its result.
-   * `as a new client`: only if no earlier attempt may have been applied, because the new client ID is not deduplicated.
+   * `if in doubt`: retry only if an earlier attempt may have been applied, in order to learn its result.
+   * `as a new client`: retry under a new client ID. That defeats deduplication, so no attempt may be in doubt.
    */
   readonly retry: 'no' | 'any node' | 'another node' | 'if in doubt' | 'as a new client';
 }
@@ -83,7 +83,7 @@ export function isRetryable(failure: Failure): boolean {
   return retry === 'any node' || retry === 'another node';
 }
 
-/** Whether the write of an attempt that failed like this may have taken effect, or still can. */
+/** Whether a write may have taken effect, or still can, despite this failure. */
 export function mayBeApplied(failure: Failure): boolean {
   const { applied } = ruleOf(failure);
   return applied === 'maybe' || applied === 'yes';

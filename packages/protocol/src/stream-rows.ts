@@ -36,10 +36,7 @@ export const streamLimits = {
 
 /** Times are wall clock milliseconds. */
 interface RowContents {
-  /**
-   * Every stream has a head, which keeps an empty stream alive. All groups and consumers have numbers below
-   * `nextNumber`.
-   */
+  /** Every stream has a head row, so an empty stream still exists. All group and consumer numbers are below `nextNumber`. */
   head: { lastId: StreamId; maxDeletedId: StreamId; entriesAdded: bigint; nextNumber: number };
   /** Fields alternate with their values. */
   entry: { id: StreamId; fields: readonly Buffer[] };
@@ -56,8 +53,8 @@ export type StreamRow<T extends StreamRowType = StreamRowType> = {
 }[T];
 
 /**
- * The bytes that each row adds to a stream's size besides its name and value. They cover the ID's text form in native
- * reads.
+ * The bytes that each row adds to a stream's size besides its name and value. The allowance is large enough for native
+ * reads, which return each entry's ID as text.
  */
 export const STREAM_ROW_OVERHEAD_BYTES = 22;
 
@@ -96,8 +93,8 @@ export function streamRowName(section: number, key: StreamId | Buffer = none): B
 }
 
 /**
- * A row's score in the collection's tree, whose branches hold only scores. It sorts like the name and distinguishes
- * sections and milliseconds, so a search rarely loads a leaf to break a tie. It is part of the replicated state.
+ * A row's numeric sort key, made of its section and its ID's milliseconds, so it sorts like the name. A collection's
+ * inner pages hold only scores, so distinct scores save loading a leaf to break a tie. Scores are replicated state.
  */
 export function streamRowScore(name: Uint8Array): number {
   return readLength(name, 0, SECTION_BYTES) * 2 ** 43 + Math.min(readLength(name, SECTION_BYTES, 8), 2 ** 42);
@@ -110,8 +107,8 @@ export function streamRank(rows: Pick<Collection, 'countBelow'>, section: number
 }
 
 /**
- * Whether an effect records a consumer's read or claim, and adds no entry. Such a write may exceed a quota by 10%, or a
- * full queue could never be drained. This rule is therefore part of the state machine.
+ * Whether an effect records a consumer's read or claim, and adds no entry. Such a write grows the stream, but may
+ * exceed a quota by 10%, or a full queue could never be drained. Replicas apply this rule, so they must agree on it.
  */
 export function isStreamDelivery(effect: Effect): boolean {
   if (effect.type !== 'collection' || effect.kind !== 'stream' || effect.source !== effect.store.id) return false;
@@ -121,7 +118,7 @@ export function isStreamDelivery(effect: Effect): boolean {
   return written.has('consumer') && !written.has('entry');
 }
 
-/** The entries as MessagePack pairs of an ID and its fields. It never fails, because the state machine calls it. */
+/** The entries as MessagePack pairs of an ID and its fields. It skips malformed IDs, as the state machine must not throw. */
 export function* packedStreamEntries(rows: Collection): Generator<Uint8Array> {
   const section = streamSection('entry');
   for (const { name, value } of rows.range(streamRank(rows, section), streamRank(rows, section + 1))) {

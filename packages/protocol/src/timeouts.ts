@@ -7,7 +7,7 @@
 import { limits } from './limits/limits.ts';
 
 export const timeouts = {
-  /** The default and the largest `--election-timeout`. A follower waits between one and two of them for a silent leader. */
+  /** The default and the largest `--election-timeout`. A follower campaigns after one to two timeouts without a leader. */
   electionMs: 500,
   electionMsMax: 4_000,
 
@@ -15,7 +15,7 @@ export const timeouts = {
   requestMs: 5_000,
   /** The timeout of a Redis command that is sent directly to a node, without a proxy. */
   redisMs: 3_000,
-  /** How long a node keeps resubmitting a write that the leader returns unapplied, for a later retry. */
+  /** How long a node keeps resubmitting a write for which the leader replies "not applied, try again". */
   deferralsMs: 5_000,
 
   /** An attempt of a Redis or HTTP client's write ends after this time, and so do its proposals. */
@@ -29,19 +29,22 @@ export const timeouts = {
   /** Each layer waits this much longer than the one below, so that the lower layer's more specific error arrives first. */
   replyMarginMs: 300,
 
-  /** The shortest Redis or HTTP client timeout for which nodes keep a write from applying after its client has given up. */
+  /** Redis and HTTP clients with at least this timeout are protected from a write being applied after they gave up. */
   shortClientMs: 1_000,
   /**
    * A write's first proposal must reach the leader within this time. It is just under `shortClientMs`, because the
    * client's timer started before the node read the write.
    */
   firstValidityMs: 950,
-  /** Other common client timeouts. A proposal made before one of them elapses expires at most `overrunMs` after it. */
+  /**
+   * Other common client timeouts. A client may give up at any of them, so a proposal that is made before one of these
+   * times expires at most `overrunMs` after that time.
+   */
   usualClientMs: [2_000, 3_000],
   overrunMs: 100,
   /** A client that closes its connection after waiting longer than this has given up on its write. */
   gaveUpMs: 850,
-  /** The write of a client that closed before `gaveUpMs` is still served until it is this old. */
+  /** A client that disconnects before `gaveUpMs` has not timed out, so its write is still served until it is this old. */
   closedClientMs: 3_000,
 
   /** A client ID that has not written for this long is replaced before its next write. */
@@ -84,7 +87,7 @@ export const timeouts = {
     /** A connection that is silent for this long is dropped. `soleSilenceMs` applies if no other node is known. */
     silenceMs: 2_500,
     soleSilenceMs: 5_000,
-    /** A reply that takes this long counts as slow. If the client has switched nodes, it then resends the request. */
+    /** A reply that takes this long counts as slow. A request this old on a node that the client has left is resent. */
     lagMs: 250,
     /** The most that a deadline is extended, once, if it passed while the client's process was paused. */
     graceMsMax: 250,
@@ -93,12 +96,12 @@ export const timeouts = {
   },
 };
 
-/** Covers the longest wait for a silent leader, and a second one after a split vote. */
+/** A follower waits up to two election timeouts for a silent leader, and up to two more after a split vote. */
 const ELECTION_TIMEOUTS_PER_FAILOVER = 4;
 
 /**
- * The total wait in a cluster with this election timeout.
- * @param defaultMs the wait at the default election timeout
+ * Extends a request timeout so that it still outlasts a failover with a longer election timeout.
+ * @param defaultMs the request timeout at the default election timeout
  */
 export function totalWaitMs(defaultMs: number, electionTimeoutMs: number): number {
   const addedMs = Math.min(electionTimeoutMs, timeouts.electionMsMax) - timeouts.electionMs;

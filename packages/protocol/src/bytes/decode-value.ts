@@ -44,10 +44,7 @@ function decodePacked(bytes: Uint8Array, packings: number): unknown {
   return new ValueUnpacker(bytes, packings).value();
 }
 
-/**
- * Also decodes maps, dates and bigints, and undoes the escapes of `storedText`. The result shares no memory with the
- * input.
- */
+/** Adds maps, dates and bigints, and undoes the escapes of `storedText`. The result shares no memory with the input. */
 class ValueUnpacker extends Unpacker {
   readonly #packings: number;
   readonly #mayHaveEscapes: boolean;
@@ -85,7 +82,7 @@ class ValueUnpacker extends Unpacker {
     const packed = size === 1 && this.#mayHaveEscapes ? this.#packedValue() : undefined;
     if (packed !== undefined) return decodePacked(packed, this.#packings + 1);
     const object: Record<string, unknown> = {};
-    /** Replaces `object` from the first key that is `__proto__` or not a string. */
+    /** Collects the fields instead of `object`, once a key is `__proto__` or not a string. */
     let entries: [unknown, unknown][] | undefined;
     for (let left = size; left > 0; left -= 1) {
       const key = this.#key();

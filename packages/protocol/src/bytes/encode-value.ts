@@ -12,8 +12,8 @@ const packer = new Packer({ useRecords: false, moreTypes: false, encodeUndefined
 /** msgpackr can encode more fields than this only from a Map. */
 const OBJECT_FIELDS_MAX = 0xffff;
 /**
- * Nesting levels that are encoded directly; deeper subtrees are embedded as bytes. With the wrapper around those bytes,
- * a value just fits the depth that nodes accept in a field.
+ * The nesting levels that are encoded directly. A deeper subtree is embedded as bytes in a wrapper object. Two levels
+ * are reserved: one for that wrapper, and one for the session's own map if the value is stored as a field.
  */
 const LEVELS_MAX = limits.valueDepthMax - 2;
 

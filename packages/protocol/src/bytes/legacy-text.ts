@@ -28,10 +28,7 @@ class LegacyUnpacker extends Unpacker {
 
 let isLegacy = false;
 
-/**
- * Runs a synchronous decoder so that it drops byte order marks as state machine versions 1 to 3 do, in nested commands
- * too.
- */
+/** Runs a synchronous decoder with the byte order mark bug of versions 1 to 3 enabled, also for nested commands. */
 export function withLegacyText<T>(decode: () => T): T {
   const previous = isLegacy;
   isLegacy = true;

@@ -21,8 +21,8 @@ export const CREDENTIALS_MAX = 2;
 const extendedMarker = Buffer.from('HFAUTH/2');
 
 /**
- * Marks a random nonce as an offer of the extended handshake. Earlier nodes refuse additional fields, but accept any
- * nonce. Their auth code covers the nonce, so the offer cannot be removed unnoticed (compare RFC 8446, section 4.1.3).
+ * Marks the client's nonce to offer the extended handshake: older nodes refuse extra fields, but accept any nonce. The
+ * node's auth code covers the nonce, so an attacker cannot remove the offer unnoticed (see RFC 8446, section 4.1.3).
  */
 export function offerExtended(nonce: Uint8Array): Uint8Array {
   const marked = new Uint8Array(nonce);

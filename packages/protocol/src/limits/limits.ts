@@ -8,9 +8,9 @@ export const limits = {
   userSessionIdBytesMax: 512,
   /** Encoded session data. Raw bytes are measured without their 5-byte msgpack header. */
   valueBytesMax: 8 * 1_048_576,
-  /** Keys and values in session data, at all levels. Decoding them blocks the event loop. */
+  /** The number of keys and values in session data, at all levels. It bounds how long decoding blocks the event loop. */
   valueItemsMax: 1_048_576,
-  /** Top-level fields or members of data over 1 MiB. A change to one of them rewrites all. */
+  /** The number of top-level fields or elements in data over 1 MiB. It is limited because changing one rewrites all. */
   largeValueMembersMax: 65_536,
   /** The members of one Redis hash, set, list or sorted set, or the rows of one stream. */
   collectionMembersMax: 10_000_000,
@@ -74,7 +74,7 @@ export const limits = {
   ttlMsMax: 100 * 365 * 86_400_000,
   /** Responses that the cluster caches for one client's retries. */
   clientWindow: 1_024,
-  /** Once a client's cached take and transaction responses reach this size, only its lowest unanswered write is accepted. */
+  /** Once a client's cached `take` and transaction responses reach this size, only its oldest pending write is accepted. */
   clientKeptBytesMax: 1_048_576,
   /** A client id is remembered at least this long after its last write (log time). */
   clientIdleMs: 10 * 60_000,
@@ -91,7 +91,7 @@ export const limits = {
   backupHoldMs: 24 * 3_600_000,
 } as const;
 
-/** The limits before state machine version 3, and of earlier releases. Log replay and stored ids depend on these values. */
+/** The limits before state machine version 3. They must not change, because log replay and stored IDs depend on them. */
 export const legacyLimits = {
   idBytesMax: 512,
   valueBytesMax: 1_048_576,

@@ -11,8 +11,8 @@ import { decodeCommandBody } from './bodies.ts';
 import { isClientCommandCode, operationCodes } from './lookup.ts';
 
 /**
- * The internal commands that wrap a client's write, and so are checked too. Others must never be refused. For example,
- * `expire` rechecks each session's expiry, so an ID that loses its byte order mark does no harm.
+ * The internal commands that wrap a client's write, and so are checked too. Other internal commands must never be
+ * refused, and need no check: `expire`, for example, cannot remove a live session even if an ID is altered.
  */
 const carriers: ReadonlySet<number> = new Set([
   operationCodes.effects,
@@ -56,8 +56,8 @@ function findInBody(operationCode: number, body: Uint8Array): string | undefined
 }
 
 /**
- * Searches every string, even if its encoding is exact. Otherwise a `store` could create an ID that no `delete` can
- * name.
+ * Searches every string, even those that this command would decode correctly. Otherwise a `store` could create an ID
+ * that a later `delete` is not allowed to name.
  */
 function find(value: unknown): string | undefined {
   if (typeof value === 'string') return isAmbiguousText(value) ? value : undefined;

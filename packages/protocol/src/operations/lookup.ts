@@ -98,8 +98,8 @@ export function idsOf(command: ClientCommand): readonly string[] {
 }
 
 /**
- * The size that a response counts in the cluster's cache for retries; 0 for operations with small responses. The
- * cluster refuses writes when a client's cache is full, so clients count the same way and wait.
+ * The bytes that a response occupies in the cluster's cache for retries; 0 for operations with small responses. The
+ * cluster refuses a client's writes once its cache is full, so the client tracks the same total and waits instead.
  */
 export function cachedBytesOf(operation: Command['type'], response: object): number {
   const definition = definitionOf(operation);

@@ -121,7 +121,7 @@ export const backupEnd = query({
 
 /**
  * Asks every node to retain its log from an index on, for the next incremental part. Replaces the same backup's earlier
- * hold. A hold ends after `limits.backupHoldMs`, or on a node whose log grows too long.
+ * request. Retention ends after `limits.backupHoldMs`, or sooner on a node whose log grows too long.
  */
 export interface BackupHoldCommand {
   readonly type: 'backup-hold';

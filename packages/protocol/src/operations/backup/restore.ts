@@ -186,9 +186,9 @@ export interface RestoreOutcome {
   readonly skippedDeleted: number;
   /** The revision of every restored session. While staging, it is 0 if the commit will block the cluster. */
   readonly revision: number;
-  /** Restoring the request's `backup` could undo later changes, whose record was lost when damaged data was salvaged. */
+  /** Disk damage has destroyed the record of changes made after `backup`, so restoring that backup could undo them. */
   readonly isInDoubt?: boolean;
-  /** Nonzero until sessions lost to disk damage are restored. Only backups below this revision contain them. */
+  /** If sessions lost to disk damage await a restore, only backups below this revision contain them. Otherwise 0. */
   readonly salvageRevision?: number;
 }
 

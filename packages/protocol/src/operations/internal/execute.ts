@@ -70,7 +70,7 @@ export interface EffectsCommand extends Omit<Effects, 'flushes' | 'isDeferred'> 
   readonly dependencies?: EffectsDependencies;
 }
 
-/** A session as a request found it. Every change alters its revision, except a touch, which alters its expiry. */
+/** The version of a session that a request read. The expiry is included because a touch does not change the revision. */
 export interface KeyRead {
   readonly id: string;
   /** Null: absent or expired. */
@@ -80,7 +80,7 @@ export interface KeyRead {
 
 /** Effects are applied only if all of this holds. */
 export interface EffectsDependencies {
-  /** Identifies the round (a group of requests that the leader executed in sequence) by the log index before its entries. */
+  /** Identifies the round, a group of requests that the leader executed in sequence. It is the log index before them. */
   readonly round: number;
   /** The number of earlier effects commands in the round, all of which must have been applied. */
   readonly position: number;
@@ -91,14 +91,11 @@ export interface EffectsDependencies {
 export interface EffectsResult {
   /** `retry`: nothing was applied, and the request may be sent again under a new identity. */
   readonly outcome: 'applied' | 'retry';
-  /**
-   * Null for a retried request whose output was too long for the deduplication table, and is no longer cached on the
-   * node.
-   */
+  /** Null for a retry if the output was too long for the deduplication table, and has left the node's own cache. */
   readonly output: Uint8Array | null;
 }
 
-/** Longer outputs are not encoded, because the encoding goes only into the deduplication table, which must stay small. */
+/** The longest output that is stored in the deduplication table for retries. The limit keeps that table small. */
 export const CACHED_OUTPUT_BYTES_MAX = 512;
 const cachedOutput: Part<Uint8Array | null> = {
   write: (value, to) => bytesOrNull.write(value !== null && value.length <= CACHED_OUTPUT_BYTES_MAX ? value : null, to),

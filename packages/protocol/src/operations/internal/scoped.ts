@@ -7,7 +7,7 @@ import { boolean, bytes, each, integer, members, nested, request, response, text
 import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
-/** A user's sessions in the token's scope. They are listed before the write, since the user index holds only 1,000. */
+/** A user's sessions in the token's scope. They are listed in advance, as the state indexes only 1,000 for each user. */
 export interface ListedUser {
   readonly user: string;
   readonly ids: readonly string[];

@@ -33,7 +33,7 @@ export interface ProxyStatus {
   /** The applied log index, and how many replicas besides the leader are certain to have it. */
   readonly index: number;
   readonly replicas: number;
-  /** The time on the members' wall clocks. */
+  /** The cluster's current time in milliseconds since 1970, converted from log time to wall clock time. */
   readonly wallTimeMs: number;
 }
 
@@ -43,7 +43,7 @@ export interface KeyChange extends Pick<SessionEvent, 'type' | 'id' | 'revision'
 
 export interface KeyChangePage {
   readonly next: EventCursor;
-  /** The page reaches the last change that was committed before the request. */
+  /** Whether the proxy has caught up: no change committed before the request remains after this page. */
   readonly isCurrent: boolean;
   readonly changes: readonly KeyChange[];
 }
@@ -77,7 +77,7 @@ export interface MessageId {
   readonly number: number;
 }
 
-/** The last messages that a proxy received on its previous pub/sub stream, and how long ago. A new stream resumes there. */
+/** Where a new pub/sub stream resumes. `offsets` holds each publisher's last message as of `ageMs` ago. */
 export interface StreamPosition {
   readonly ageMs: number;
   readonly offsets: readonly MessageId[];
@@ -272,7 +272,7 @@ export const proxyQueries = [
       { stream: integerOrNull, waitsForPeers: boolean, changes },
       manyItems,
     ),
-    // The offsets are those at which a new stream starts.
+    // `offsets` holds each publisher's latest message number. A new stream starts after those messages.
     answer: response<{ readonly stream: number | null; readonly offsets: readonly MessageId[] }>({
       stream: integerOrNull,
       offsets,

@@ -54,7 +54,7 @@ export const readMembers = query({
   isLinearizable: ({ stale }) => !stale,
 });
 
-/** Tries without `entriesOnly`, which older nodes refuse, and adds it after the NOT_SUPPORTED that a stream causes. */
+/** Older nodes refuse `entriesOnly`, so it is sent only on a retry, after reading a stream failed with NOT_SUPPORTED. */
 export async function readMemberPage(
   { entriesOnly = false, ...plain }: ReadMembersQuery,
   send: (query: ReadMembersQuery) => Promise<MemberPage>,

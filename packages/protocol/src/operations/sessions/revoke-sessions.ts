@@ -25,6 +25,6 @@ export const revokeSessions = write({
     checkText(user, 'the user', limits.userBytesMax);
     checkPrefix(prefix);
   },
-  /** `left`: the user's sessions beyond `limits.sessionsPerUserMax`, with any prefix. Only a list finds them. */
+  /** `left` counts the user's sessions beyond `limits.sessionsPerUserMax`, with any prefix. The caller must list those. */
   answer: response<Deleted>({ deleted: integer, left: integer }),
 });

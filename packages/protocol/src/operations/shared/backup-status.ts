@@ -12,10 +12,7 @@ export interface BackupStatus {
   readonly warning: string | null;
 }
 
-/**
- * After this long without progress, another node takes the next backup. It exceeds the 2 minutes that one request may
- * take.
- */
+/** After this long without progress, another node takes the next backup. One healthy request may take up to 2 minutes. */
 export const STALLED_MS = 300_000;
 
 /** Whether a running backup has stopped making progress, for example on a hung disk. */

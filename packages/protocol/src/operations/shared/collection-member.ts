@@ -1,7 +1,7 @@
 import { bytes, members, type Part, rows } from '../../bytes/parts.ts';
 import type { CollectionMember } from '../../collection.ts';
 
-/** Scores are encoded as text, because numbers in a body must be finite and lose the sign of zero. */
+/** Scores are encoded as text, because the codec for numbers supports neither infinities nor -0. */
 const score: Part<number> = {
   write: (value, to) => void to.push(Object.is(value, -0) ? '-0' : String(value)),
   read(from, name) {

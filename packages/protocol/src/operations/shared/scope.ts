@@ -12,8 +12,8 @@ const DATABASE_MARK = '\u0010';
 const BINARY_MARK = '\u0011';
 
 /**
- * A filter that the request service has narrowed to a scope. No client can send a scope: between members, it travels
- * beside the encoded query.
+ * A filter that the request service has restricted to a token's scope. The scope is not part of the query's encoding,
+ * so clients cannot set it. A node that forwards the query sends the scope separately.
  */
 export type Narrowed<Filter> = Filter & {
   /** Set if no prefix can express the scope, as for the whole of database 0. Only ids in it match. */
