@@ -36,7 +36,7 @@ function isLocalhost(expected: string, { address, port }: AddressInfo): boolean 
   return expected === `localhost:${port}` && isLoopback(address);
 }
 
-/** Node.js cannot ask a Unix socket for its path. Linux lists it, unless it is abstract or of another network namespace. */
+/** Looks up a Unix socket's path, which Node.js does not expose. Fails for abstract sockets and other network namespaces. */
 function socketPathOf(fd: number): string | undefined {
   try {
     const line = new RegExp(`^(?:\\S+ +){6}${fstatSync(fd).ino} (/.*)$`, 'm');

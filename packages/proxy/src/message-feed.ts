@@ -42,7 +42,7 @@ interface Stream {
   isRead: boolean;
   /** The expected number of the next page. */
   nextNumber: number;
-  /** Deliveries of a message that continues in the next page. See `StreamPage.incomplete`. */
+  /** The copies of a message (one for each subscription) that wait for the remaining copies in the next page. */
   readonly held: ProxyMessage[];
 }
 
@@ -66,7 +66,7 @@ export class MessageFeed {
   /** Undefined: the next update starts a stream. */
   #stream: Stream | undefined;
   readonly #offsets = new Offsets();
-  /** When the offsets were last current. Undefined: the next stream starts with new messages. */
+  /** When `#offsets` was last up to date. If undefined, the next stream does not resume, and gets only new messages. */
   #currentAtMs: number | undefined;
   #subscribedAtMs = 0;
   #lastUpdate = Promise.resolve();
@@ -88,10 +88,7 @@ export class MessageFeed {
     if (isNew) queued.subscribing ??= this.#holdWrites();
   }
 
-  /**
-   * Resolves when the nodes know all subscription changes so far, or none could be reached. Does not delay later
-   * updates.
-   */
+  /** Resolves once the nodes know all subscription changes so far, or are unreachable. Later updates do not wait for it. */
   announce(): Promise<unknown> {
     const queued = this.#queueUpdate();
     queued.announced ??= this.#lastUpdate.then(async () => {
@@ -154,7 +151,7 @@ export class MessageFeed {
     this.#isInGap = false;
   }
 
-  /** Skips messages published while there were no subscriptions. Returns whether the node is behind the feed's offsets. */
+  /** Skips ahead to the node's offsets (`ids`), past messages without subscribers. True if the node is behind this feed. */
   #startAt(ids: readonly MessageId[]): boolean {
     const ofNode = new Offsets(ids);
     for (const id of ids) this.#offsets.advance(id);

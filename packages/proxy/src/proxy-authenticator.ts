@@ -79,8 +79,8 @@ export class ProxyAuthenticator implements Authentication {
       (upstream) => this.#grant(upstream, caller, verifiedByNodes),
       (error) => {
         const failure = failureOf(error);
-        // As on a node without a root secret, a local caller is told that it needs no password, and gains no rights
-        // from it.
+        // If the nodes have no root secret, act as they do: tell a local caller that it needs no password, and grant it
+        // no rights for the one that it sent.
         if (failure !== needsNoPassword || !caller.isLocal) return refuse(failure);
         return { principal: { name: '', role: 'monitor', scope: undefined, address: '' }, verifier: undefined };
       },

@@ -87,8 +87,7 @@ export class RedisProxy {
       shared: new SharedState({ ...noPeers, clock }, random, (kind, name) => messages.onSubscription(kind, name)),
       hasStarted: () => true,
       health: () => (this.#isStopping ? 'draining' : upstreams.problem === undefined ? 'ready' : 'no_quorum'),
-      // A partitioned node disconnects its clients so that they try another. A proxy never does: its clients have no
-      // other.
+      // A partitioned node disconnects its clients so that they try another. A proxy's clients have nowhere else to go.
       isCutOff: () => false,
       otherPorts: async () => [],
       get timeMs() {
@@ -125,10 +124,7 @@ export class RedisProxy {
     return this.#port;
   }
 
-  /**
-   * Why commands would fail now; undefined if they would not. With no token in use, it only checks that a node is
-   * reachable.
-   */
+  /** Why commands would fail now; undefined if they would not. With no token in use, it only checks reachability. */
   async problem(): Promise<string | undefined> {
     if (this.#isStopping) return 'the proxy is stopping';
     const { accepted, problem, nodes } = this.upstreams;

@@ -52,8 +52,8 @@ export class Relay implements RequestRoute {
       await new Promise<void>((resolve) => clock.after(CATCH_UP_POLL_MS, resolve));
     const spareMs = deadlineMs - clock.monotonicMs() - timeouts.attemptMsMin;
     if (spareMs < 0) return outgoing.fail(stuck);
-    // If a busy leader asks for a retry, retry for only half the spare time, since a later attempt could time out with
-    // an unknown outcome. A definite failure lets the connection's pipeline submit the write again.
+    // A busy leader may ask for retries. Stop them after half the spare time, since a later attempt could time out with
+    // an unknown outcome. The write then fails definitely, so the connection's pipeline can safely submit it again.
     outgoing.start(spareMs / 2, (nowMs) => {
       const request = outgoing.request.type === 'execute' ? publicFormOf(outgoing.request) : first;
       if (outgoing.isLate(nowMs)) outgoing.fail(lateWrite);
@@ -69,7 +69,7 @@ function settle(outgoing: OutgoingRequest, { type }: Request, response: Promise<
   );
 }
 
-/** The client operation for one of the front end's internal commands. Others, such as a SET's `store`, pass as is. */
+/** Translates an internal command into an operation that clients may send. Other requests pass unchanged. */
 function publicFormOf(request: Request | RedisCommand): Request {
   if (request.type === 'execute') return { type: 'redis-write', units: request.input };
   if (request.type === 'refresh') return { type: 'redis-expire', id: request.id, ttlMs: request.ttlMs };

@@ -8,7 +8,7 @@ import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
 import type { Upstreams } from './upstreams.ts';
 
-/** The duration of a long poll for changes. It is shorter with client-side caches, where each poll also expires keys. */
+/** The duration of a long poll. Client-side caches need shorter polls, since each poll also removes the expired keys. */
 const pollWaitMs = { usual: 1_000, forCaches: 200 };
 /** The pause between polls, so that a busy cluster returns many changes in few responses. */
 const PAGE_PAUSE_MS = 2;
@@ -23,7 +23,7 @@ interface Stream {
   cursor: EventCursor | undefined;
   /** The first poll, while it is in flight or once it has succeeded. */
   started: Promise<void> | undefined;
-  /** A change that was committed `changeLagMs` ago may not have been reported. */
+  /** Whether the stream may lag behind the cluster by more than `changeLagMs`. */
   isBehind: boolean;
   deadline: Timer | undefined;
   usedAtMs: number;
@@ -190,7 +190,7 @@ export class RemoteChanges implements ChangeSource {
   }
 }
 
-/** The latest revision of which a stream at this cursor may have reported a change. */
+/** The highest revision among the changes that may precede this cursor. */
 function lastRevisionBefore(cursor: EventCursor | undefined): number {
   return cursor === undefined ? 0 : cursor.revision - Number(cursor.order === 0);
 }

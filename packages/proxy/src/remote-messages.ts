@@ -56,14 +56,13 @@ export class RemoteMessages {
     } catch (error) {
       this.#context.counters.unconfirmedMessages += 1;
       this.#warn('a published message may have been lost, because no node confirmed it', requester.principal.name);
-      // After a timeout the message may have been delivered. Report 0 receivers, since an error would make clients
-      // resend it.
+      // After a timeout, the message may have been delivered. Report 0 receivers, as an error would cause a resend.
       if (failureOf(error).code === 'TIMEOUT') return 0;
       throw error;
     }
   }
 
-  /** Waits for unsent messages. Those of scripts and transactions are sent after the reply, so no connection awaits them. */
+  /** Waits for unsent messages. Scripts and transactions publish after they reply, so draining connections is not enough. */
   flush(): Promise<void> {
     const flushed = [...this.#upstreams.accepted.values()].map((upstream) => this.#publishers.get(upstream)?.flushed);
     return waitAtMost(this.#context.clock, FLUSH_MS, Promise.all(flushed));

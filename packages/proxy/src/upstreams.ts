@@ -177,7 +177,8 @@ export class Upstreams {
     if (this.#unchecked.has(upstream) || upstream.ended.aborted) return;
     this.#report(this.problem);
     if (upstream.problem !== undefined) return;
-    // The front end batches commands by token name, so a revoked token's upstream must end once its name is reused.
+    // End the upstream of a revoked token whose name was reused. The front end batches commands by token name, and
+    // would otherwise mix those of both tokens.
     for (const other of this.accepted.values()) {
       if (other === upstream) break;
       if (other.status?.name === upstream.status?.name && other.status?.role !== 'root') void other.end(replaced);

@@ -17,7 +17,7 @@ import { type Failure, RequestError } from '@holdfast/protocol';
 import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
 
-/** Younger writes never count as orphans. No application gives up so soon, and skipping them keeps the usual path cheap. */
+/** The minimum age of an orphan. No application gives up sooner, and skipping younger writes keeps the usual path cheap. */
 const orphanAfterMs = new Threshold('proxy.orphanAfterMs', 50, [1, 10]);
 const CHECK_MS = 50;
 const SPARE_MAX = 1_024;
@@ -37,7 +37,7 @@ export class WriteFence {
   readonly #open = new TransientMap<OutgoingRequest, Progress>();
   /** The empty writes in flight, which make the cluster refuse delayed copies of earlier writes. */
   readonly #fences = new Set<Promise<unknown>>();
-  /** Empty writes that have not been sent yet, which further unknown outcomes can share. */
+  /** Each token's empty write that is scheduled but not yet sent. It covers every unknown outcome until it is sent. */
   readonly #unsent = new Map<Upstream, Promise<unknown>>();
   /** Controllers that were not aborted, so that a write need not create one. */
   readonly #spare: AbortController[] = [];
@@ -78,7 +78,8 @@ export class WriteFence {
     this.#open.set(write, { write, sinceMs: clock.monotonicMs(), controller });
     this.#timer ??= clock.after(CHECK_MS, this.#check);
     for (const sender of write.senders) sender.onGiveUp = this.#checkSoon;
-    // Use `bind`: V8 would allocate a function literal here in the old generation, where it would keep the write alive.
+    // Use `bind`: V8 allocates a function literal that is assigned to a property in the old generation, where it would
+    // keep the finished write alive.
     write.onEnd = this.#close.bind(this, upstream, write);
     return controller.signal;
   }
@@ -137,7 +138,7 @@ export class WriteFence {
   };
 }
 
-/** The dummy listener keeps the signal from rebuilding its listener map for each write, which leaves long-lived garbage. */
+/** Adds a dummy listener. Without one, the signal rebuilds its listener map for each write, leaving long-lived garbage. */
 function reusableController(): AbortController {
   const controller = new AbortController();
   controller.signal.addEventListener('abort', () => {});
