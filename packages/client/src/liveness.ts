@@ -2,7 +2,7 @@ import { Threshold } from '@holdfast/base';
 import { definitionOf, type Failure, type FailureCode, isQuick, type Operation, timeouts } from '@holdfast/protocol';
 import type { OpenRequest } from './open-request.ts';
 
-/** The failures of a node that has no working leader or quorum. */
+/** The error codes with which a node replies when it has no working leader or quorum. */
 const unavailable: ReadonlySet<FailureCode> = new Set(['TIMEOUT', 'OUTCOME_UNKNOWN', 'NO_QUORUM', 'NOT_READY']);
 /** Requests that name no sessions, but are still confirmed by a quorum. */
 const confirmedReads: ReadonlySet<Operation> = new Set(['redis-read', 'redis-watch']);
@@ -15,7 +15,7 @@ const SAMPLE_MS_MAX = 2 * timeouts.client.lagMs;
 export const lagMs = new Threshold('client.lagMs', timeouts.client.lagMs, [2, 100]);
 /** A connection lags when every reply has been slow for this many times `lagMs`. */
 const LAG_PERIODS = 4;
-/** A lagging connection is left for one that is this many times faster. */
+/** The client leaves a lagging connection only for one that is this many times faster. */
 const LAG_FACTOR = 4;
 const { busyMsMax } = timeouts.client;
 
@@ -25,9 +25,9 @@ export class Liveness {
   heardAtMs: number;
   /** When the node last showed that it reaches a quorum, or was sending a large reply. */
   servedAtMs = Number.NEGATIVE_INFINITY;
-  /** Since when a write or lookup has been unanswered, even if its caller has given up. Infinity if there is none. */
+  /** Since when the node has answered no pending write or lookup, including abandoned ones. Infinity if none is due. */
   owedSinceMs = Number.POSITIVE_INFINITY;
-  /** The node has announced that it is blocked until then. */
+  /** The end of a stall that the node has announced in advance. */
   stalledUntilMs = Number.NEGATIVE_INFINITY;
   /** The smoothed round-trip time of writes, linearizable reads and probes. */
   roundTripMs: number;
@@ -54,15 +54,15 @@ export class Liveness {
 
   /**
    * Whether the last reply was slow, and took over `LAG_FACTOR` times as long as another connection's (`otherMs`).
-   * @param probeMs this node's probe time. It must be as slow, since a slow write alone may just have been queued.
+   * @param probeMs this node's probe time. It must exceed the same bound, since a slow write may just have been queued.
    */
   isOutrunBy(otherMs: number, probeMs = Number.POSITIVE_INFINITY): boolean {
     return this.#lag !== undefined && Math.min(this.#lag.tookMs, probeMs) > LAG_FACTOR * otherMs;
   }
 
   /**
-   * The expected duration of a probe. A node that recently answered one slowly is busy but alive, so it gets longer.
-   * Without that allowance, all clients would keep dialling other nodes, and the handshakes would add to the overload.
+   * The expected duration of a probe. After a recent slow probe, the node counts as busy but alive, and is given more
+   * time. Otherwise all clients would keep dialling other nodes, and the handshakes would add to the overload.
    */
   expectedMs(nowMs: number): number {
     const busyMs = nowMs - this.servedAtMs < 2 * busyMsMax ? Math.min(2 * this.#busyMs, busyMsMax) : 0;
@@ -82,8 +82,8 @@ export class Liveness {
   }
 
   /**
-   * Returns whether the probe succeeded. OVERLOADED fails it, but shows that the node is alive. An old node's refusal
-   * of the probe's operation counts as success.
+   * Returns whether the probe succeeded. An OVERLOADED reply is a failure, but still shows that the node is alive. If
+   * the node is too old to know the probe's operation, its refusal counts as success.
    */
   onProbeReply(sentAtMs: number, failure: Failure | undefined): boolean {
     if (failure !== undefined && unavailable.has(failure.code)) return false;
@@ -114,7 +114,7 @@ export class Liveness {
     this.servedAtMs = this.heardAtMs;
     this.#busyMs = Math.min(this.#busyMs, this.heardAtMs - sentAtMs);
     this.roundTripMs += SAMPLE_WEIGHT * (Math.min(this.heardAtMs - sentAtMs, SAMPLE_MS_MAX) - this.roundTripMs);
-    // Ignore delays from a stall that the node announced. A slow request caused it, and would stall any other node too.
+    // A stall that the node announced is not lag: the expensive request that caused it would stall any other node too.
     if (sentAtMs > this.stalledUntilMs) this.#noteDuration(this.heardAtMs - sentAtMs);
   }
 

@@ -114,8 +114,8 @@ export class NodeChoice {
   }
 
   /**
-   * Whether the main connection's node asks clients to use another. The same request is ignored on the connection to
-   * the leader, because writes pass through the leader on any route.
+   * Whether this is the main connection, and its node advises clients to use another node. Such advice is ignored on
+   * the second connection, to the leader, because writes pass through the leader on any route.
    */
   #isAdvisedToLeave(connection: Connection): boolean {
     return connection.advice !== null && connection === this.#connector.connection;

@@ -24,7 +24,7 @@ export class OpenRequest {
   readonly decode: ResponseDecoder;
   /** Resolve to `undefined` instead of failing with NOT_FOUND. */
   readonly absentAsUndefined: boolean;
-  /** The most that the response takes in the cluster's cache for retries: see `cachedBytesMaxOf`. 0 for queries. */
+  /** An upper bound on the size of the response that the cluster caches for retries. 0 for queries; undefined if unknown. */
   readonly cachedBytesMax: number | undefined;
   resolve: (response: unknown) => void = ignore;
   reject: (error: unknown) => void = ignore;
@@ -33,7 +33,7 @@ export class OpenRequest {
 
   /** The number of earlier writes to the same sessions that must finish first. */
   blockers = 0;
-  /** With `sequence`, a write's request ID. Assigned when it is first sent, or supplied by the caller. Retries keep it. */
+  /** `identity` and `sequence` form a write's request ID. It is set at the first send or by the caller. Retries keep it. */
   identity: Identity | undefined;
   sequence = 0;
   /** The lowest unanswered sequence number that the latest attempt carried. */

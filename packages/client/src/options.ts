@@ -20,8 +20,8 @@ export interface ClientOptions {
   /** Default request timeout in milliseconds. Default 5,000, or more if the nodes have a longer `--election-timeout`. */
   readonly timeoutMs?: number | undefined;
   /**
-   * A token or the root secret. In text, surrounding whitespace is ignored. To rotate it, give the old and the new one, or
-   * a function, which is called for each new connection.
+   * A token or the root secret. Whitespace around a string is ignored. During a rotation, pass the old and the new
+   * value as an array, or pass a function, which is called for each new connection.
    */
   readonly token?: Credentials | (() => Credentials) | undefined;
   /** The expected cluster id. By default the client is pinned to the first cluster it connects to. */

@@ -163,7 +163,7 @@ export class ReadyQueue {
 
   #capacityWhileShedding(connection: Connection): number {
     if (!this.#shedder.isShedding || this.#requests[0]?.isWrite !== true) return Number.POSITIVE_INFINITY;
-    // Allow at least one round trip's worth of writes, or this limit and the throughput would drag each other down.
+    // Allow at least one round trip's worth of writes. Fewer would lower the throughput, and with it this limit again.
     const served = this.#shedder.servedPerSample * Math.max(1, this.#fastestWriteMs / sampleMs.value);
     return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * served) - connection.writesInFlight;
   }

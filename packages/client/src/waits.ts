@@ -62,7 +62,7 @@ export function afterSteps(clock: ClientClock, delayMs: number, steps: number, r
   return { cancel: () => timer?.cancel() };
 }
 
-/** Runs a dial and handshake, and aborts it with `signal` or after `dialMs`. */
+/** Runs `connect` (a dial and handshake, or some probes), and aborts it when `signal` aborts or after `dialMs`. */
 export async function withAttemptTimeout<T>(
   clock: ClientClock,
   signal: AbortSignal,

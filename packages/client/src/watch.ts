@@ -144,7 +144,7 @@ export class Watch<T> implements WatchApi<T> {
   async *#run(): AsyncGenerator<WatchEvent<T>, undefined> {
     try {
       await this.begin();
-      // Retry indefinitely only once a node has responded. One has, unless `begin` took its cursor from the options.
+      // Retry indefinitely only once a node has responded. `begin` contacts no node if the options supply the cursor.
       let hasResponded = startCursor(this.#options) === undefined;
       for (;;) {
         const page = await this.#page(hasResponded);

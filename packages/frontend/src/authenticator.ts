@@ -22,7 +22,10 @@ export interface Caller {
   readonly address: string;
   /** The caller connected over loopback, and shows no sign of being a proxy. */
   readonly isLocal: boolean;
-  /** Without a quorum, this caller may be admitted for stale reads only. Set it only if `authorize` sees every request. */
+  /**
+   * Without a quorum, admit this caller for stale reads only. Set it only if all the caller's requests pass through
+   * `authorize`, which enforces that restriction.
+   */
   readonly acceptsUnconfirmed?: boolean;
 }
 
@@ -45,7 +48,7 @@ export interface Authentication extends Pick<Authenticator, 'clock' | 'anonymous
 
 export interface AuthenticatorOptions {
   readonly mode: AuthMode;
-  /** Without a quorum, tokens soon stop working. Stale reads by ID remain allowed for this much longer. Default 0. */
+  /** Without a quorum, tokens stop working after `tokenGraceMs`. Stale reads by ID work this much longer. Default 0. */
   readonly staleReadGraceMs?: number;
   readonly clock: { monotonicMs(): number; after(delayMs: number, run: () => void): { cancel(): void } };
   /** Reports a failed authentication. `tokenName` is the name that the caller claimed, and is unverified. */
@@ -104,7 +107,8 @@ export class Authenticator {
 
   /**
    * Checks a caller's credentials. Synchronous unless the token table must be confirmed with the leader first.
-   * @param credentials alternatives. The last valid one is used, because it stays valid after a rotation.
+   * @param credentials during a rotation, the old and the new one. The last valid one is used, as it outlives the
+   *   other.
    * @throws {RequestError} NOT_AUTHORISED; NOT_READY or NO_QUORUM when this node cannot verify a token now
    */
   authenticate(caller: Caller, credentials: readonly Credential[]): Grant | Promise<Grant> {
@@ -116,7 +120,7 @@ export class Authenticator {
     const hasRoot = this.#rootSecrets.length > 0;
     if (!hasRoot && !caller.isLocal)
       refuse('this node accepts only local connections', 'to allow remote clients, start it with --token-file');
-    // A node without a root secret ignores any that the caller presents.
+    // If this node has no root secret, a caller who presents one is treated as having no credentials.
     if (credentials.length === 0 || (!hasRoot && tokenName === null)) {
       return this.anonymous(caller) ?? refuse('a token is required');
     }

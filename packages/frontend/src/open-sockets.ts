@@ -15,8 +15,8 @@ interface OpenSocket {
 
 /**
  * Tracks all connections of a server, and their slots in the connection limit. That includes sockets still in their TLS
- * handshake, which no listener has seen. They must be destroyed here, because a closing server waits for them, and does
- * so forever if it allows half-open sockets.
+ * handshake, which no listener has seen, so that only this class can destroy them at shutdown. Otherwise `server.close`
+ * would wait for them, forever if the server allows half-open sockets.
  */
 export class OpenSockets {
   readonly #sockets = new Set<Socket>();

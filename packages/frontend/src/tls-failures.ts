@@ -16,7 +16,8 @@ const causes: Readonly<Record<string, string>> = {
 /** Closes and counts the connections whose handshake fails. A TCP probe sends nothing, and is not counted. */
 export function handleFailedHandshakes(server: Server, slots: ListenerSlots): void {
   server.prependListener('tlsClientError', (error: Error & { code?: string; reason?: string }, socket) => {
-    // Only the TCP socket beneath counts the bytes of a handshake, and still has its address once it is closed.
+    // Use the underlying TCP socket: unlike the TLS socket, it counts handshake bytes and keeps the address after
+    // closing.
     const { bytesRead, remoteAddress } = (socket as { _parent?: Socket })._parent ?? socket;
     const cause = verificationProblem(socket) ?? causes[error.code ?? ''] ?? error.reason ?? error.message;
     if (bytesRead > 0) slots.countTlsFailure(cause, remoteAddress);

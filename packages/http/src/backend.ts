@@ -5,7 +5,7 @@ import type { ClusterStatus, Overview } from '@holdfast/protocol';
 /** The kind of request by which readiness is tested. */
 export type Probe = 'read' | 'write';
 
-/** The node behind the HTTP listener. It can be called at any time, even while it starts or rebuilds its engine. */
+/** The node behind the HTTP listener. It can be called at any time, even while it starts or restarts its replica. */
 export interface HttpBackend extends Backend {
   /**
    * The cluster as this node sees it. Works without a quorum.

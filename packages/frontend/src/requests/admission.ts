@@ -2,9 +2,12 @@
 import { type Clock, Threshold } from '@holdfast/base';
 import { MovingAverage, sampleMs } from '@holdfast/protocol';
 
-/** The smallest window. Above it, the window is the write cost completed per `sampleMs`, less followers' writes. */
+/**
+ * The minimum window. Normally the window is the write cost completed per `sampleMs`, less writes that followers
+ * forward.
+ */
 const windowMin = new Threshold('frontend.admissionWindow', 1_024, [1, 8]);
-/** A write costs 1, and 1 more for each this many bytes. */
+/** A write costs 1, plus 1 for every `COST_BYTES` of its size. */
 const COST_BYTES = 1_024;
 /** Caps the latency estimate, in sample intervals. A longer estimate would reflect a stall that is already over. */
 const LATENCY_MAX = 2.5;
@@ -23,8 +26,9 @@ export interface Share {
 }
 
 /**
- * Admits about as many writes as the cluster completes in one sample interval. More would only add delay, in queues
- * that can neither reorder nor refuse them, so they wait in their connection. Throughput is measured only under load.
+ * Admits about as many writes as the cluster completes in one sample interval. Further writes wait in their
+ * connection's queue, because the replica's queues could only delay them, not reorder or refuse them. Throughput is
+ * measured only under load.
  */
 export class Admission {
   /** The memory used by the write queues of all native connections. */

@@ -67,7 +67,8 @@ export class IdentityPools {
 
   /**
    * Stops using a client ID for new writes.
-   * @param createdMs the cluster's time, if an error revealed it. A replacement ID is then created at once.
+   * @param createdMs the cluster's time, if an error revealed it. If given, a new ID with this creation time takes
+   *   over.
    */
   retire(token: string, identity: Identity, createdMs: number | undefined): void {
     const identities: Identity[] = this.#pools.get(token)?.identities ?? [];

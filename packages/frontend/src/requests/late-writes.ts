@@ -54,8 +54,9 @@ export class Sender implements WriteSender {
   }
 
   /**
-   * Restarts the client's waiting time after a command has completed, or more bulk data was transferred. A long process
-   * pause just before still counts as waiting. Short ones do not, because they would add up on a CPU-starved node.
+   * Restarts the client's waiting time after a command has completed, or more bulk data was transferred. If this
+   * process has just resumed from a long pause, the wait counts from the start of that pause. Short pauses are ignored,
+   * because they would add up on a CPU-starved node.
    */
   onProgress(nowMs: number): void {
     const delayMs = this.#pauses.delayMs(nowMs);
@@ -94,15 +95,16 @@ export class Sender implements WriteSender {
     if (this.awaitsCatchUp(nowMs)) return 'later';
     const validity = proposalValidity(this.#seenAtMs, nowMs);
     if (validity === 'later' || nowMs - this.#seenAtMs < timeouts.shortClientMs) return validity;
-    // Allow a new leader more time: it must commit an entry before it executes anything, which can exceed `renewalMs`.
+    // Keep the proposal valid for at least `firstValidityMs` after a leader change. A new leader must commit an entry
+    // before it executes any write, and a proposal that lasts only `renewalMs` could expire meanwhile.
     return Math.max(validity, leaderSinceMs + timeouts.firstValidityMs);
   }
 }
 
 /**
  * Returns the expiry of a proposal made now, or `later` if the write must wait. Many clients give up after waiting
- * `timeouts.shortClientMs`, so no proposal is valid at that moment. Afterwards a client may give up at any time, so
- * proposals are short-lived. Their lifetime grows with the wait, so that one gets through even a slow network.
+ * `timeouts.shortClientMs`, so earlier proposals expire before then. Afterwards a client may give up at any time, so
+ * proposals are short-lived. Their lifetime grows with the wait, so that the write gets through even a slow network.
  */
 export function proposalValidity(sinceMs: number, nowMs: number): number | 'later' {
   const waitedMs = nowMs - sinceMs;
@@ -110,8 +112,8 @@ export function proposalValidity(sinceMs: number, nowMs: number): number | 'late
   if (waitedMs < timeouts.shortClientMs) return sinceMs + timeouts.firstValidityMs;
   const grownMs = waitedMs - timeouts.shortClientMs - renewalMs.value;
   const untilMs = waitedMs + (renewalMs.isExceededBy(grownMs) ? grownMs : renewalMs.value);
-  // Expire just after the next common client timeout. With an expiry just before it, the write would be proposed again
-  // while the client is closing its connection.
+  // If the expiry is near or past the next common client timeout, move it to just after that timeout. With an expiry
+  // just before the timeout, the write would be proposed again while the client is closing its connection.
   const usualMs = timeouts.usualClientMs.find((ms) => waitedMs < ms && untilMs > ms - timeouts.overrunMs);
   return sinceMs + (usualMs === undefined ? untilMs : usualMs + timeouts.overrunMs);
 }

@@ -97,7 +97,7 @@ export class OutgoingRequest implements WriteSender {
       return;
     }
     this.onEnd?.();
-    // For `execute`, the caller calls `onProgress`, since only the decoded output shows whose commands were executed.
+    // An `execute` batch may have run only some clients' commands, so its caller reports progress after decoding it.
     if (this.request.type !== 'execute') for (const sender of this.senders) sender.onProgress(nowMs);
     if (response === undefined) this.#target.fail(0, { code: 'NOT_FOUND', id: '' });
     else this.#target.reply(0, operation, response);

@@ -47,13 +47,14 @@ interface CatchUp {
 }
 
 /**
- * Detects that the process was paused, as by SIGSTOP, swapping or a suspended machine. CPU time does not count.
+ * Detects that the process was paused, as by SIGSTOP, swapping or a suspended machine. Time spent computing is no
+ * pause.
  *
  * After a pause, the sockets hold old requests, followed by the closes of clients that gave up. So the node first
  * catches up: it reads all waiting input before it proposes a write whose client may have given up.
  *
- * If some clients did give up, others may be about to, and could log out through a peer before their write has reached
- * the log. All held writes are refused then.
+ * If some clients did give up, others may be about to. They could log a user out through a peer, and their held write
+ * would then bring the session back. So in that case, all held writes that have not started are refused.
  */
 export class PauseWatch {
   /** The total time for which long computations have kept the node from reading its sockets. */

@@ -49,7 +49,7 @@ export interface ProxiedWrite {
   readonly timeoutMs: number;
   /** @param onEnd gets the response, or nothing if the write fails */
   start(onEnd?: (response?: object) => void): void;
-  /** Refuses the write. That counts as an error only for a native client, because a proxy sends the write again. */
+  /** Refuses the write. The metrics count an error only for a native client, because a proxy sends the write again. */
   handBack(failure: Failure): void;
 }
 

@@ -73,7 +73,7 @@ interface AttachedMember {
   readonly local: RequestSink;
   readonly failover: FailoverSink;
   readonly state: Omit<LocalState, 'submitView'>;
-  /** The cluster time at which a new client id is created. */
+  /** The current cluster time, for use as the creation time of a new client ID. */
   birthTimeMs(): number;
 }
 
@@ -412,7 +412,7 @@ function prepare(
   };
 }
 
-/** @throws {RequestError} VALIDATION, TOO_LARGE, FORBIDDEN */
+/** @throws {RequestError} VALIDATION, TOO_LARGE, FORBIDDEN; NO_QUORUM if the token is unconfirmed */
 function admit<R extends Request>(submission: Submission, definition: ClientDefinition, request: R): R {
   definition.check?.(request);
   const authorized = authorize(submission.principal, definition, request);

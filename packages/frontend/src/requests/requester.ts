@@ -67,7 +67,7 @@ export class Requester extends Operations {
   }
 
   override async deleteMatching(filter: ListFilter, options?: DeleteMatchingOptions): Promise<number> {
-    // A deletion by user is a logout, and is not audited. The base class refuses a filter that is not an object.
+    // A deletion by user is a logout, and is not audited. `?.` leaves a missing filter for the base class to refuse.
     const isMassDeletion = filter?.user === undefined && hasAccess(this.principal, 'write');
     if (isMassDeletion) this.service.audit.deletionByFilter(this.principal);
     return super.deleteMatching(filter, options);

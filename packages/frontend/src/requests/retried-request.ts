@@ -25,7 +25,7 @@ import type { RequestService } from './request-service.ts';
 const resumed: Failure = { code: 'NOT_READY', problem: 'the write waited while this node was paused' };
 const expired: Failure = { code: 'NOT_READY', problem: 'this node was paused or busy, and the write has timed out' };
 const windowsFull: Failure = { code: 'OVERLOADED', problem: 'too many writes are in progress for this token' };
-/** Reported instead of the expiry of a client ID, because this node chose that ID and the caller did not. */
+/** Reported if the cluster rejects the client ID. The caller could not act on that error, as this node chose the ID. */
 const clockUnsettled: Failure = { code: 'NOT_READY', problem: "this node does not know the cluster's time yet" };
 
 /** A node's route: requests go to its own replica, or to a peer while the replica is unavailable. */

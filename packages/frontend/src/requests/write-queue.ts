@@ -15,7 +15,7 @@ import type { Admission, Share } from './admission.ts';
 
 /** Limits the queued writes of all connections together. Further writes are refused, and their clients retry them. */
 const waitingBytesMax = new Threshold('frontend.waitingBytes', 16 * 1_048_576, [1_024, 16_384]);
-/** Once all queues together exceed this share of `waitingBytesMax`, lagging connections get refusals: see `#isFull`. */
+/** The share of `waitingBytesMax` that is the limit for a connection whose writes already wait long: see `#isFull`. */
 const CROWDED_SHARE = 1 / 16;
 /** The approximate memory overhead of a queued write. */
 const OVERHEAD_BYTES = 512;
@@ -91,9 +91,10 @@ export class WriteQueue implements Share {
   }
 
   /**
-   * Whether to refuse a write. The limit is lower for a lagging connection that competes with others: many clients
-   * could otherwise queue seconds of writes here without noticing the overload, whereas a refusal makes them send fewer
-   * at once. The lower limit spares deletions, and proxies, which slow their own clients down.
+   * Whether to refuse a write. The limit is lower if this queue's oldest write has waited over `sampleMs` and other
+   * connections wait too. Many clients could otherwise queue seconds of writes without noticing the overload, whereas a
+   * refusal makes them send fewer at once. The lower limit applies neither to deletions nor to proxies, which slow
+   * their own clients down.
    */
   #isFull({ operation, sender }: QueuedWrite): boolean {
     const { admission, clock } = this.#ports;

@@ -12,11 +12,11 @@ const HANDSHAKE_SHARE = 1 / 16;
 const CONNECTION_SHARE = 0.6;
 /** Descriptors set aside for the runtime, the log, snapshots, backups and peers. */
 const FIXED_DESCRIPTORS = 96;
-/** Each listener has these numbers of ordinary and reserved slots, whatever the other listeners use. */
+/** Each listener has at least this many ordinary slots, plus `RESERVED_SLOTS`, whatever the other listeners use. */
 const GUARANTEED_SLOTS = 16;
 const RESERVED_SLOTS = 16;
 const LISTENERS = 4;
-/** One listener may use this share of the client descriptors, and `MEMORY_SHARE` of the memory for idle connections. */
+/** One listener may use this share of the client descriptors. Its idle connections may use `MEMORY_SHARE` of the memory. */
 const LISTENER_SHARE = 0.8;
 const MEMORY_SHARE = 1 / 8;
 /** The memory of an idle native connection, most of it for TLS. */
@@ -144,8 +144,9 @@ export class ListenerSlots implements ListenerCounts {
   }
 
   /**
-   * Never fails: if all reserved slots are taken too, the oldest is given to the new connection.
-   * @param displace must close the connection, which has lost its reserved slot
+   * Takes a slot for a new connection. Never fails: if even the reserved slots are full, their oldest connection is
+   * displaced, sparing administrators if possible.
+   * @param displace called if the new connection later loses its reserved slot; it must close the connection
    */
   take(displace: () => void): ConnectionSlot {
     if (this.open >= this.max) return this.#reserve(displace);
@@ -158,7 +159,7 @@ export class ListenerSlots implements ListenerCounts {
     return { isReserved: false, keep: () => {}, release };
   }
 
-  /** Logs each cause once a minute. */
+  /** Counts a failed TLS connection, and logs each cause at most once a minute. */
   countTlsFailure(cause: string, address = 'unknown'): void {
     const { clock, log } = this.#ports;
     this.tlsFailures += 1;

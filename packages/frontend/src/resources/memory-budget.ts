@@ -23,15 +23,15 @@ const clientBytesMin = new Threshold('frontend.clientBytesMin', 256 * 1_048_576,
 /** Allocating this share of the limit triggers a check, as sockets can fill memory within one turn of the event loop. */
 const CHECK_SHARE = 1 / 128;
 const checkBytes = new Threshold('frontend.memoryCheckBytes', 32 * 1_048_576, [1, 8_192]);
-/** Below this limit, the queues between clients and the state machine shrink in proportion. */
+/** If the memory limit is below this size, the queues between clients and the state machine shrink in proportion. */
 const FULL_QUEUES_BYTES = 1_024 * 1_048_576;
 const CHECK_MS = 250;
-/** From this share on, checks are more frequent: a checkpoint copies large values several times within `CHECK_MS`. */
+/** Above this share of the limit, check more often: a checkpoint can copy large values several times within `CHECK_MS`. */
 const FREQUENT_FROM = 0.65;
 const FREQUENT_CHECK_MS = 25;
 /** The time between shrinks. The session cache releases its memory only after a checkpoint. */
 const SHRINK_INTERVAL_MS = 2_000;
-/** The minimum time between other changes of the cache sizes, and between warnings about disconnected clients. */
+/** The minimum time before caches grow or are trimmed at their minimum size, and between disconnection warnings. */
 const QUIET_MS = 10_000;
 
 export interface MemoryGauge {
@@ -155,7 +155,10 @@ export class MemoryBudget implements MemoryPressure {
     }
   }
 
-  /** Expected memory use as a share of the limit. Client buffers count twice, as they will be copied to log or sockets. */
+  /**
+   * Expected memory use as a share of the limit. `usedBytes` already includes the client buffers, but they are added
+   * again because they will be copied to the log or to sockets.
+   */
   get #expectedShare(): number {
     const { usedBytes, clientBytes } = this.#ports.meter;
     return (usedBytes + clientBytes) / (this.limitBytes - this.#reservedBytes);
@@ -226,8 +229,8 @@ export class MemoryBudget implements MemoryPressure {
     } else if (meter.usedBytes >= REFUSE_AT * limitBytes) {
       if (this.#retained?.mayContinue(meter.usedBytes, allocatedBytes()) === true) return;
       this.#measureWithoutGarbage(gauge);
-      // Unless the collection got below `ACCEPT_BELOW`, go on to refuse writes. Otherwise every check near `REFUSE_AT`
-      // would collect garbage again.
+      // Keep accepting writes only if garbage collection brought usage below `ACCEPT_BELOW`. If getting just below
+      // `REFUSE_AT` were enough, nearly every following check would collect garbage again.
       if (meter.usedBytes < ACCEPT_BELOW * limitBytes) return;
       if (this.#retained?.mayResume(meter.usedBytes, allocatedBytes(), nowMs) === true) return;
       this.#retained ??= new RetainedMemory(limitBytes, nowMs);

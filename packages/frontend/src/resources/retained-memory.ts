@@ -1,12 +1,12 @@
 /**
- * Writes resume when live objects take less than the first share of the memory limit, and stop at the second. The rest
- * of the limit is for overhead that shows only in the resident size.
+ * Writes resume when live objects take less than `ACCEPT_BELOW` of the memory limit, and stop again at `REFUSE_AT`. The
+ * rest of the limit is for overhead that shows only in the resident size.
  */
 const ACCEPT_BELOW = 0.6;
 const REFUSE_AT = 0.7;
 /**
- * Writes may resume at a resident size up to the earlier peak, or up to this share of the limit if that is more. The
- * allowance exists because new work cannot run on reused memory alone.
+ * Writes may resume at a resident size up to the earlier peak, or up to this share of the limit if that is more. That
+ * leaves the process some space to grow, because not every new allocation can reuse freed memory.
  */
 const CEILING_MIN = 0.9;
 const CEILING_MARGIN = 0.01;
@@ -15,8 +15,8 @@ const WAIT_MS = 10_000;
 
 /**
  * The allocator keeps most freed memory for reuse, so a process that was full may stay as large after all its data is
- * deleted. Writes may then use that memory again, for as long as the process does not grow beyond its earlier peak.
- * One instance covers the time from a refusal until the process has shrunk.
+ * deleted. This class lets writes resume in that case, as long as the process grows little beyond its earlier peak. An
+ * instance lives from the first refusal of writes until the resident size has fallen.
  */
 export class RetainedMemory {
   readonly #limitBytes: number;

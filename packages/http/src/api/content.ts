@@ -8,7 +8,7 @@ import { any, listOf, object, type Schema, schemaOf } from '../openapi/schema.ts
 
 const JSON_TYPE = 'application/json';
 export const BYTES_TYPE = 'application/octet-stream';
-/** Media types that are parsed as JSON. The form type is included because `curl -d` sends it. */
+/** Media types that are parsed as JSON. `x-www-form-urlencoded` is included because `curl -d` sends it. */
 const jsonTypes = /^(application\/(json|x-www-form-urlencoded|.+\+json)|text\/(plain|json))?$/;
 /** JSON text may be longer than the stored value, because of whitespace and escapes. */
 const TEXT_BYTES_MAX = 3 * limits.valueBytesMax;

@@ -86,7 +86,7 @@ export async function admit(
   }
 }
 
-/** Extracts a Bearer token or a Basic password. Node.js decodes header bytes as Latin-1. */
+/** Extracts a Bearer token or a Basic password. Node.js decodes headers as Latin-1, so that encoding restores the bytes. */
 function tokenIn(authorization = ''): Uint8Array | undefined {
   const [, scheme = '', given = ''] = /^(Bearer|Basic) +(.*?) *$/i.exec(authorization) ?? [];
   if (given === '') return undefined;

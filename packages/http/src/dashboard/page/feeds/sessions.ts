@@ -41,7 +41,7 @@ export async function findSessions(conditions: URLSearchParams, cursor: string |
   return (await (await callApi(`v1/sessions?${query}`)).json()) as SessionPage;
 }
 
-/** Parses a size in the format of the command line or of this page. @throws {ApiError} */
+/** Parses a size such as `2000`, `500k` or `1.5 MiB`. @throws {ApiError} */
 function bytesIn(size: string): number {
   const [, amount, unit = ''] = /^\s*(\d+(?:\.\d+)?)\s*([kmg]?)(?:i?b)?\s*$/i.exec(size) ?? [];
   if (amount !== undefined) return Math.ceil(Number(amount) * 1_024 ** ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase()));
@@ -53,7 +53,7 @@ function bytesIn(size: string): number {
 }
 
 /**
- * Reads a session's metadata without counting an access. Falls back to a stale read without a quorum.
+ * Reads a session's metadata without counting an access. If that fails, as without a quorum, it tries a stale read.
  * @throws {ApiError}
  */
 export async function readMetadata(id: string): Promise<SessionItem & { readonly isStale: boolean }> {

@@ -19,7 +19,7 @@ const commands = [
   ['Restore into an empty cluster', 'holdfast restore ./backup'],
 ] as const;
 
-/** The ages of the off-site copy and of each node's scheduled backup, and the commands for manual backups. */
+/** Shows the ages of the off-site copy and each node's last backup, the backup history, and example commands. */
 export const backupsPage: Page = {
   title: 'Backups',
   draw: ({ overview, nowMs }) => [

@@ -49,7 +49,7 @@ export function eventsPage(conditions: URLSearchParams): Page {
         }
       } catch (error) {
         refusal = apiErrorOf(error);
-        // The missed events are no longer retained, so continue with new ones.
+        // COMPACTED means that the missed events are no longer retained, so continue with new ones.
         if (refusal.code === 'COMPACTED') from = undefined;
       }
       redraw();

@@ -9,7 +9,7 @@ export function logOutButton(user: string, onDone: () => unknown): Child {
   return button(`Log out ${user} everywhere`, async () => (await askToLogOut(user)) && onDone(), { class: 'danger' });
 }
 
-/** Logs a user out everywhere, once that was confirmed. Resolves to whether it was done. */
+/** Asks for confirmation, then deletes all of the user's sessions. Resolves to whether the deletion succeeded. */
 async function askToLogOut(user: string): Promise<boolean> {
   const isMeant = await confirmDialog({
     title: `Log out ${user} everywhere?`,

@@ -41,7 +41,7 @@ export function members(
   );
 }
 
-/** Shows a value as JSON, to tell text from bytes. Invisible characters are escaped, so they cannot hide or reorder text. */
+/** Shows a value as JSON, to tell text from bytes. Escapes control characters, which could hide or reorder text. */
 function cellOf(value: unknown): { readonly shown: string; readonly below: string | undefined } {
   const text = JSON.stringify(value);
   return {

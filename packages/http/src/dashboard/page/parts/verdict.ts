@@ -81,7 +81,7 @@ export function verdict(feed: ClusterFeed, isWhole: boolean): Child {
   );
 }
 
-/** Adds `--node` to a suggested command while any node is down. By default, the command might connect to that node. */
+/** While any node is down, adds `--node` with the reachable nodes to a suggested command, so that it can connect. */
 function addressed(text: string, overview: Overview | undefined): string {
   const { nodes = [] } = overview ?? {};
   const up = nodes.filter(({ state }) => state === 'up').map(({ address }) => address);
