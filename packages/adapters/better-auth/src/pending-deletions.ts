@@ -17,7 +17,7 @@ export class PendingDeletions {
     return this.#keys.has(key);
   }
 
-  /** Deletes a key. If that fails, it rejects and goes on trying. */
+  /** Deletes a key. On failure, the promise rejects and the deletion is retried in the background. */
   async delete(key: string): Promise<void> {
     try {
       await this.#delete(key);

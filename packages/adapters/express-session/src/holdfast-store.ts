@@ -60,7 +60,7 @@ export class HoldfastStore extends Store {
 
   /**
    * Saves a new session, or the changes since the session was read. The save is dropped if the session has since been
-   * destroyed. A session that has already expired is destroyed.
+   * destroyed. If its time to live is zero or negative, the session is destroyed instead of saved.
    */
   override set(sessionId: string, session: SessionData): Promise<void>;
   override set(sessionId: string, session: SessionData, callback?: Callback): void;

@@ -49,7 +49,7 @@ class Carried {
 export class HoldfastStore implements FastifySessionStore {
   readonly #options: HoldfastStoreOptions;
   readonly #store: SessionStore;
-  /** The save queue of each session object. It tracks the last saved state; `CARRIER` keeps the original state. */
+  /** The save queue of each session object. A queue tracks the last saved state, starting from the state in `CARRIER`. */
   readonly #chains = new SaveChains();
 
   /** @throws {RequestError} VALIDATION */

@@ -41,7 +41,10 @@ export class CallOrder {
   readonly #bulkWrites: BulkWrite[] = [];
   #waitingCalls = 0;
 
-  /** Runs a read or deletion after the earlier bulk writes of its key. A call that may create the key must use `write`. */
+  /**
+   * Runs a read or deletion after the earlier bulk writes of its key. A call that may create the key must use `write`,
+   * which also makes later bulk writes wait for it.
+   */
   run<T>(key: string, call: () => Promise<T>): Promise<T> {
     const ahead = this.#bulkWrites.findLast(({ range }) => includes(range, key));
     if (ahead === undefined) return call();
@@ -117,8 +120,8 @@ function outageOf(error: unknown): RequestError | undefined {
 }
 
 /**
- * The error for a bulk write that never started, because an earlier one failed with `cause`. If `cause` means that data
- * may have been written, it would mislead the caller, so NOT_READY replaces it.
+ * The error for a bulk write that never started, because an earlier one failed with `cause`. A `cause` that means "may
+ * have been applied" would be untrue of this write, so it is replaced by NOT_READY.
  */
 function notStarted(cause: RequestError): RequestError {
   if (!mayBeApplied(cause.failure)) return cause;

@@ -148,8 +148,8 @@ export class KeyStore {
   }
 
   /**
-   * Deletes all keys that begin with `start`. Later calls for such keys wait for it, so they read no old value and lose
-   * no new one.
+   * Deletes all keys that begin with `start`. Later calls for such keys wait until it finishes, so a later read sees no
+   * cleared value and a later write is not deleted.
    */
   async clear(start = ''): Promise<void> {
     await this.#order.bulkWrite(start, () => this.#clear(start));
@@ -159,7 +159,8 @@ export class KeyStore {
     const name = this.#prefix + start;
     if (name === '') return this.client.deleteMatching({}, { ...this.#deadline, except: isInOtherDatabase });
     if (headOf(name) === name) return this.client.deleteMatching(filterOf(name), this.#deadline);
-    // Hashed IDs keep too little of their keys for the cluster to match a prefix this long, so list the keys.
+    // A hashed ID keeps only the start of its key, and this prefix is longer than that. The cluster cannot match it, so
+    // list the full keys and delete each.
     return mapPages(pagesOf(await this.#keys(start)), (key) => this.#delete(key));
   }
 
@@ -204,7 +205,7 @@ interface Named {
   readonly value: unknown;
 }
 
-/** Returns undefined for an unhashed ID, and for a counter, which is stored without its key. */
+/** Returns the key and value stored under a hashed ID; undefined for other IDs, and for counters, which store no key. */
 function namedOf({ id, data }: LoadedSession<unknown>): Named | undefined {
   if (!isHashed(id) || typeof data !== 'object' || data === null) return undefined;
   return 'name' in data && 'value' in data ? (data as Named) : undefined;

@@ -1,4 +1,7 @@
-/** Keys over 512 bytes, or with an unpaired surrogate, are stored under their hash. Changing this rule would orphan data. */
+/**
+ * Keys over 512 bytes, or with an unpaired surrogate, are stored under their hash. Changing this rule would make keys
+ * that are already stored unreachable.
+ */
 import { createHash } from 'node:crypto';
 import { legacyLimits } from '@holdfast/protocol';
 

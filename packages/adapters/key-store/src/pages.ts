@@ -23,7 +23,7 @@ export function pagesOf<T>(items: readonly T[], bytesOf: (item: T) => number = (
   return pages;
 }
 
-/** Makes the calls of one page at a time. After a failure, it waits for the rest of that page and rejects. */
+/** Calls `call` for each item, concurrently within a page. If one fails, rejects once the rest of its page has settled. */
 export async function mapPages<T, R>(pages: readonly (readonly T[])[], call: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   for (const page of pages) {

@@ -6,8 +6,8 @@ export class Keyv5Holdfast extends KeyvStoreBase {
   readonly opts = { dialect: 'etcd', url: '' };
 
   /**
-   * Returns the value, or undefined if the key does not exist. Emits failures as `error`, because Keyv 5 treats them
-   * as misses.
+   * Returns the value, or undefined if the key does not exist. A failure is also emitted as `error`, because Keyv 5
+   * swallows the rejection and reports a cache miss.
    */
   override async get(key: string): Promise<unknown> {
     try {

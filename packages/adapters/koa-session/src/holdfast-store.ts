@@ -27,7 +27,7 @@ interface CallOptions {
 const OLD_VERSION_WARNING =
   'with this version of koa-session, concurrent requests can overwrite each other and undo a logout: upgrade it to 6.1 or later';
 
-/** `_expire` changes with every save, so it is not compared. `get` derives it from the session's expiry. */
+/** Treats `_expire` as unchanged, though it differs at every save: `get` recomputes it from the session's expiry. */
 const isSameField: IsSameField = (field) => field === '_expire';
 
 /**
@@ -64,7 +64,8 @@ export class HoldfastStore {
     if (found === undefined) return undefined;
     const { fields, baseline, expiresAt } = found;
     const { _maxAge: maxAgeMs } = fields;
-    // Derive the cookie's expiry from the session's. koa-session adds a margin to the TTL, which is subtracted here.
+    // Derive the cookie's expiry from the session's. koa-session sets the TTL to `maxAge` plus a margin, so subtract
+    // that margin, unless the expiry comes from the session's maximum lifetime.
     if (typeof maxAgeMs === 'number' && expiresAt !== null && baseline.ttlMs !== null) {
       const { createdAt, lifetimeMs, ttlMs } = baseline;
       const isAtItsLimit = lifetimeMs !== null && baseline.expiresAt === createdAt + lifetimeMs;
@@ -80,7 +81,7 @@ export class HoldfastStore {
   }
 
   async #set(key: string, session: object, maxAgeMs: unknown, ctx: CallOptions['ctx']): Promise<void> {
-    // Patch the session's class now. Before a save, accessing `ctx.session` could create an unwanted session.
+    // Patch the session's class here, not in `get`, where reading `ctx.session` could create an unwanted session.
     if (ctx !== undefined) prepareClassOf(Object(ctx.session));
     const ttlMs = typeof maxAgeMs === 'number' ? maxAgeMs : this.#ttlMs;
     if (ttlMs <= 0) return this.#store.destroy(key);

@@ -16,7 +16,7 @@ interface KoaSession {
 export async function prepareSessionClasses(): Promise<void> {
   const loaders = [
     () => {
-      // With an imported `createRequire`, webpack warns that it cannot follow the call.
+      // Get `createRequire` at run time. If it were imported, webpack would warn that it cannot analyze the call.
       const load = process.getBuiltinModule('node:module').createRequire(join(import.meta.dirname, 'index.js'));
       return load('koa-session') as KoaSession;
     },

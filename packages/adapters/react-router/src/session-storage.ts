@@ -17,7 +17,7 @@ export interface HoldfastSessionStorageOptions extends SessionStoreOptions {
   readonly cookie?: SessionIdStorageStrategy['cookie'] | undefined;
   /** Idle time after which a session expires if its cookie has no expiry. Default one day. */
   readonly ttlMs?: Duration | undefined;
-  /** Reset that idle time only on commits, not on reads. Default false. */
+  /** Reset the idle timeout (`ttlMs`) only on commits, not on reads. Default false. */
   readonly disableTouch?: boolean | undefined;
 }
 
@@ -37,8 +37,8 @@ export interface HoldfastSessionStorage<Data = SessionData, FlashData = Data> ex
 const ID_BYTES = 24;
 
 /**
- * The `Set-Cookie` value for a session that has ended. It leaves the session cookie alone, because the browser may have
- * received a new one from a login while this request was running.
+ * The `Set-Cookie` value that `commitSession` returns for an ended session. It clears a dummy cookie, not the session
+ * cookie, which a login may have replaced while this request was running.
  */
 const UNCHANGED_COOKIE = 'holdfast-ended=; Max-Age=0';
 
@@ -64,7 +64,8 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
   function chainOf(session: Session<Data, FlashData>): SaveChain {
     const known = chains.get(session);
     if (known !== undefined) return known;
-    // Reject a session that was not read here. Its changes are unknown, and storing it whole might undo a logout.
+    // Reject a stored session that is not from `getSession`: its changes are unknown, and a full save might undo a
+    // logout.
     if (session.id !== '') {
       throw invalid(
         'the session has an ID but was not read from this storage',

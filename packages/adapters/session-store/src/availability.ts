@@ -82,7 +82,7 @@ export class Availability {
     try {
       await this.#client.meta(this.#ids.of(PROBE_ID), options).catch((error: unknown) => {
         if (failureOf(error)?.code !== 'FORBIDDEN') throw error;
-        // The token may not read `PROBE_ID`. List sessions instead: the node limits a listing to the token's scope.
+        // The token has no permission to read `PROBE_ID`. Probe with a listing, which the node limits to permitted IDs.
         return this.#client.listAll(this.#ids.filter, { ...options, pageSize: 1 }).next();
       });
     } catch {

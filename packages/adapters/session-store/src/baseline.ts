@@ -11,13 +11,13 @@ export class Baseline {
   readonly revision: number;
   /** The fields that this request has saved since `revision`, each with the revision of its latest save. */
   readonly ownChanges: ReadonlyMap<string, number>;
-  /** Expiry by the cluster's clock, like all times in this class; null for no expiry. */
+  /** The expiry by the cluster's clock; null for no expiry. */
   readonly expiresAt: number | null;
   readonly ttlMs: number | null;
   readonly createdAt: number;
   readonly lifetimeMs: number | null;
   readonly user: string | null;
-  /** The cluster's time at the response. It equals `lastAccessedAt`, because the read or save was itself an access. */
+  /** The cluster's time when it served the read or save. That was an access, so `lastAccessedAt` gives the time. */
   readonly #respondedAt: number;
   readonly #receivedAt = performance.now();
   readonly #read: () => StoredFields;
@@ -67,7 +67,7 @@ export class Baseline {
   }
 
   /**
-   * Returns the time to live to request. A value within 1% of the current one is treated as unchanged, because a
+   * Returns `ttlMs`, or the session's current TTL if the two are within 1%. Such a difference is not a real change: a
    * cookie's remaining time shrinks slightly during every request.
    */
   ttlFor(ttlMs: number | null): number | null {

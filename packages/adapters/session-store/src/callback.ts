@@ -22,7 +22,7 @@ export function deliver<T>(result: Promise<T>, callback: Callback<T> | undefined
 
 let count = 0;
 
-/** Counts the calls of `ignorable`. An increase across a function call shows that the function used a store. */
+/** The number of `ignorable` calls so far. Store methods call `ignorable`, so an increase shows that a store was used. */
 export function ignorableCount(): number {
   return count;
 }

@@ -61,8 +61,8 @@ export function ttlMsOf(
 }
 
 /**
- * Updates the stored cookie with the session's current expiry, which touches may have extended.
- * @param expiresAt by the local clock
+ * Sets `session.cookie.expires` to the session's current expiry, which touches may have extended since the last save.
+ * @param expiresAt the session's expiry by the local clock
  */
 export function reviveExpiry(session: SessionFields, expiresAt: number | null, options: CookieTtlOptions): void {
   const savedExpiry = cookieExpiry(session);
@@ -71,7 +71,7 @@ export function reviveExpiry(session: SessionFields, expiresAt: number | null, o
   const maxAgeMs = cookie?.originalMaxAge;
   // An expiry without a maximum age is a fixed date, which touches do not move.
   if (typeof maxAgeMs !== 'number') return;
-  // In these cases, the session's expiry says nothing about the cookie's, so count the maximum age from now.
+  // If the session has no TTL, or a function sets it, its expiry is not the cookie's. Count the maximum age from now.
   const isApart = options.disableTTL === true || typeof options.ttl === 'function' || expiresAt === null;
   const expiry = isApart ? Date.now() + maxAgeMs : expiresAt;
   if (!isApart && Math.abs(expiry - savedExpiry) < LATENCY_MS) return;

@@ -49,7 +49,8 @@ export class Creations {
 
   /**
    * Prevents further saves of one user's new sessions, or of all new sessions.
-   * @returns the saves in flight. Await them first, or a deletion by user or prefix could overtake them.
+   * @returns the saves in flight. Await them before deleting by user or prefix, or the deletion could miss their
+   *   sessions.
    */
   endAll(user?: string): Promise<void>[] {
     const all = [...this.#bySession.values()].flatMap((creations) => [...creations]);

@@ -1,4 +1,4 @@
-/** Classifies request errors, in particular those that mean only that no quorum was reachable. */
+/** Classifies request errors, in particular those that mean that the cluster is unavailable. */
 import { type Failure, type FailureCode, isRequestError } from '@holdfast/protocol';
 
 const outageCodes: readonly FailureCode[] = ['UNREACHABLE', 'NO_QUORUM', 'NOT_READY', 'TIMEOUT', 'OUTCOME_UNKNOWN'];

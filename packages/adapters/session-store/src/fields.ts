@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { fieldPath } from '@holdfast/protocol';
 import { invalid, type Serializer, type SessionFields } from './options.ts';
 
-/** Fields as they are stored: by name, in JSON's types, or as the text of a serializer. */
+/** A session's stored fields by name. Each is a JSON value, or the serializer's string if there is a serializer. */
 export type StoredFields = Readonly<Record<string, unknown>>;
 
 /** A custom equality test for fields that change on every request, such as a cookie's expiry. */

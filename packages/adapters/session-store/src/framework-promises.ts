@@ -9,7 +9,8 @@ const prepared = new WeakSet<object>();
  * framework creates these promises, so the store cannot otherwise mark them as handled, and an outage would terminate
  * the process.
  *
- * All stores in a process share the session class. Only calls that synchronously reach a Holdfast store are affected.
+ * Other stores share the session class, so a promise is marked only if the method synchronously called a Holdfast
+ * store.
  * @param prototype the prototype of the framework's sessions
  */
 export function makeSessionsIgnorable(prototype: object | null, names: readonly string[]): void {

@@ -1,6 +1,6 @@
 import type { StoreClient } from './options.ts';
 
-/** Wraps a client to store each session as one JSON string, as connect-redis does. It also reads the field format. */
+/** Wraps a client to store sessions as JSON strings, as connect-redis does. Sessions stored as fields stay readable. */
 export function jsonTextClient(client: StoreClient): StoreClient {
   return {
     getRaw: (id, options) => client.getRaw(id, options),

@@ -111,7 +111,7 @@ export interface Settings {
   readonly onUnavailable: 'error' | 'stale-read';
 }
 
-/** @throws {RequestError} VALIDATION: names the value, and what to give instead */
+/** Validates the options and applies the defaults. @throws {RequestError} VALIDATION */
 export function settingsOf(options: SessionStoreOptions): Settings {
   const {
     client,

@@ -8,7 +8,7 @@ export interface SendOptions extends RequestOptions {
   readonly timeoutMs: number;
 }
 
-/** Sends a save or touch. Resolves to the session's state afterwards, or to undefined if the session had ended. */
+/** Sends a save or touch. Resolves to the session's next baseline, or undefined if it had ended or was touched unread. */
 export type Send = (options: SendOptions) => Promise<Baseline | undefined>;
 
 /** Builds the request from the session's last known state. Returns undefined if nothing needs to be sent. */
@@ -86,8 +86,8 @@ export class SaveChain {
       await this.#send(send, { timeoutMs: timeLeft(untilMs), requestId });
     } catch (error) {
       const code = failureOf(error)?.code;
-      // CLIENT_EXPIRED means that the cluster has forgotten the outcome, so resend with a new request ID. A save that
-      // creates a session never throws this code here, because it reads the session instead.
+      // CLIENT_EXPIRED means that the cluster has forgotten the outcome, so resend with a new request ID. This cannot
+      // recreate a destroyed session: a new session's save handles that error itself, in `SessionWrites.make`.
       if (code === 'CLIENT_EXPIRED') await this.#send(send, { timeoutMs: timeLeft(untilMs) });
       else if (code !== undefined && refusals.includes(code)) this.#inDoubt = undefined;
       else throw error;
@@ -102,7 +102,8 @@ export class SaveChain {
       return left;
     } catch (error) {
       if (isResultDropped(error)) {
-        // A touch was applied, but its reply is lost, so keep the baseline. Saves catch this error and reread instead.
+        // The request was applied, but its reply is lost. Only touches get here, since saves handle this error by
+        // reading the session. Keep the old baseline.
         this.#inDoubt = undefined;
         return this.baseline;
       }

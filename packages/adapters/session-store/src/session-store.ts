@@ -78,7 +78,7 @@ export class SessionStore {
     this.#writes = new SessionWrites({ client, settings, ids, availability, skipped: this.#skipped, notify });
   }
 
-  /** Reads a session, reflecting every acknowledged save. Returns undefined if it does not exist. */
+  /** Returns the session, or undefined if it does not exist. Sees every acknowledged save, unless `stale-read` applies. */
   read(sessionId: string): Promise<ReadSession | undefined> {
     return ignorable(this.#read(sessionId));
   }
@@ -274,7 +274,7 @@ export class SessionStore {
 
   async #destroy(sessionId: string): Promise<void> {
     const { timeoutMs } = this.#settings;
-    // Stop later saves from creating the session. Saves in flight are harmless: the client sends them first.
+    // Stop later saves from creating the session. The client sends saves that are in flight before this deletion.
     this.#creations.endSession(sessionId);
     try {
       await this.#availability.watch(this.#client.delete(this.#ids.of(sessionId), { timeoutMs }));

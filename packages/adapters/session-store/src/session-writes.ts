@@ -61,7 +61,7 @@ export class SessionWrites {
     this.#notify = notify;
   }
 
-  /** Creates or replaces a session that was not read. Returns undefined if it was destroyed meanwhile. */
+  /** Builds the request that stores a session that was not read. Returns undefined if it was destroyed meanwhile. */
   make(creation: Creation, { fields, user, ttlMs }: SavedState): Send | undefined {
     const { sessionId } = creation;
     if (creation.isEnded) return this.#drop(creation);
@@ -123,7 +123,7 @@ export class SessionWrites {
    */
   async #find(creation: Creation, { timeoutMs }: SendOptions, saved?: StoredFields): Promise<Baseline | undefined> {
     const { sessionId } = creation;
-    // The session was stored, so even if this read fails, a later save must not recreate it and undo a logout.
+    // If the save was applied, forbid creating the session again: should this read fail, a repeat could undo a logout.
     if (saved !== undefined) creation.isEnded = true;
     const session = await this.#availability.watch(this.#client.getRaw(this.#ids.of(sessionId), { timeoutMs }));
     if (session === undefined) return this.#drop(creation);
@@ -136,7 +136,7 @@ export class SessionWrites {
     this.#notify({ id: creation.sessionId, conflicts: 0, isDropped: true });
   }
 
-  /** Saves the changes since the baseline. Returns undefined if there are none and the expiry would barely move. */
+  /** Builds a save of the changes since the baseline; undefined if there are none and the expiry would barely move. */
   change(baseline: Baseline, { fields, user, ttlMs }: SavedState, isSame: IsSameField | undefined): Send | undefined {
     const { conflict, touchAfterMs, serializer, userOf } = this.#settings;
     const hasUsers = userOf !== undefined;
@@ -188,7 +188,7 @@ export class SessionWrites {
     }
   }
 
-  /** Touches a session that was not read. */
+  /** Builds a touch for a session that was not read. It also writes the fields in `set`, if the session exists. */
   touchUnseen(sessionId: string, set: StoredFields, ttlMs: number | null): Send {
     const id = this.#ids.of(sessionId);
     const ttl = ttlOption(ttlMs);
@@ -282,7 +282,7 @@ export class SessionWrites {
   }
 
   async #save(baseline: Baseline, changes: FieldChanges, options: SaveOptions): Promise<SaveAnswer> {
-    // The cluster can merge fields, but not JSON text. `saveWhole` merges that here, and writes it by compare-and-set.
+    // The cluster cannot merge changes into JSON text, so `saveWhole` merges locally and writes by compare-and-set.
     const save = this.#settings.format === 'json' ? saveWhole : saveChanges;
     const id = this.#ids.of(baseline.id);
     try {
@@ -295,7 +295,7 @@ export class SessionWrites {
     }
   }
 
-  /** Whether the session's maximum lifetime differs from the `lifetimeMs` option, so the next save or touch must set it. */
+  /** Whether the `lifetimeMs` option is set and differs from the session's, so the next save or touch must send it. */
   #isToBeLimited(baseline: Baseline): boolean {
     const { lifetimeMs } = this.#settings;
     return lifetimeMs !== undefined && lifetimeMs !== baseline.lifetimeMs;

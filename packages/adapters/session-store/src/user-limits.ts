@@ -15,10 +15,9 @@ export interface OwnedSession {
 }
 
 /**
- * Writes a session while limiting its user's sessions under one prefix. The cluster counts across all prefixes, so if
- * it rejects the write, this function lists the user's sessions and retries. If all have this prefix, the cluster drops
- * the oldest atomically with the retry. Otherwise `limitInAll` deletes the surplus, and adjusts the limit for the other
- * prefixes. A concurrent login causes another rejection and another retry.
+ * Writes a session while limiting its user's sessions under one prefix. The cluster counts across all prefixes, so the
+ * first attempt asks it to reject a write over the limit instead of evicting. After a rejection, `limitInAll` lists the
+ * user's sessions and computes the limit for a retry. A concurrent login causes another rejection and another retry.
  * @throws {RequestError} USER_LIMIT
  */
 export async function writeWithinLimit<T>(
@@ -45,8 +44,9 @@ export async function writeWithinLimit<T>(
 }
 
 /**
- * Converts the user's limit under this prefix to a limit across all prefixes, which is how the cluster counts. If the
- * user also has sessions elsewhere, the surplus is deleted here, since the cluster might drop the wrong ones.
+ * Converts the user's limit under this prefix to a limit across all prefixes, which is how the cluster counts. With
+ * `drop-oldest`, the cluster evicts atomically with the write if all the user's sessions have this prefix. Otherwise
+ * this function deletes the oldest itself, since the cluster might evict a session under another prefix.
  */
 async function limitInAll(
   client: StoreClient,
@@ -72,7 +72,7 @@ async function limitInAll(
   try {
     await client.delete(oldest, options);
   } catch (error) {
-    // Report a timeout. OUTCOME_UNKNOWN carries this deletion's request ID, which the caller would reuse for its save.
+    // Convert OUTCOME_UNKNOWN to TIMEOUT, or the caller would retry its save with this deletion's request ID.
     if (failureOf(error)?.code === 'OUTCOME_UNKNOWN')
       throw new RequestError({ code: 'TIMEOUT', ...options }, { cause: error });
     if (!isResultDropped(error)) throw error;

@@ -1,7 +1,7 @@
 import { invalid } from '@holdfast/protocol';
 import { describeValue } from './check-options.ts';
 
-/** Identifies a session's user. Other types, such as numbers and database ids, are converted to strings. */
+/** Identifies a session's user. Non-string values, such as numbers and database ids, are converted to strings. */
 export type UserName = string | number | bigint | { toString(): string };
 
 /** Returns undefined for null, undefined, '' and false. @throws {RequestError} VALIDATION for an unusable name */

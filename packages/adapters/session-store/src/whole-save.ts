@@ -1,4 +1,4 @@
-/** Saves a session by rewriting it whole, for changes that exceed a `save` command's limits on fields. */
+/** Rewrites a whole session if a `save` command cannot be used: for JSON text, or for changes beyond its field limits. */
 import { isDeepStrictEqual } from 'node:util';
 import type { SaveOptions } from '@holdfast/client';
 import { type FieldChanges, fitsOneCommand, RequestError, type SaveAnswer, withDeadline } from '@holdfast/protocol';
@@ -18,7 +18,8 @@ export function saveChanges(
   options: SaveOptions,
 ): Promise<SaveAnswer> {
   if (!fitsOneCommand(changes)) return saveWhole(client, id, baseline, changes, options);
-  // Send `ownChanges` only for the fields in this save. The rest are irrelevant, and might not fit in one command.
+  // `ownChanges` holds the revisions at which this request saved fields before. Send only the entries for this save's
+  // fields: the rest are irrelevant, and might not fit in one command.
   const { set = {}, unset = [] } = changes;
   const named = [...Object.keys(set), ...unset].flatMap((field) => {
     const revision = baseline.ownChanges.get(field);

@@ -1,4 +1,4 @@
-/** Cases with two concurrent requests for one session. Both read and change the session before either saves it. */
+/** Cases in which a request saves or touches a session that another has changed or destroyed since it was read. */
 import assert from 'node:assert/strict';
 import { destroy, freshId, get, sessionData, set, touch } from './calls.ts';
 import type { ConformanceCase, SessionData, Store } from './types.ts';

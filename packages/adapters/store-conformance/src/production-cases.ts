@@ -31,7 +31,7 @@ export const largeStoreCases: readonly ConformanceCase[] = [
   },
 ];
 
-/** Cases that interrupt the store's database. The store must fail its calls by itself, for example with a timeout. */
+/** Cases with a database outage. They set no timeout, so the store must fail its calls instead of hanging. */
 export const outageCases: readonly OutageCase[] = [
   {
     name: 'reports failures during an outage, and has its sessions afterwards',
