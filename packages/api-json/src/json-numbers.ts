@@ -9,7 +9,7 @@ export interface LostNumber {
   readonly path: string;
 }
 
-/** A fast pre-check: every lossy number matches this pattern, and most documents do not. */
+/** A fast pre-check: every number that `findLostNumber` reports matches this pattern, and most documents do not. */
 const suspicious = /\d{16}|\d[eE][+-]?\d/;
 const number = /-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 

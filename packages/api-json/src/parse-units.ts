@@ -24,9 +24,9 @@ export function parseDurationMs(text: string, what = 'the duration'): number {
 }
 
 /**
- * A size in bytes: a number alone or with k, M, G or T, also written as MB, Mi or MiB. All are powers of 1,024, and
- * upper and lower case mean the same.
- * @param what names it in the error: `--log-keep-size`
+ * Parses a size to bytes: a number with an optional suffix k, M, G or T. Suffixes are case-insensitive powers of 1,024,
+ * and forms such as MB, Mi and MiB all mean M.
+ * @param what the name to use in errors, such as `--log-keep-size`
  * @throws {RequestError} VALIDATION
  */
 export function parseSizeBytes(text: string, what = 'the size'): number {
@@ -39,15 +39,15 @@ export function parseSizeBytes(text: string, what = 'the size'): number {
   );
 }
 
-/** Returns undefined if out of range. A positive value never rounds to 0, which would turn many settings off. */
+/** Rounds to a safe integer, or returns undefined. A positive value never becomes 0, which turns many settings off. */
 function rounded(value: number): number | undefined {
   const whole = value > 0 ? Math.max(1, Math.round(value)) : value;
   return Number.isSafeInteger(whole) ? whole : undefined;
 }
 
 /**
- * A point in time: ISO-8601 (UTC when it names no zone), or milliseconds since 1970.
- * @param what names it in the error: `--created-before`
+ * Parses a point in time: ISO-8601 (UTC if it has no zone), or milliseconds since 1970.
+ * @param what the name to use in errors, such as `--created-before`
  * @throws {RequestError} VALIDATION
  */
 export function parseTimeMs(text: string, what: string): number {

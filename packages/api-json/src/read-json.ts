@@ -20,7 +20,7 @@ export function readJson(
   otherwise: string,
   sizeBytesMax: number = limits.commandBytesMax,
 ): unknown {
-  // Allow twice as many items if the input may hold several values, as a transaction does.
+  // A size limit above that of one value means that the input may hold several, so double the limit on items.
   const itemsMax = (sizeBytesMax > limits.valueBytesMax ? 2 : 1) * limits.valueItemsMax;
   if (bytes.length > Math.min(sizeBytesMax, itemsMax)) checkSize(bytes, source, sizeBytesMax, itemsMax);
   const text = decodeText(bytes, source).replace(/^\ufeff/, '');
