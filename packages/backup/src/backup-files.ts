@@ -38,7 +38,7 @@ export async function openBackup(directory: string, { encryptionKeyFile, warn }:
 }
 
 /**
- * Refuses a URL even if a local directory has that name, or the user might believe that the backups are remote.
+ * Refuses a URL as a backup directory. If it were taken as a local path, the user might believe the backups are remote.
  * @throws {RequestError} VALIDATION
  */
 export function checkPath(directory: string): void {
@@ -55,7 +55,7 @@ async function refuseFile(directory: string): Promise<void> {
 
 /**
  * Creates the directory if necessary and locks it against concurrent backups.
- * @returns the means to release the lock
+ * @returns a function that releases the lock
  * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `IO`
  */
 export async function lockBackup(directory: string): Promise<() => Promise<void>> {
@@ -67,7 +67,10 @@ export async function lockBackup(directory: string): Promise<() => Promise<void>
   return () => lock.remove();
 }
 
-/** Returns the complete parts of a backup. @throws {RequestError} CORRUPT, VALIDATION if there are none */
+/**
+ * Returns the complete parts of a backup.
+ * @throws {RequestError} if there are none: CORRUPT for an interrupted backup, otherwise VALIDATION
+ */
 export function linksOf(backup: BackupDirectory, directory: string): BackupLinks {
   const [first, ...rest] = backup.links;
   if (first !== undefined) return [first, ...rest];

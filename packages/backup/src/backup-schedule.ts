@@ -56,7 +56,7 @@ export class BackupSchedule {
     try {
       this.#updateStatus({ timeMs: await series.newestMs() });
     } catch (error) {
-      // Report a wrong setting now, as this node may never get to take a backup. Other errors may be temporary.
+      // Report an invalid setting now, as this node's turn may never come. Ignore other errors, which may be temporary.
       const problem = isRequestError(error) && error.code === 'VALIDATION' ? problemOf(error) : null;
       if (problem !== null) log('error', 'backup failed', { problem });
       this.#updateStatus({ problem });
@@ -91,7 +91,7 @@ export class BackupSchedule {
       this.#updateStatus({ timeMs, runningMs: null, problem: null, warning: await series.warning() });
     } catch (error) {
       this.#notBeforeMs = nowMs() + graceMs(everyMs);
-      // Another node is writing a backup to the same directory.
+      // A locked directory is not a failure: another process is writing a backup there.
       const isTaken = error instanceof StorageError && error.code === 'DIRECTORY_LOCKED';
       if (isTaken || this.#stopping.signal.aborted) {
         this.#updateStatus({ runningMs: null });

@@ -13,7 +13,7 @@ import { requireQuorum } from './require-quorum.ts';
 import { backupsBelow, nameOf } from './series-names.ts';
 import { releaseHold, type TakenPart, takePart } from './take-part.ts';
 
-/** To bound restore time, a new chain starts when the incremental parts outgrow the full backup, but not below this size. */
+/** To bound restore time, a new chain starts once the incremental parts reach both this size and the full backup's. */
 const FOLLOWING_BYTES_MIN = 16 * 1_048_576;
 /** A new chain also starts after this many parts. */
 const PARTS_MAX = 1_000;
@@ -50,7 +50,7 @@ export class BackupSeries {
     this.#directory = resolve(options.directory);
   }
 
-  /** Returns the time at which the newest backup ends, or null if there is none. Throws the same errors as `take`. */
+  /** Returns the wall clock time of the newest backed-up state, or null if there is none. Throws as `take` does. */
   async newestMs(): Promise<number | null> {
     const newest = await this.#newest();
     if (newest === undefined) return null;
@@ -175,7 +175,8 @@ function isTooLong(parts: readonly BackupPart[]): boolean {
 
 /**
  * Whether `error` means that the chain cannot be extended. Either the Raft log since its last part is gone, or the
- * chain is another cluster's, damaged, from a newer release, encrypted with a missing key, or wrongly unencrypted.
+ * chain is another cluster's, damaged, from a newer release, encrypted with a missing key, or unencrypted although a
+ * key is now configured.
  */
 function needsNewChain(error: unknown): boolean {
   if (error instanceof RequestError) return error.code === 'BACKUP_GAP' || error.code === 'WRONG_CLUSTER';

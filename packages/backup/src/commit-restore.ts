@@ -1,16 +1,16 @@
-/** The last step of a restore. Nodes serve no requests while they apply a blocking restore, which can take minutes. */
+/** The last step of a restore. If the restore is a blocking one, nodes serve no requests during it, possibly for minutes. */
 import { describe, type Failure, isRequestError, RequestError, type RestoreOutcome } from '@holdfast/protocol';
 import type { BackupClient, ProgressSink, RestoreHost } from './ports.ts';
 
 const POLL_MS = 5_000;
 const PAUSE_MS = 100;
-/** Give up after two minutes in which no node reports that it is busy. */
+/** Give up after this many consecutive polls without an `isPending` error: two minutes, if each poll times out. */
 const UNANSWERED_POLLS_MAX = 120_000 / POLL_MS;
 const POLLS_MAX = (6 * 3_600_000) / POLL_MS;
 
 /**
  * Commits the staged chunks and waits until they are applied.
- * @throws {RequestError} nothing was changed then, unless it is OUTCOME_UNKNOWN
+ * @throws {RequestError} no session was changed, unless the code is OUTCOME_UNKNOWN
  */
 export async function commitRestore(
   client: Pick<BackupClient, 'execute'>,
@@ -47,7 +47,7 @@ export async function commitRestore(
   throw new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: restoreId });
 }
 
-/** Whether a commit may still succeed: these errors occur while the node is checking the uploaded sessions. */
+/** Whether the commit may still succeed. These errors occur while a node checks or applies the uploaded sessions. */
 function isPending({ code }: Failure): boolean {
   return code === 'NOT_READY' || code === 'OUTCOME_UNKNOWN';
 }

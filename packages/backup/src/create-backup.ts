@@ -19,7 +19,7 @@ export interface CreateBackupOptions extends KeyOptions {
 export interface CreatedBackup {
   readonly backup: BackupDirectory;
   readonly links: BackupLinks;
-  /** Why the cluster might not retain the log for the next incremental backup; undefined if it will. */
+  /** Why the request to retain the Raft log for the next incremental backup failed; undefined if it succeeded. */
   readonly holdProblem: string | undefined;
 }
 

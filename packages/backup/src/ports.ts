@@ -19,7 +19,7 @@ export interface ProgressSink {
   at(done: number, what: string): void;
   /** Called when the job completes or is aborted. */
   end(): void;
-  /** Called every few seconds after `end` while the cluster finishes the job. */
+  /** Called, before or after `end`, while the job waits for the cluster. */
   waiting?(reason: string): void;
 }
 

@@ -24,8 +24,8 @@ export interface RemovalOptions extends KeyOptions {
  * Removes this cluster's backup chains that are older than the newest `keep` intact ones, after fully verifying the
  * newest. Unreadable chains and those of other clusters are neither removed nor counted.
  *
- * `recover --salvage` drops damaged sessions, which only an earlier backup can restore. While that restore may be
- * pending, the last intact chain before each recovery is kept too, since any recovery may have dropped sessions.
+ * `recover --salvage` drops damaged sessions, which only an earlier backup can restore. So the last intact chain before
+ * each recovery is kept too, unless the cluster confirms that no dropped sessions await a restore.
  * @throws {RequestError | StorageError} if the newest chain is damaged; nothing is removed then
  */
 export async function removeOldBackups(options: RemovalOptions, progress: ProgressSink): Promise<void> {
@@ -46,7 +46,7 @@ export async function removeOldBackups(options: RemovalOptions, progress: Progre
     if (backup === undefined) continue;
     const chain = linksOf(backup, path);
     // `holdfast recover` raises the revision by `RECOVERY_REVISION_GAP`, so a jump between chains reveals a recovery.
-    // The jump is smaller if the backup was ahead of the recovered node, so half the gap counts as one.
+    // The jump is smaller if the backup was ahead of the recovered node, so the threshold is half the gap.
     const precedesRecovery = keptRevision - (chain.at(-1) ?? chain[0]).revision > RECOVERY_REVISION_GAP / 2;
     const isKept = whole < keep || (precedesRecovery && (await salvageRevisionOf(client)) !== 0);
     if (!isKept) old.unshift(path);

@@ -24,7 +24,7 @@ import { wrongCount } from './verify-parts.ts';
 export interface BackupLoss {
   /** Damaged sessions and Redis keys. */
   readonly dropped: readonly DroppedSession[];
-  /** Why the replay stopped early, or does not match the backup's digests. */
+  /** Reports that the replay stopped early or differs from a manifest, or that sessions with unknown IDs are missing. */
   readonly problems: readonly string[];
   /** The writes that were not replayed: those in the first log entry that failed to apply, and in all later entries. */
   readonly lostWrites: readonly LoggedWrite[];
@@ -35,7 +35,7 @@ export interface StateAtPoint
   /** The last log entry that is fully included. */
   readonly index: number;
   /**
-   * Yields the sessions in chunks, which count as verified only once the iteration ends.
+   * Yields the sessions in chunks. Some checks run after the last chunk, so commit only once the iteration has ended.
    * @param skipsPlain leave the validation of chunks without collections to the cluster
    */
   readonly chunks: (skipsPlain?: boolean) => AsyncIterable<RestoreChunk>;
@@ -45,7 +45,7 @@ export interface StateAtPoint
 }
 
 /**
- * @param progress in entries of the log
+ * @param progress receives the number of log entries replayed
  * @param salvage leave out what is damaged instead of failing
  * @throws {RequestError} CORRUPT; {StorageError}
  */

@@ -27,8 +27,8 @@ const STEPPED_WARNING =
   'if the cluster restarted with wrong clocks meanwhile, use --to-revision';
 
 /**
- * The end of a backup, or a moment within it.
- * @throws {RequestError} VALIDATION for a moment that the backup does not reach
+ * Returns the restore point for `at` or `toRevision`, or the end of the backup if neither is set.
+ * @throws {RequestError} VALIDATION if both are set, or the point is outside the backup
  */
 export function restorePoint(parts: BackupLinks, { at, toRevision, warn }: PointOptions): RestorePoint {
   if (at !== undefined && toRevision !== undefined) {

@@ -10,7 +10,7 @@ import type { BackupClient, RestoreHost } from './ports.ts';
 const timeout = { timeoutMs: 60_000 };
 const RENEWALS_PER_IDLE_PERIOD = 4;
 const ATTEMPT_MS = 2_000;
-/** How often `settle` tries `restore-begin`. A cluster may refuse it until the first registration has timed out. */
+/** The most times that `settle` resends `restore-begin`. State machine version 5 refuses it for up to a minute. */
 const ATTEMPTS_MAX = 100;
 /** How a cluster before state machine version 5 refuses `restore-copy`. */
 const unsupported: readonly FailureCode[] = ['NOT_SUPPORTED', 'UPGRADE_REQUIRED'];
@@ -22,13 +22,13 @@ export class Registration {
   readonly restoreId: string;
   /**
    * Set once `restore-copy` was sent, even if only to renew the registration. That command starts copying the existing
-   * sessions to the restore's staging area, and the copy must finish before the upload.
+   * sessions to the restore's staging area, and a started copy must finish before the upload begins.
    */
   mayBeCopying = false;
   readonly #client: BackupClient;
   readonly #host: RestoreHost;
   #terms: Terms;
-  /** Whether the cluster records deletions for this restore. Cleared if it turns out to be too old for that. */
+  /** Whether the cluster records deletions for this restore. Cleared if its state machine version proves to be below 5. */
   #isRecorded = true;
 
   constructor(client: BackupClient, host: RestoreHost, terms: Terms) {
@@ -47,7 +47,7 @@ export class Registration {
     await this.#client.execute<'restore-begin'>(command, options);
   }
 
-  /** Never fails: the cluster drops an abandoned restore by itself. */
+  /** Cancels the restore. Errors are ignored, because the cluster eventually drops an abandoned restore by itself. */
   async drop(): Promise<void> {
     const command = { type: 'restore-drop', restoreId: this.restoreId } as const;
     await this.#client.execute<'restore-drop'>(command, timeout).catch(() => {});

@@ -26,8 +26,8 @@ import { verifyParts } from './verify-parts.ts';
 const MERGE_SESSIONS_PER_SECOND = 35_000;
 const MERGE_BYTES_PER_SECOND = 100_000_000;
 /**
- * A merge that would block the cluster this long goes into a copy of the existing sessions instead. Copying takes time
- * and disk space, but blocks no requests.
+ * If merging in place would block the cluster at least this long, the cluster copies its existing sessions and merges
+ * the backup into the copy. That takes time and disk space, but blocks no requests.
  */
 const blockingMergeMs = new Threshold('backup.blockingMergeMs', 100, [0, 1]);
 
@@ -63,7 +63,10 @@ export interface RestoreOptions extends PointOptions {
   readonly progressOf?: ((part: 'verify' | 'replay' | 'restore', total: number) => ProgressSink) | undefined;
   /** Called when the cluster has registered the restore. No deletion that is sent from then on is undone. */
   readonly onRegistered?: (() => void) | undefined;
-  /** Called before the restore begins. If its signal aborts before the commit, the restore fails with the abort reason. */
+  /**
+   * Called once before the restore registers. If the returned signal aborts before the commit, the restore throws its
+   * reason.
+   */
   readonly cancellation?: (() => AbortSignal) | undefined;
 }
 
@@ -72,7 +75,10 @@ export interface PendingSalvage {
   readonly clusterId: string;
   /** Backups with a lower revision predate that recovery. */
   readonly revision: number;
-  /** The newest backup from before the recovery in the same parent directory; null unless newer than the requested one. */
+  /**
+   * The path of the newest pre-recovery backup beside the requested backup; null if none is newer than the requested
+   * one.
+   */
   readonly backup: string | null;
 }
 
@@ -110,8 +116,8 @@ export async function runRestore(
   const point = restorePoint(parts, options);
   await requireQuorum(client);
   if (options.mode === undefined) await refuseOverwrite(client);
-  // Remove expired sessions first, because the backup may hold live versions of them. Otherwise the restore would skip
-  // those versions: each session would count as still existing, or as deleted during the restore.
+  // A session that has expired here may be live in the backup. Remove expired sessions before registering, or the
+  // restore would skip such a session, either as still existing or as deleted during the restore.
   if (options.includeDeleted && !(await sweep(client)))
     options.warn?.('sessions that have expired early may be skipped; if so, run cleanup and repeat the restore');
   const { clusterId } = await client.execute<'status'>({ type: 'status' });
@@ -129,7 +135,7 @@ export async function runRestore(
     }
     options.warn?.('this restore gives up the sessions that the salvage dropped: earlier backups will be in doubt');
   }
-  // Only the replay finds the exact revision of a point in time, so the registration names the highest possible one.
+  // With `at`, the exact revision is known only after the replay. Register an upper bound, which `settle` corrects.
   const revision = Math.min(point.revisionMax, lastPartOf(point).revision);
   const deletedAfter = deletedAfterOf(revision, isOtherCluster, options);
   const registration = new Registration(client, host, { mode: options.mode ?? 'merge', deletedAfter });
@@ -180,7 +186,7 @@ async function verifyAndReplay(run: Run, parts: BackupLinks, point: RestorePoint
     }
   }
   await run.backup.checkSizes();
-  // The full backup is verified while it is staged or replayed, which is still before the commit.
+  // `verifyParts` skips the full backup, which is verified as it is uploaded or replayed, still before the commit.
   await verifyParts({ read }, parts, progressOf('verify', bytesOf(parts.slice(1))));
   const entries = lastPartOf(point).index - point.full.index;
   return stateAt({ backup: { read }, host }, point, progressOf('replay', entries), salvage);
@@ -190,7 +196,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
   const { client, host, options, registration, isOtherCluster, pendingSalvage, signal } = run;
   const { mode, includeDeleted = false, progressOf = () => noProgress } = options;
   const target = await timeOf(client);
-  // Shift timestamps only for another cluster's backup. Within one cluster, the Raft log's clock is continuous.
+  // Convert another cluster's timestamps to this cluster's log time. This cluster's own backup already uses it.
   const elapsedShiftMs = isOtherCluster ? shiftBetween(state, target) : 0;
   const { resumeTtls = false } = options;
   const shiftMs = resumeTtls ? (target?.logTimeMs ?? host.nowMs()) - state.logTimeMs : elapsedShiftMs;
@@ -224,8 +230,8 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
     onBlocking: () => options.warn?.(blockingWarning(seconds)),
     signal,
   };
-  // Skip the local validation of chunks without collections, since the cluster validates them. They still need it if
-  // the cluster is too old for that (no `target`), or if times are shifted, which works only on valid chunks.
+  // Leave the validation of chunks without collections to the cluster, unless it is too old to validate them (`target`
+  // is undefined) or timestamps must be shifted, which is safe only on validated chunks.
   const chunks = shifted(state.chunks(target !== undefined && shiftMs === 0), shiftMs);
   const nowMs = target?.logTimeMs ?? host.nowMs();
   let hasExpired = state.sessions > 0;
@@ -276,7 +282,7 @@ function blockingWarning(seconds: number): string {
   return `after the upload, the cluster will serve no requests for ${duration} while it applies the restore`;
 }
 
-/** Called before anything is staged, so that the operator can still interrupt. */
+/** Warns of logouts that the restore may undo. Runs before the upload, so that the operator can still interrupt. */
 function warnOfUndoneLogouts({ host, isOtherCluster, options: { warn } }: Run, backupTimeMs: number): void {
   if (isOtherCluster) {
     warn?.(`the backup is from another cluster: logouts and deletions after ${formatTime(backupTimeMs)} are undone`);

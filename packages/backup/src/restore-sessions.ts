@@ -28,8 +28,8 @@ interface RestorePlan {
 }
 
 /**
- * Uploads and commits the sessions of a registered restore: all of them take effect at one moment, or none.
- * @throws {RequestError} nothing was changed then, unless it is OUTCOME_UNKNOWN
+ * Uploads the sessions of a registered restore and commits them atomically.
+ * @throws {RequestError} no session was changed, unless the code is OUTCOME_UNKNOWN
  */
 export async function restoreSessions(
   { client, host, registration }: UploadPorts,
@@ -77,9 +77,9 @@ async function copyExisting(
 }
 
 /**
- * Makes the cluster remove its expired sessions, a side effect of `stats`. A session may have expired here but still be
- * live in the backup. A restore counts it as deleted only after this removal. A timeout does not fail the restore.
- * @returns whether the removal is complete
+ * Makes the cluster remove its expired sessions, a side effect of `stats`. A restore treats an expired session as
+ * deleted only once it is removed, which matters if the backup holds a live version of it.
+ * @returns false if the request failed or timed out, so expired sessions may remain
  */
 export async function sweep(client: BackupClient): Promise<boolean> {
   return client.execute<'stats'>({ type: 'stats' }, { timeoutMs: SWEEP_TIMEOUT_MS }).then(

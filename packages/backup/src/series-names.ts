@@ -14,7 +14,7 @@ export function isBackupName(name: string): boolean {
   return backupName.test(name);
 }
 
-/** The paths of the backups, oldest first. Makes the directory if need be. */
+/** Returns the paths of the chains in `directory`, oldest first. Creates the directory if it is missing. */
 export async function backupsBelow(directory: string, nowMs: number): Promise<readonly string[]> {
   await makeDirectories(directory);
   const names = (await readdir(directory)).filter(isBackupName).sort();

@@ -10,7 +10,7 @@ const holdTimeout = { timeoutMs: 10_000 };
 
 export interface TakenPart {
   readonly link: BackupPart;
-  /** Why the cluster might not retain its Raft log for the next incremental backup; undefined if it will. */
+  /** Why the request to retain the Raft log for the next incremental backup failed; undefined if it succeeded. */
   readonly holdProblem: string | undefined;
 }
 
@@ -132,7 +132,10 @@ async function* download(client: BackupClient, { backupId, machineVersion }: Bac
   }
 }
 
-/** Asks the cluster to retain its log after `index`. Returns the reason on failure, which leaves the part valid. */
+/**
+ * Asks the cluster to retain its log after `index`. Returns an error's message instead of throwing: the backup is still
+ * valid.
+ */
 async function hold(client: BackupClient, chainId: string, index: number): Promise<string | undefined> {
   try {
     await client.execute<'backup-hold'>({ type: 'backup-hold', chainId, index }, holdTimeout);
