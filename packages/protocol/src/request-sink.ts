@@ -9,7 +9,7 @@ import type { Operation, Query } from './operations/table.ts';
  */
 export type WriteValidity = number | 'later' | 'never';
 
-/** The client of a write, if that client may abandon the write and go on through another node. */
+/** The client that sent a write. It limits when the write may be proposed, since the client may give up and move on. */
 export interface WriteSender {
   /** @param leaderSinceMs when this node learned of the leader that gets the proposal */
   validity(nowMs: number, leaderSinceMs?: number): WriteValidity;

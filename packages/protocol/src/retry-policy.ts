@@ -11,7 +11,8 @@ export interface RetryRule {
   readonly applied: 'no' | 'yes' | 'not this attempt' | 'maybe';
   /**
    * `if in doubt`: retry only if an earlier attempt may have been applied, in order to learn its result.
-   * `as a new client`: retry under a new client ID. That defeats deduplication, so no attempt may be in doubt.
+   * `as a new client`: retry under a new client ID. That bypasses deduplication, so it is safe only if all earlier
+   * attempts are known to have had no effect.
    */
   readonly retry: 'no' | 'any node' | 'another node' | 'if in doubt' | 'as a new client';
 }
@@ -72,7 +73,8 @@ export function nextStep(failure: Failure, write: Attempts | undefined): NextSte
   if (write === undefined || applied === 'no' || applied === 'yes') return 'report';
   if (!write.inDoubt && !write.isRepeat) return retry === 'as a new client' ? 'renew' : 'report';
   if (retry === 'if in doubt') return 'retry';
-  // Report a permanent failure as such, or a caller that retries on OUTCOME_UNKNOWN would retry forever.
+  // If only an earlier call's outcome is unknown, report a permanent failure with its own code. Otherwise a caller that
+  // repeats the call on OUTCOME_UNKNOWN would do so forever.
   return !write.inDoubt && isPermanent(failure) ? 'report' : 'unknown';
 }
 
@@ -105,7 +107,7 @@ export function backoffMs(failures: number): number {
   return Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** failures);
 }
 
-/** A client ID created in the future is refused with VALIDATION. Treat that as CLIENT_EXPIRED, since a new ID fixes it. */
+/** A client ID dated ahead of the cluster's clock fails with VALIDATION. A new ID fixes that, as for CLIENT_EXPIRED. */
 function ruleOf(failure: Failure): RetryRule {
   return retryRules[createdInFutureMs(failure) === undefined ? failure.code : 'CLIENT_EXPIRED'];
 }

@@ -53,8 +53,8 @@ export type StreamRow<T extends StreamRowType = StreamRowType> = {
 }[T];
 
 /**
- * The bytes that each row adds to a stream's size besides its name and value. The allowance is large enough for native
- * reads, which return each entry's ID as text.
+ * The bytes that each row adds to a stream's size besides its name and value. They keep that size an upper bound on
+ * what a native read returns, where each entry's ID is text and so may be longer.
  */
 export const STREAM_ROW_OVERHEAD_BYTES = 22;
 
@@ -94,7 +94,8 @@ export function streamRowName(section: number, key: StreamId | Buffer = none): B
 
 /**
  * A row's numeric sort key, made of its section and its ID's milliseconds, so it sorts like the name. A collection's
- * inner pages hold only scores, so distinct scores save loading a leaf to break a tie. Scores are replicated state.
+ * inner pages hold only scores, so distinct scores save loading a leaf to compare names. Scores are stored, so all
+ * replicas must use the same formula.
  */
 export function streamRowScore(name: Uint8Array): number {
   return readLength(name, 0, SECTION_BYTES) * 2 ** 43 + Math.min(readLength(name, SECTION_BYTES, 8), 2 ** 42);
@@ -107,8 +108,8 @@ export function streamRank(rows: Pick<Collection, 'countBelow'>, section: number
 }
 
 /**
- * Whether an effect records a consumer's read or claim, and adds no entry. Such a write grows the stream, but may
- * exceed a quota by 10%, or a full queue could never be drained. Replicas apply this rule, so they must agree on it.
+ * Whether an effect records a consumer's read or claim, and adds no entry. Such a write grows the stream, so it may
+ * exceed a quota by 10%: otherwise a full queue could never be drained. All replicas must decide this identically.
  */
 export function isStreamDelivery(effect: Effect): boolean {
   if (effect.type !== 'collection' || effect.kind !== 'stream' || effect.source !== effect.store.id) return false;
@@ -128,7 +129,7 @@ export function* packedStreamEntries(rows: Collection): Generator<Uint8Array> {
   }
 }
 
-/** The caller checks `streamLimits`. The score is left to the collection. */
+/** The caller must check `streamLimits`. `score` is a placeholder: the collection computes it with `streamRowScore`. */
 export function encodeStreamRow(row: StreamRow): CollectionMember {
   const member = (owner: number, key: StreamId | Buffer, ...value: Uint8Array[]): CollectionMember => ({
     name: streamRowName(streamSection(row.type, owner), key),

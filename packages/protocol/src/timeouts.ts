@@ -18,7 +18,7 @@ export const timeouts = {
   /** How long a node keeps resubmitting a write for which the leader replies "not applied, try again". */
   deferralsMs: 5_000,
 
-  /** An attempt of a Redis or HTTP client's write ends after this time, and so do its proposals. */
+  /** The timeout of one attempt of a Redis or HTTP client's write. The attempt's Raft proposals expire by then too. */
   attemptMsMax: 3_000,
   /** A proxy refuses a write with less time than this left, because sending it would risk an unknown outcome. */
   attemptMsMin: 500,
@@ -44,10 +44,10 @@ export const timeouts = {
   overrunMs: 100,
   /** A client that closes its connection after waiting longer than this has given up on its write. */
   gaveUpMs: 850,
-  /** A client that disconnects before `gaveUpMs` has not timed out, so its write is still served until it is this old. */
+  /** A client that disconnects before `gaveUpMs` may still want its write, which is attempted until it is this old. */
   closedClientMs: 3_000,
 
-  /** A client ID that has not written for this long is replaced before its next write. */
+  /** The cluster forgets idle client IDs, so an ID that has not written for this long is replaced before its next write. */
   quietClientMs: 240_000,
 
   /** How long a node or a proxy trusts a token that the leader has not confirmed. */
@@ -80,14 +80,17 @@ export const timeouts = {
     probeAfterMs: 100,
     streamProbeMs: 300,
     probeMs: 1_000,
-    /** The wait for a probe before other nodes are tried. It grows for a resent request, and for a busy node. */
+    /**
+     * How long a probe may go unanswered before other nodes are tried. Resends of the waiting request raise this up to
+     * `patienceMsMax`, and a busy node gets up to `busyMsMax` more.
+     */
     patienceMs: 150,
     patienceMsMax: 2_000,
     busyMsMax: 1_500,
     /** A connection that is silent for this long is dropped. `soleSilenceMs` applies if no other node is known. */
     silenceMs: 2_500,
     soleSilenceMs: 5_000,
-    /** A reply that takes this long counts as slow. A request this old on a node that the client has left is resent. */
+    /** A reply that takes this long is slow. After a change of node, a request this old is resent to the new node. */
     lagMs: 250,
     /** The most that a deadline is extended, once, if it passed while the client's process was paused. */
     graceMsMax: 250,

@@ -8,7 +8,7 @@ import type { Dialler } from '@holdfast/transport';
 /** Everything that a proxy takes from its process. The simulator supplies its own. */
 export interface ProxyPlatform extends Pick<Environment, 'random' | 'randomBytes' | 'soon'> {
   readonly clock: Clock;
-  /** Opens the native connections. The proxy does not close it. */
+  /** Opens the native connections to nodes. Whoever supplies the dialler must close it. */
   readonly dialler: Dialler;
   readonly gauges: () => ProcessGauges;
   /** Default: no memory budget. */
@@ -19,7 +19,7 @@ export interface ProxyPlatform extends Pick<Environment, 'random' | 'randomBytes
 export interface ProxySettings {
   /** Native addresses of some members. The proxy learns those of the others. */
   readonly nodes: readonly string[];
-  /** False: try `nodes` in the given order, and never move for balance. Default true. */
+  /** False: try `nodes` in the given order, and never switch nodes to balance load. Default true. */
   readonly spread?: boolean | undefined;
   /** The listening socket was inherited, so clients may have connected, and given up, before this process started. */
   readonly inheritsListener?: boolean | undefined;
@@ -37,7 +37,7 @@ export class ProxyCounters {
   unknownOutcomes = 0;
   /** How often subscribers may have missed messages. */
   messageGaps = 0;
-  /** Messages that no node has confirmed in time. */
+  /** Published pub/sub messages that no node acknowledged in time. */
   unconfirmedMessages = 0;
   /** How often the proxy missed key changes, or could not tell whether it had. */
   changeGaps = 0;

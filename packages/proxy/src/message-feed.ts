@@ -42,7 +42,7 @@ interface Stream {
   isRead: boolean;
   /** The expected number of the next page. */
   nextNumber: number;
-  /** The copies of a message (one for each subscription) that wait for the remaining copies in the next page. */
+  /** A message arrives once per matching subscription. If its copies span pages, they wait here until all have arrived. */
   readonly held: ProxyMessage[];
 }
 
@@ -61,7 +61,7 @@ export class MessageFeed {
   readonly #ports: FeedPorts;
   /** The channels and patterns whose subscriber counts have yet to be sent to the node. */
   readonly #changed = { shard: new Set<string>(), named: new Set<string>(), patterns: new Set<string>() };
-  /** The kinds and names that have subscribers, as of the last update. */
+  /** The subscriptions that were sent to the node and not ended since, each as `kind name`. */
   readonly #subscribed = new Set<string>();
   /** Undefined: the next update starts a stream. */
   #stream: Stream | undefined;
@@ -88,7 +88,7 @@ export class MessageFeed {
     if (isNew) queued.subscribing ??= this.#holdWrites();
   }
 
-  /** Resolves once the nodes know all subscription changes so far, or are unreachable. Later updates do not wait for it. */
+  /** Resolves once every reachable node knows the subscription changes so far. This wait does not delay later changes. */
   announce(): Promise<unknown> {
     const queued = this.#queueUpdate();
     queued.announced ??= this.#lastUpdate.then(async () => {
@@ -151,7 +151,10 @@ export class MessageFeed {
     this.#isInGap = false;
   }
 
-  /** Skips ahead to the node's offsets (`ids`), past messages without subscribers. True if the node is behind this feed. */
+  /**
+   * Skips the messages published before the subscription, by advancing to the node's offsets (`ids`). Returns true if
+   * the feed has seen later messages than the node, so that the stream must resume from the feed's offsets.
+   */
   #startAt(ids: readonly MessageId[]): boolean {
     const ofNode = new Offsets(ids);
     for (const id of ids) this.#offsets.advance(id);

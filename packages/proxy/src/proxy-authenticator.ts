@@ -79,8 +79,8 @@ export class ProxyAuthenticator implements Authentication {
       (upstream) => this.#grant(upstream, caller, verifiedByNodes),
       (error) => {
         const failure = failureOf(error);
-        // If the nodes have no root secret, act as they do: tell a local caller that it needs no password, and grant it
-        // no rights for the one that it sent.
+        // Nodes without a root secret check no passwords. A grant without a verifier makes AUTH tell a local caller
+        // that it needs none, as a node would. The grant gives no access to data.
         if (failure !== needsNoPassword || !caller.isLocal) return refuse(failure);
         return { principal: { name: '', role: 'monitor', scope: undefined, address: '' }, verifier: undefined };
       },

@@ -87,7 +87,7 @@ export class RedisProxy {
       shared: new SharedState({ ...noPeers, clock }, random, (kind, name) => messages.onSubscription(kind, name)),
       hasStarted: () => true,
       health: () => (this.#isStopping ? 'draining' : upstreams.problem === undefined ? 'ready' : 'no_quorum'),
-      // A partitioned node disconnects its clients so that they try another. A proxy's clients have nowhere else to go.
+      // Always false: true would disconnect the clients so that they try another node, but they know only this proxy.
       isCutOff: () => false,
       otherPorts: async () => [],
       get timeMs() {

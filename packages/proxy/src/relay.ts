@@ -52,8 +52,8 @@ export class Relay implements RequestRoute {
       await new Promise<void>((resolve) => clock.after(CATCH_UP_POLL_MS, resolve));
     const spareMs = deadlineMs - clock.monotonicMs() - timeouts.attemptMsMin;
     if (spareMs < 0) return outgoing.fail(stuck);
-    // A busy leader may ask for retries. Stop them after half the spare time, since a later attempt could time out with
-    // an unknown outcome. The write then fails definitely, so the connection's pipeline can safely submit it again.
+    // A busy leader may reply "not applied, try again". Retry for only half of `spareMs`, since a later attempt could
+    // time out with an unknown outcome. Stopping early fails the write as not applied, so it can safely be resubmitted.
     outgoing.start(spareMs / 2, (nowMs) => {
       const request = outgoing.request.type === 'execute' ? publicFormOf(outgoing.request) : first;
       if (outgoing.isLate(nowMs)) outgoing.fail(lateWrite);

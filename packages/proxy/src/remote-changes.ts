@@ -8,7 +8,10 @@ import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
 import type { Upstreams } from './upstreams.ts';
 
-/** The duration of a long poll. Client-side caches need shorter polls, since each poll also removes the expired keys. */
+/**
+ * The duration of a long poll. While client-side caches are in use, each poll makes the cluster remove expired keys, so
+ * short polls invalidate those keys promptly.
+ */
 const pollWaitMs = { usual: 1_000, forCaches: 200 };
 /** The pause between polls, so that a busy cluster returns many changes in few responses. */
 const PAGE_PAUSE_MS = 2;
@@ -147,7 +150,10 @@ export class RemoteChanges implements ChangeSource {
     if (channels.areKeysWanted) for (const change of changes) keyEvents.notify(change, isFor);
   }
 
-  /** Empties client-side caches, which may now be stale. Until the stream catches up, every read is invalidated at once. */
+  /**
+   * Empties client-side caches, which may be stale. Until the stream catches up, keys are invalidated right after a
+   * read.
+   */
   #onBehind(stream: Stream): void {
     stream.deadline?.cancel();
     stream.isBehind = true;
@@ -155,7 +161,7 @@ export class RemoteChanges implements ChangeSource {
     this.#report('bulk');
   }
 
-  /** The cluster no longer has the next change, as after a restore. The stream starts again. */
+  /** The cluster no longer has the change at the cursor, as after a restore. Restarts the stream at the current revision. */
   #onLost(stream: Stream): void {
     const { upstream } = stream;
     this.#onBehind(stream);

@@ -1,4 +1,4 @@
-/** A proxy with the clock, the sockets and the memory of this process. */
+/** Starts a proxy on the real platform: the system clock, real sockets and this process's memory. */
 import { randomBytes } from 'node:crypto';
 import { chmod, lstat, unlink } from 'node:fs/promises';
 import { connect, type Server } from 'node:net';
@@ -39,7 +39,7 @@ export interface RunningProxy {
   /** The address of the Redis listener. */
   readonly redis: string;
   readonly http: string | undefined;
-  /** Lets the commands in progress finish. */
+  /** Stops the proxy, after letting the commands in progress finish. */
   stop(): Promise<void>;
 }
 
@@ -89,7 +89,7 @@ function systemPlatform(sizeBytes: number): ProxyPlatform {
   };
 }
 
-/** A proxy that was killed leaves its socket behind. Any other file stays, and so does a socket that is in use. */
+/** Removes the socket file that a killed proxy left behind. A socket in use, or any other kind of file, is kept. */
 async function removeStaleSocket(path: string): Promise<void> {
   const stats = await lstat(path).catch(() => undefined);
   if (stats?.isSocket() !== true) return;

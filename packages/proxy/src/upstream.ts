@@ -180,7 +180,8 @@ export class Upstream {
     this.#timer = clock.after(TICK_MS, this.#tick);
     const ageMs = clock.monotonicMs() - this.#confirmedAtMs;
     if (ageMs >= CONFIRM_EVERY_MS) void this.confirm();
-    // Disconnect only on the second overdue tick, so that a proxy that was paused has time to reconfirm the token.
+    // Two consecutive overdue ticks are needed to disconnect, so that a paused proxy has time to reconfirm the token.
+    // The token counts as overdue two ticks early, to stay within `graceMs`.
     const isOverdue = this.hasSecret && this.connections.size > 0 && graceMs.isReachedBy(ageMs + 2 * TICK_MS);
     if (isOverdue && this.#wasOverdue) this.#disconnect({ code: 'NO_QUORUM', problem: 'the token is unconfirmed' });
     this.#wasOverdue = isOverdue;

@@ -9,7 +9,7 @@ import { Upstream } from './upstream.ts';
 /** How many unknown credentials are checked at once. Each check may connect to every node. */
 const checksMax = new Threshold('proxy.credentialChecks', 4, [1, 2]);
 const WAITING_CHECKS_MAX = 256;
-/** A check that fails takes at least this long, which limits the handshakes that wrong passwords cost the nodes. */
+/** A failed check holds its `checksMax` slot for at least this long, which rate-limits handshakes with wrong passwords. */
 const FAILED_CHECK_MS = 100;
 /** A wrong password is refused for this long without asking the nodes again. */
 const REFUSAL_MS = 1_000;
@@ -56,7 +56,7 @@ export class Upstreams {
     return this.#nodes.ranked;
   }
 
-  /** Why no credential can be served now. Undefined if one can, or if there is none. */
+  /** The cluster's failure, if every accepted upstream reports one. Undefined if any upstream works, or none exists. */
   get problem(): Failure | undefined {
     let problem: Failure | undefined;
     for (const upstream of this.accepted.values()) {

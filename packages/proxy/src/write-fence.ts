@@ -17,7 +17,7 @@ import { type Failure, RequestError } from '@holdfast/protocol';
 import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
 
-/** The minimum age of an orphan. No application gives up sooner, and skipping younger writes keeps the usual path cheap. */
+/** `orphans` ignores writes younger than this. No application gives up so soon, and it saves scanning most writes. */
 const orphanAfterMs = new Threshold('proxy.orphanAfterMs', 50, [1, 10]);
 const CHECK_MS = 50;
 const SPARE_MAX = 1_024;
@@ -37,7 +37,7 @@ export class WriteFence {
   readonly #open = new TransientMap<OutgoingRequest, Progress>();
   /** The empty writes in flight, which make the cluster refuse delayed copies of earlier writes. */
   readonly #fences = new Set<Promise<unknown>>();
-  /** Each token's empty write that is scheduled but not yet sent. It covers every unknown outcome until it is sent. */
+  /** Each token's empty write that is scheduled but not yet sent. Unknown outcomes that occur meanwhile share it. */
   readonly #unsent = new Map<Upstream, Promise<unknown>>();
   /** Controllers that were not aborted, so that a write need not create one. */
   readonly #spare: AbortController[] = [];

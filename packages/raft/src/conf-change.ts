@@ -17,7 +17,7 @@ export function isConfChange(type: EntryType): boolean {
 
 /**
  * The format is u8 transition, u16 count, a u8 type and f64 node ID for each change, then the context. A request to
- * leave joint consensus is encoded as an empty array.
+ * leave joint consensus, if it has no context, is encoded as an empty byte array.
  */
 export function encodeConfChange({ transition, changes, context }: ConfChange): Uint8Array {
   if (transition === 'auto' && changes.length === 0 && context.length === 0) return new Uint8Array(0);

@@ -100,7 +100,7 @@ export class Core {
     return { lead: this.lead, state: this.state };
   }
 
-  /** Whether this node may become leader: a voter, and not in the middle of a snapshot. */
+  /** Whether this node may become leader: it is a voter, and is not installing a snapshot. */
   get isPromotable(): boolean {
     const own = this.tracker.progress.get(this.id);
     return own !== undefined && !own.isLearner && this.log.unstable.snapshot === undefined;
@@ -117,8 +117,8 @@ export class Core {
   }
 
   /**
-   * Queues a message. Vote messages take their term from `fields`. Requests that are forwarded to the leader carry no
-   * term, and all other messages carry the current one.
+   * Queues a message. Vote messages take their term from `fields`. Forwarded proposals and read requests carry no term,
+   * and all other messages carry the current one.
    */
   send(type: MessageType, to: NodeId, fields: Partial<Message> = {}): void {
     const hasOwnTerm = isVote(type) || type === 'MsgProp' || type === 'MsgReadIndex';

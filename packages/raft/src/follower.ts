@@ -77,7 +77,7 @@ function handleAppend(core: Core, { from, index, logTerm, entries, commit }: Mes
     core.send('MsgAppResp', from, { index: lastNew });
     return;
   }
-  // Hint at the last local entry that may match. Entries with a term above `logTerm` cannot.
+  // Tell the leader the last local entry that may match its log. Entries with a term above `logTerm` cannot match.
   const hint = core.log.findConflictByTerm(Math.min(index, core.log.lastIndex()), logTerm);
   core.send('MsgAppResp', from, { index, reject: true, rejectHint: hint.index, logTerm: hint.term });
 }

@@ -3,8 +3,8 @@ import type { NodeId } from './types.ts';
 
 /** Sends every peer a heartbeat with the commit index and the newest open ReadIndex round. */
 export function broadcastHeartbeat(core: Core): void {
-  // To renew the lease, open a ReadIndex round without a read. Responses echo its ID, which shows when the heartbeat
-  // was sent.
+  // To renew the lease, open a ReadIndex round without a read. The round records the lease's new end, measured from
+  // now, which takes effect once a quorum has echoed the round's ID.
   if (core.lease.isWanted) core.reads.open(undefined, 0, core.lease.nextEnd());
   for (const id of core.tracker.progress.keys()) if (id !== core.id) sendHeartbeat(core, id);
 }

@@ -133,7 +133,7 @@ function onSnapshotStatus({ reject }: Message, progress: Progress): void {
 /** Hands leadership over (thesis §3.10): brings the target up to date, then asks it to campaign at once. */
 function transferLeader(core: Core, { from: target }: Message, progress: Progress): void {
   if (progress.isLearner || core.leadTransferee === target) return;
-  // Abort any transfer to another target, even if the new target is the leader itself.
+  // A new request cancels the transfer in progress. If it names the leader itself, it does nothing else.
   core.leadTransferee = NONE;
   if (target === core.id) return;
   core.electionElapsed = 0;

@@ -147,7 +147,7 @@ export class VotePromise {
 
   /**
    * A starting node refuses votes as if it had just received a heartbeat, because it may have granted a lease before it
-   * stopped. With `leaseTiming`, this applies regardless of its read policy and stored term.
+   * stopped. Without `leaseTiming`, only a node with the `lease` read policy and a stored term (`hasTerm`) does so.
    */
   onStart(hasTerm: boolean): void {
     const { leaseTiming } = this.#config;

@@ -90,7 +90,7 @@ export class RawNode {
   get isLeader(): boolean {
     return this.#core.state === 'StateLeader';
   }
-  /** Whether this node could become leader: a voter, and not in the middle of a snapshot. */
+  /** Whether this node may become leader: it is a voter, and is not installing a snapshot. */
   get isPromotable(): boolean {
     return this.#core.isPromotable;
   }

@@ -4,7 +4,7 @@ import { broadcastHeartbeat, sendHeartbeat } from './heartbeat.ts';
 import type { ReadRequest } from './read-requests.ts';
 import { type LogIndex, NONE } from './types.ts';
 
-/** Responds once a majority, which may include the requester, confirms that this node still leads. */
+/** Responds with the commit index once a majority or a lease confirms that this node still leads. */
 export function requestRead(core: Core, request: ReadRequest): void {
   if (!core.hasCommittedInTerm) {
     // A new leader does not yet know how far its predecessor had committed, so the read waits for its first commit.
@@ -36,8 +36,8 @@ function openRound(core: Core, request: ReadRequest | undefined): void {
 
 /**
  * Whether a read can skip the heartbeat round, because the leader and the requesting follower form a majority. The
- * round would show that a majority had no higher term after the read began. The leader knows its own term, and the
- * follower ignores the response if it has a higher one.
+ * round would prove that a majority was still in this term after the read began. These two nodes prove it without a
+ * round: the leader is in this term now, and the follower accepts the response only if it still is.
  */
 function isConfirmedByRequester(core: Core, { from }: ReadRequest): boolean {
   return core.config.askerConfirmsRead && core.tracker.quorumOf((id) => (id === core.id || id === from ? 1 : 0)) === 1;

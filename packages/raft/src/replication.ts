@@ -11,7 +11,7 @@ import type { Entry, EntryType, NodeId, Term } from './types.ts';
  */
 const LARGE_PROBE_SHARE = 1 / 64;
 
-/** Appends proposals to the leader's own log; false when too much is uncommitted already. */
+/** Appends proposals to the leader's own log. Returns false if they are refused because of `uncommittedBytesMax`. */
 export function appendEntries(
   core: Core,
   proposals: readonly { readonly type: EntryType; readonly data: Uint8Array }[],
@@ -52,7 +52,7 @@ export function sendAppend(core: Core, to: NodeId): void {
   maybeSendAppend(core, to, true);
 }
 
-/** False when nothing was sent: the peer's window is full, or there is nothing to send. */
+/** Sends the peer an append, or a snapshot if the entries that it needs are compacted. Returns whether it sent either. */
 export function maybeSendAppend(core: Core, to: NodeId, sendIfEmpty: boolean): boolean {
   const progress = core.tracker.progress.get(to);
   if (progress === undefined || progress.isPaused) return false;

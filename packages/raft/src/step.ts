@@ -24,7 +24,8 @@ export function step(core: Core, message: Message): StepProblem | undefined {
       onAppendDone(core, message);
       return;
     case 'MsgStorageApplyResp':
-      // Leaving joint consensus may be refused under overload or in a leadership transfer. The next apply retries it.
+      // `onApplyDone` returns true when it is time to leave joint consensus. If that proposal is refused, under
+      // overload or in a leadership transfer, the next apply retries it.
       if (onApplyDone(core, message)) stepLeader(core, leaveJoint(core));
       return;
     case 'MsgVote':
@@ -83,7 +84,8 @@ function breaksPromise(core: Core, { type, term, context }: Message): boolean {
 /** Handles a message with a higher term. Returns false if it must be ignored. */
 function enterTerm(core: Core, { type, term, from, reject, context }: Message): boolean {
   if (type === 'MsgVote' || type === 'MsgPreVote') {
-    // A node with an active leader neither votes nor adopts the term, so a rejoining node cannot disrupt it.
+    // While it hears from a leader, a node neither votes nor adopts the term, so a rejoining node cannot depose that
+    // leader.
     if (core.isBoundToLeader && context !== CAMPAIGN_BY_TRANSFER) return false;
   }
   // A pre-vote names a term that has not begun. Only a rejection shows that the sender really has a higher term.

@@ -24,7 +24,7 @@ export interface Overview {
   /** The busiest tokens and clients of all nodes, most requests first. Absent before version 0.3.0. */
   readonly tokens?: readonly TokenTraffic[];
   readonly clients?: readonly ClientTraffic[];
-  /** Null if no job has reported. Absent before version 0.7.0. */
+  /** Null if no off-site backup job has reported. Absent before version 0.7.0. */
   readonly offsiteBackup?: OffsiteBackup | null;
 }
 
@@ -45,7 +45,7 @@ export interface TokenTraffic {
   readonly errorsPerSecond: number;
   readonly receivedBytesPerSecond: number;
   readonly sentBytesPerSecond: number;
-  /** Time spent executing the token's Redis commands and scripts. 1,000 is one node's whole thread. */
+  /** Time spent executing the token's Redis commands and scripts. 1,000 would keep one node's main thread fully busy. */
   readonly executionMsPerSecond: number;
 }
 
@@ -67,7 +67,7 @@ export interface Verdict {
 }
 
 export interface Finding {
-  /** Stable, such as `node-down`: alerts have the same names. */
+  /** A stable identifier, such as `node-down`. The corresponding alert has the same name. */
   readonly code: string;
   readonly level: 'warning' | 'bad';
   /** One sentence. */
@@ -129,7 +129,7 @@ export interface NodeOverview {
   readonly redis?: string | null;
   readonly redisClients?: number | null;
   readonly redisCommandsPerSecond?: number | null;
-  /** How much of the last ten seconds its main thread was busy, from 0 to 1. This and the rest are absent before 0.3.0. */
+  /** The main thread's utilization over the last ten seconds, from 0 to 1. This and later fields are absent before 0.3.0. */
   readonly busyShare?: number | null;
   readonly eventLoopDelayP99Ms?: number | null;
   readonly errorsPerSecond?: number | null;

@@ -45,6 +45,6 @@ export interface SlowLogPage {
   readonly entries: readonly SlowEntry[];
   /** How many entries match, including those beyond the limit. */
   readonly total: number;
-  /** Members whose entries are missing, because they are down or too old to have a slow log. */
+  /** Members whose entries are missing, because they are down or run a version without a slow log. */
   readonly missing: readonly string[];
 }

@@ -71,13 +71,13 @@ export interface MessagePage {
   readonly messages: readonly ProxyMessage[];
 }
 
-/** Each publisher, which is a node or one token of a proxy, numbers its messages from 1. */
+/** Identifies a pub/sub message. Each publisher (a node, or one token on a proxy) numbers its messages from 1. */
 export interface MessageId {
   readonly publisher: string;
   readonly number: number;
 }
 
-/** Where a new pub/sub stream resumes. `offsets` holds each publisher's last message as of `ageMs` ago. */
+/** Where a new pub/sub stream resumes: after `offsets`, each publisher's last message that the proxy saw `ageMs` ago. */
 export interface StreamPosition {
   readonly ageMs: number;
   readonly offsets: readonly MessageId[];
@@ -92,8 +92,8 @@ export interface StreamPage {
   readonly offsets: readonly MessageId[];
   readonly messages: readonly ProxyMessage[];
   /**
-   * A published message appears in `messages` once per matching subscription. If a page ends amid those copies, this is
-   * the number of them in this page, and `offsets` does not yet include the message.
+   * A published message is sent once per matching subscription. If its copies continue in the next page, this counts
+   * those at the end of `messages`, and `offsets` does not yet include the message. Otherwise it is 0.
    */
   readonly incomplete: number;
 }

@@ -1,6 +1,6 @@
 /**
- * The writes of a Redis proxy. The node that receives one authorizes it as the token of the connection, and proposes an
- * internal command in its place, so none of these codes reaches the log.
+ * The writes of a Redis proxy. The node that receives one checks it against the rights of the connection's token, and
+ * proposes an internal command in its place, so these operations never appear in the log.
  */
 import {
   boolean,

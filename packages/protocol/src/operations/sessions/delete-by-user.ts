@@ -19,6 +19,9 @@ export const deleteByUser = write({
   grows: false,
   request: request<DeleteByUserCommand>('delete-by-user', { user: text }),
   check: ({ user }) => checkText(user, 'the user', limits.userBytesMax),
-  /** `left` counts the user's sessions that one command could not find or remove. The caller lists and deletes them. */
+  /**
+   * `left` counts the user's sessions that remain, because they did not fit into the per-user index or the command
+   * reached its limit of removed data. The caller must find them with `list` and delete them.
+   */
   answer: response<Deleted>({ deleted: integer, left: integer }),
 });

@@ -14,21 +14,21 @@ import { collectionMembers } from '../shared/collection-member.ts';
 import type { SessionMetadata } from '../shared/session.ts';
 import { metadataCodec } from '../shared/session-body.ts';
 
-/** Stores a collection that consists of `base` and `members`. An import builds large collections with it in steps. */
+/** Adds `members` to the collection `base`, or to a new one. An import repeats this to build a large collection. */
 export interface LoadMembersCommand {
   readonly type: 'load-members';
   readonly id: string;
   /** Null: the session must not exist. */
   readonly ifRevision: number | null;
   readonly kind: CollectionKind;
-  /** The collection that the previous `load-members` stored. If its ID differs from `id`, it is renamed. */
+  /** The collection that the previous `load-members` stored; null in the first step. It is renamed to `id`. */
   readonly base: { readonly id: string; readonly revision: number } | null;
   readonly ttlMs: number | null;
   readonly tags: readonly string[];
   readonly members: readonly CollectionMember[];
 }
 
-/** The tag that `load-members` adds. An import recomputes it to detect whether the session was written or touched since. */
+/** The tag that `load-members` adds. Once it no longer matches the metadata, the session has been written or touched. */
 export function loadedTag({ revision, expiresAt }: Pick<SessionMetadata, 'revision' | 'expiresAt'>): string {
   return `loaded:${revision}:${expiresAt ?? '-'}`;
 }

@@ -24,7 +24,7 @@ export const regenerate = part({
   request: request<RegenerateCommand>('regenerate', { id: text, newId: text }),
   check({ id, newId }) {
     checkId(id);
-    // The stricter ID limit applies, because the session may have a user.
+    // Sessions with a user have a lower limit on ID length. Apply it always, since this session may have a user.
     checkText(newId, 'the session id', limits.userSessionIdBytesMax);
     if (id === newId) throw invalid('the new id is the same as the old id', 'use a different id');
   },

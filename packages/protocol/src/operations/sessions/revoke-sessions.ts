@@ -25,6 +25,9 @@ export const revokeSessions = write({
     checkText(user, 'the user', limits.userBytesMax);
     checkPrefix(prefix);
   },
-  /** `left` counts the user's sessions beyond `limits.sessionsPerUserMax`, with any prefix. The caller must list those. */
+  /**
+   * The command sees only the `limits.sessionsPerUserMax` sessions that fit into the per-user index. `left` counts the
+   * user's other sessions, which were not deleted. The caller must `list` them, and delete those with the prefix.
+   */
   answer: response<Deleted>({ deleted: integer, left: integer }),
 });

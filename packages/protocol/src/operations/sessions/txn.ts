@@ -102,7 +102,7 @@ export const txn = write({
 export function txnCommand(transaction: Transaction): TxnCommand {
   checkObject(transaction, 'the transaction');
   const { guards = [], thenDo = [], elseDo = [], ...others } = transaction;
-  // Refuse unknown fields: ignoring a misspelled `guards` would make the transaction unconditional.
+  // Refuse unknown fields that hold guards or operations: a misspelled `guards` would make the writes unconditional.
   const unknown = Object.entries(others).find(([, value]) => resemblesPart(value))?.[0];
   if (unknown !== undefined)
     throw invalid(`the transaction has an unknown field ${excerpt(unknown)}`, 'use guards, thenDo and elseDo');
@@ -197,7 +197,7 @@ function readResult(from: Fields): TxnResult {
   return { operation: type, answer: response.decode(from.bytes('answer'), `the answer to ${type}`) } as TxnResult;
 }
 
-/** Throws UPGRADE_REQUIRED for an operation from a later version, which a node must not skip in the log. */
+/** An unknown operation throws UPGRADE_REQUIRED. Newer nodes may apply it, so this node must not skip it as invalid. */
 function readPart(from: Fields): PartDefinition {
   const code = from.integer('operation');
   const definition = txnParts.find((each) => each.code === code);

@@ -69,7 +69,7 @@ export class AccessRows {
     return readText(this.bytes, row + at.id, this.after(row), WHAT);
   }
 
-  /** Decodes the id only if it is not ASCII. */
+  /** Whether the row has this ID. A matching ASCII ID is recognized without decoding the row's bytes. */
   hasId(row: AccessRow, id: string): boolean {
     const { bytes } = this;
     const from = row + at.id;

@@ -12,7 +12,10 @@ export interface BackupStatus {
   readonly warning: string | null;
 }
 
-/** After this long without progress, another node takes the next backup. One healthy request may take up to 2 minutes. */
+/**
+ * After a backup has made no progress for this long, another node takes the next one. This must exceed the 2 minutes
+ * that a healthy backup may wait for one request to the cluster.
+ */
 export const STALLED_MS = 300_000;
 
 /** Whether a running backup has stopped making progress, for example on a hung disk. */

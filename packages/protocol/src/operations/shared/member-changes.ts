@@ -1,8 +1,9 @@
 /**
- * Changes to the members of a collection, one after the other. Each begins with a u8 type. Names and values follow
- * their u32 length.
+ * The encoding of a sequence of changes to a collection's members. Each change is a u8 type, then the fields below.
+ * Names and values are prefixed with their u32 length.
  *
- * 0 put: name, value. 1 put: f64 score, name, value. 2 delete: name. 3 insert: u32 rank, value. 4 remove: u32 from, u32 to.
+ * 0 put: name, value. 1 put: f64 score, name, value. 2 delete: name. 3 insert: u32 rank, value. 4 remove: u32 from, u32
+ * to.
  */
 import { plainBytes } from '../../bytes/in-place.ts';
 import { malformed } from '../../bytes/pack.ts';
@@ -16,7 +17,7 @@ export const collectionPageBytes = { min: 128, standard: 4_096, max: 16_384 } as
 export interface CollectionEffect {
   readonly type: 'collection';
   readonly kind: CollectionKind;
-  /** The collection's previous ID, or null if it is new. The same command must delete or overwrite that key. */
+  /** The collection's ID before this effect; null if it is new. A renaming command must also delete or overwrite that ID. */
   readonly source: string | null;
   /** The page size, if the collection is new. */
   readonly pageBytes: number;

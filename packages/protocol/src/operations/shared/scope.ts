@@ -25,7 +25,7 @@ export function isInOtherDatabase(id: string): boolean {
   return id.startsWith(DATABASE_MARK);
 }
 
-/** Whether an id is in the scope. Logged commands depend on it: a change needs a new state machine version. */
+/** Whether an ID is in the scope. Applying the log uses this rule, so changing it needs a new state machine version. */
 export function isInScope({ prefix, db }: Scope, id: string): boolean {
   if (db === 0 && isInOtherDatabase(id)) return false;
   return id.startsWith(databasePrefix(db) + prefix) || id.startsWith(binaryPrefix(prefix, db));

@@ -5,7 +5,7 @@ export interface SessionMetadata {
   readonly lastAccessedAt: number;
   /** Milliseconds since 1970 by the cluster's clock, or null for no expiry. */
   readonly expiresAt: number | null;
-  /** The sliding time to live, which `touch` and `store` reset; null if there is none. */
+  /** The sliding time to live, which `store`, `save` and `touch` restart; null if there is none. */
   readonly ttlMs: number | null;
   /** The maximum lifetime, measured from `createdAt`; null if there is none. */
   readonly lifetimeMs: number | null;
@@ -13,7 +13,7 @@ export interface SessionMetadata {
   readonly sizeBytes: number;
   /** Number of reads since creation. Replacing the session does not reset it. */
   readonly accessCount: number;
-  /** Changes with data, ttl, user and tags; not with reads and touches. */
+  /** Changes with the data, TTL, user and tags. Reads, and touches that keep the same TTL, do not change it. */
   readonly revision: number;
   readonly user: string | null;
   readonly tags: readonly string[];
