@@ -8,7 +8,7 @@ import { SessionModel } from './session-model.ts';
 import type { Result } from './verdict.ts';
 
 export interface CheckOptions {
-  /** Maximum number of configurations to search per key; each takes a few microseconds. Default 300,000. */
+  /** Maximum number of search steps (configurations) per key; each takes a few microseconds. Default 300,000. */
   readonly configurationsMax?: number;
 }
 
@@ -18,7 +18,7 @@ const CONFIGURATIONS_MAX = 300_000;
  * Checks each key independently (linearizability is local: Herlihy and Wing 1990, theorem 1), then the revision order
  * across keys and the final replica hashes. Reports the first violation.
  *
- * @throws {HistoryError} if two writes have the same value, or a completed operation has no output
+ * @throws {HistoryError} if two writes of one key have the same value, or a completed operation has no output
  */
 export function checkHistory(history: History, { configurationsMax = CONFIGURATIONS_MAX }: CheckOptions = {}): Result {
   const undecided: string[] = [];

@@ -68,7 +68,7 @@ export function formatHistory(history: History): string {
   return lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 }
 
-/** Undefined fields do not reach the line: JSON leaves them out. */
+/** The fields of an operation's line. `JSON.stringify` omits those that are undefined. */
 function operationFields(operation: Operation): object {
   const { client, node, op, key, callNs, returnNs, status, output } = operation;
   return {

@@ -66,7 +66,7 @@ export interface GetOperation extends Call {
 export interface DeleteOperation extends Call {
   readonly op: 'delete';
 }
-/** Resets the time to live. Setting a new one with `ttlMs` creates a revision. */
+/** Restarts the time to live. Creates a revision only if `ttlMs` differs from the session's current time to live. */
 export interface TouchOperation extends Call {
   readonly op: 'touch';
   readonly ttlMs?: number | null;

@@ -7,7 +7,10 @@ export interface PreparedOperation {
   readonly number: number;
   readonly source: Operation;
   readonly callNs: number;
-  /** The latest time of its effect. For an unknown outcome: when a response first revealed the effect, or infinity. */
+  /**
+   * The latest time at which the operation can have taken effect. If its outcome is unknown, this is when another
+   * operation's response first revealed the effect, or infinity if none did.
+   */
   returnNs: number;
   /** False if a valid order may omit the operation. */
   isRequired: boolean;
@@ -17,7 +20,7 @@ export interface PreparedOperation {
   readonly isPassive: boolean;
   /** Index of the write whose value this operation read or expected; `NOBODY` if there is none. */
   sees: number;
-  /** Another operation read or expected its value. */
+  /** Another operation read or expected the value that this one writes. */
   isReferred: boolean;
   /** The operation was called before the start of a truncated history, so the initial state may hold its value. */
   readonly isBefore: boolean;
@@ -25,10 +28,13 @@ export interface PreparedOperation {
   readonly isOver: boolean;
   /** For an unknown outcome, the operation that proves that this one took effect. */
   shownBy: PreparedOperation | undefined;
-  /** The revision in the response; null if unknown. */
+  /** The revision in the response, or the one that readers of this write saw; null if unknown. */
   rev: number | null;
   readonly deleted: number | null;
-  /** The revision that this operation returned or expected, or null. No higher one may be created before it. */
+  /**
+   * The lower of the returned revision and the one that a successful `cas` expected, or null. A write that creates a
+   * higher revision must be ordered after this operation.
+   */
   readonly revisionAtMost: number | null;
 }
 
@@ -55,8 +61,8 @@ export interface KeyHistory {
 
 /**
  * @param sources all operations of one key
- * @param beginNs starts the history at this time, in an unknown state. Operations that had returned contribute only
- *   their values, and those in flight may already have taken effect. By default, the key starts absent.
+ * @param beginNs starts the history at this time, in an unknown state. Writes that had returned by then only supply
+ *   possible initial values, and those in flight may already have taken effect. By default, the key starts absent.
  * @throws {HistoryError} if two writes have the same value
  */
 export function prepareKey(sources: readonly Operation[], beginNs = -Infinity): KeyHistory {
@@ -150,7 +156,10 @@ function valueRead({ source, isRefused }: PreparedOperation): string | undefined
   return source.op === 'cas' ? source.expect : undefined;
 }
 
-/** Points `sees` of each refused or unknown `cas` at the write that it expected, because its result depends on it. */
+/**
+ * For each `cas` that was refused or has an unknown outcome, sets `sees` to the write of the expected value. The model
+ * needs that to decide whether the comparison matches.
+ */
 function matchExpectations(
   operations: readonly PreparedOperation[],
   writes: ReadonlyMap<string, WriteOperation>,

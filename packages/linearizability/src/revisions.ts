@@ -4,7 +4,7 @@
  */
 import { isWrite, type Operation } from './history.ts';
 
-/** Two operations whose revisions do not fit, in the order of their calls. */
+/** Two operations whose revisions contradict each other, in the order of their calls. */
 export interface RevisionConflict {
   readonly operations: readonly [Operation, Operation];
   readonly reason: string;

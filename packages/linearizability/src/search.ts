@@ -1,9 +1,10 @@
 /**
  * Searches depth-first for an order of one key's operations that explains every response (Wing and Gong 1993).
  *
- * Each step appends an operation that was called before any remaining required one returned, and backtracks if the
- * model accepts none. Visited configurations are skipped (Lowe 2017). A move is also pruned if it replaces a value that
- * a remaining operation read, or creates a higher revision than a remaining operation saw.
+ * An operation is required if it certainly took effect, and optional otherwise. Each step appends an operation that was
+ * called before any remaining required one returned, and backtracks if the model accepts none. A configuration (the set
+ * of ordered operations and the resulting state) is explored only once (Lowe 2017). A move is also pruned if it
+ * replaces a value that a remaining operation read, or creates a higher revision than a remaining operation saw.
  */
 import type { KeyHistory, PreparedOperation } from './key-history.ts';
 import type { SessionModel, SessionState } from './session-model.ts';
@@ -22,7 +23,7 @@ export type SearchResult = (
   | { readonly verdict: 'linearizable' }
   | { readonly verdict: 'violation'; readonly furthest: PartialOrder }
   | { readonly verdict: 'undecided' }
-) & { /** The number visited. */ readonly configurations: number };
+) & { /** How many configurations the search visited. */ readonly configurations: number };
 
 interface Move {
   readonly operation: PreparedOperation;
@@ -66,7 +67,7 @@ class Search {
   readonly #optional: readonly (readonly PreparedOperation[])[];
   readonly #optionalUsed: number[];
   readonly #classOf: ReadonlyMap<PreparedOperation, number>;
-  /** How many required operations that saw this operation's value are not yet in the order. */
+  /** For each write, by number: how many required operations that saw its value are not yet in the order. */
   readonly #readersLeft: Int32Array;
   /** Required operations that have a `revisionAtMost`, sorted by it. The first `#boundsMet` are already ordered. */
   readonly #bounds: readonly PreparedOperation[];
@@ -128,7 +129,7 @@ class Search {
     return { verdict: 'linearizable', configurations };
   }
 
-  /** Takes back the move of `step` that was tried, and makes the next one. */
+  /** Undoes the current move of `step` and makes its next one. Returns false if none is left. */
   #tryNext(step: Step | undefined): boolean {
     if (step === undefined) return false;
     const tried = step.moves[step.moveNumber];
@@ -173,7 +174,7 @@ class Search {
     while (this.#boundsMet > 0 && !this.#isOrdered(this.#bounds[this.#boundsMet - 1])) this.#boundsMet -= 1;
   }
 
-  /** The possible next moves; none if the search has already tried this configuration or a more permissive one. */
+  /** The possible next moves; none if a visited configuration already allowed every move that this one allows. */
   #moves(): readonly Move[] {
     const front = this.#front();
     const results = front.candidates.map((operation) => this.#results(this.#state, operation, front, this.#fromNs));
@@ -234,8 +235,9 @@ class Search {
   }
 
   /**
-   * The moves that add an optional operation, such as a write of unknown outcome. It is tried only if it changes a
-   * candidate's result, or returned before a candidate was called. Otherwise it can be postponed or omitted.
+   * The moves that add an optional operation, such as a write of unknown outcome. One is tried only if it changes the
+   * result of a candidate or of another optional operation, or if it returned before a candidate was called. Otherwise
+   * it can be postponed or omitted.
    */
   #optionalMoves(front: Front, results: readonly (readonly SessionState[])[]): readonly Move[] {
     const available = this.#optional.flatMap((members, index) => {
@@ -301,7 +303,7 @@ function classesOfEffect(operations: readonly PreparedOperation[]): readonly (re
     const keepTtl = 'keepTtl' in source && source.keepTtl === true;
     const expectRev = source.op === 'cas' ? source.expectRev : undefined;
     const expects = source.op === 'cas' && source.expect !== undefined;
-    // An operation with a response, or whose value another refers to, is distinguishable and gets its own group.
+    // An operation gets its own group if it has a response, or if another operation read or expected its value.
     const own = operation.isReferred || source.status === 'ok' ? number : '';
     const effect = [source.op, ttlMs ?? '', keepTtl, expects, sees, expectRev ?? '', own].join(' ');
     const members = classes.get(effect);

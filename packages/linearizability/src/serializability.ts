@@ -1,12 +1,13 @@
 /**
- * Checks transactions over several keys for strict serializability and connection order. As in Elle (Kingsbury and Alvaro,
- * 2020), each write is unique and the order of a key's versions can be observed, so an anomaly is a dependency cycle.
+ * Checks that multi-key transactions are strictly serializable, and take effect in the order in which each connection
+ * sent them. As in Elle (Kingsbury and Alvaro, 2020), each write is unique and the order of a key's versions can be
+ * observed, so an anomaly is a dependency cycle.
  */
 
 export type KeyAccess =
   /** Appends the transaction's id to a list. `length` is the list's new length, if known. */
   | { readonly type: 'append'; readonly key: string; readonly length?: number }
-  /** Replaces the key by the transaction's id. The sets of one key must take effect in the order of their ids. */
+  /** Sets the key's value to the transaction's id. Such writes to one key must take effect in the order of their ids. */
   | { readonly type: 'set'; readonly key: string }
   | { readonly type: 'read'; readonly key: string; readonly ids: readonly number[] };
 

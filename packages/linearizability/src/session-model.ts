@@ -14,9 +14,9 @@ const UNSEEN = -2;
 
 /** One state of a session. States that are equal are the same object. */
 export interface SessionState {
-  /** Number of the state, for comparison. */
+  /** Unique among the states of one model. */
   readonly id: number;
-  /** Number of the operation that wrote the value. */
+  /** Number of the operation that wrote the value, or `ABSENT` or `UNSEEN`. */
   readonly writer: number;
   /** Null if unknown. */
   readonly rev: number | null;

@@ -24,7 +24,7 @@ const CONFIGURATIONS_OF_ALL = 60_000;
  * Then drops the responses that the contradiction does not need, in halves, quarters and so on (delta debugging, Zeller
  * and Hildebrandt 2002).
  *
- * @returns undefined if the budget was too small for the first step
+ * @returns undefined if no attempt confirmed a violation within the search budget
  */
 export function smallestViolation(
   operations: readonly Operation[],
@@ -77,7 +77,10 @@ function firstIndex(last: number, holds: (count: number) => boolean): number {
   return found;
 }
 
-/** Forgets the responses outside `certain`: reads are dropped, and writes get an unknown outcome. */
+/**
+ * Forgets the responses outside `certain`. Reads, and calls after `endNs`, are dropped. Writes get an unknown outcome,
+ * except those that had failed by `endNs` and completed ones that were called by `beginNs`.
+ */
 function weaken(
   operations: readonly Operation[],
   certain: ReadonlySet<Operation>,

@@ -19,7 +19,7 @@ export class TriedConfigurations {
   #firstWord = 0;
   /** All words of `#bits` above this index have their initial value. */
   #lastWord = 0;
-  /** The most permissive configurations visited, by operation set and session. */
+  /** The visited configurations that no other one covers (see `isNew`), by ordered operations and session state. */
   readonly #tried = new Map<string, readonly Tried[]>();
 
   /**

@@ -8,7 +8,7 @@ export interface Violation {
   readonly key: string | null;
   /** A human-readable explanation. */
   readonly explanation: string;
-  /** A minimal set of contradictory operations, sorted by call time. */
+  /** Operations that contradict each other, reduced as far as the search budget allowed, and sorted by call time. */
   readonly operations: readonly Operation[];
   /** The longest valid partial linearization of the key's operations; empty if not applicable. */
   readonly longestOrder: readonly Operation[];

@@ -2,7 +2,7 @@
 export const boundsMs: readonly number[] = [
   0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 20_000, 50_000,
 ];
-/** `turn` runs every ten seconds, so quantiles cover the last minute. */
+/** How many copies of the counts to keep. `turn` takes one every ten seconds, so quantiles cover the last minute. */
 const TURNS_KEPT = 6;
 
 /** A latency histogram. Adding a sample costs a few comparisons. */

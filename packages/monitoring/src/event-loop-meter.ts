@@ -33,9 +33,9 @@ export class EventLoopMeter {
   }
 
   /**
-   * Estimates how long a finished I/O operation waited for the thread. The estimate is at least the probe timer's
-   * lateness, since a descheduled process is late without being busy. If the thread was busy for longer, up to one
-   * probe interval is added, because the stall may have begun before the timer was due.
+   * Estimates how long a finished I/O operation waited for the thread. The estimate is `busyMs`, within two bounds. It
+   * is at least the probe timer's lateness, since a descheduled process is late without being busy. It is at most one
+   * probe interval more, since a stall can begin that long before the timer is due.
    * @param busyMs how long the thread was busy since the operation started
    */
   stallMs(startedAtMs: number, nowMs: number, busyMs: number): number {

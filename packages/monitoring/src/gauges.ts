@@ -13,7 +13,7 @@ export interface ProcessGauges {
   readonly wallMs: number;
   /** The software version. */
   readonly version: string;
-  /** Wall clock time. */
+  /** When the process started, on the wall clock. */
   readonly startedAtMs: number;
   /** Resident memory of the process, including all its threads. */
   readonly memoryBytes: number;

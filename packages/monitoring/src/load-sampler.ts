@@ -13,7 +13,10 @@ const LOG_EVERY_MS = 10_000;
 /** Client traffic is summed only this often, because the cost grows with the number of connections. */
 const TRAFFIC_EVERY_MS = 2_000;
 
-/** NO_SPACE and NO_QUORUM are not counted: they have their own health checks, which clear as soon as the cause ends. */
+/**
+ * The failures that count as refused writes. NO_SPACE and NO_QUORUM are left out: they have their own health checks,
+ * which clear as soon as the cause ends.
+ */
 const refusals: readonly FailureCode[] = ['OVERLOADED', 'INTERNAL'];
 const timeouts: readonly FailureCode[] = ['OUTCOME_UNKNOWN', 'TIMEOUT'];
 

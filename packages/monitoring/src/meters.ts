@@ -31,7 +31,7 @@ export class Meters {
   /** How often this node learned of a leader, itself included: after a start, an election, or a lost connection. */
   leaderChanges = 0;
 
-  /** @param idleMs how long the event loop has waited for events in total. Default: it is never busy. */
+  /** @param idleMs how long the event loop has waited for events in total. By default, all time counts as idle. */
   constructor(nowMs: () => number, idleMs = nowMs) {
     this.eventLoop = new EventLoopMeter(idleMs);
     this.logSyncs = new Stopwatch(nowMs, this.eventLoop);

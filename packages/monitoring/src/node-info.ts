@@ -43,7 +43,10 @@ const fieldTypes = {
   /** The names of the members that refuse requests because they lose large packets, as far as this node knows. */
   outOfService: 'strings',
 
-  /** Why this node was much slower than its peers (a `SlowCause`), and its latency. Reported for a minute. */
+  /**
+   * Why this node was much slower than its peers (a `SlowCause`), and how long they waited for it on average. Reported
+   * until a minute after it recovers.
+   */
   slowCause: 'string',
   slowWaitMs: 'number',
   /** The node is still slow. */
@@ -68,7 +71,10 @@ const fieldTypes = {
 
   /** This node's wall clock minus the cluster's time. */
   clockErrorMs: 'number',
-  /** If a restart of the whole cluster expired sessions, its first leader reports these fields for an hour. */
+  /**
+   * Describes a restart of the whole cluster that expired many sessions, or any after a long downtime. The first leader
+   * after the restart reports these fields for an hour.
+   */
   startDowntimeMs: 'number',
   startEndedSessions: 'number',
   startRevision: 'number',
@@ -80,7 +86,7 @@ const fieldTypes = {
   /** The Redis listener accepts unencrypted connections from other hosts. */
   redisPlaintext: 'boolean',
 
-  /** Why the file on disk cannot be used. The process keeps what it last loaded. */
+  /** Why each of these files could not be reloaded. The process keeps using the contents that it last loaded. */
   tokenFileProblem: 'string',
   keyFileProblem: 'string',
   httpCertificateProblem: 'string',

@@ -9,7 +9,10 @@ export const slowReasons: readonly SlowReason[] = ['execution', 'size', 'latency
  * the entry of the script itself.
  */
 export const SLOW_ENTRIES_MAX = 128;
-/** The limit on new entries per second, for each token and reason. Slow executions are too few to need it. */
+/**
+ * The limit on new `size` and `latency` entries per second, for each token and reason. `execution` entries are too rare
+ * to need a limit.
+ */
 const PER_SECOND_MAX = 5;
 const LARGE_BYTES = 256 * 1_024;
 const EXECUTION_MS = 10;
@@ -33,7 +36,7 @@ export class SlowLog {
   latencyMs = 100;
   /** Slow requests since the start, including those that the rate limit left out. */
   readonly counts: Record<SlowReason, number> = { execution: 0, size: 0, latency: 0 };
-  /** The durations of all slow executions since the start. */
+  /** The total duration of the executions that took at least `EXECUTION_MS`, since the start. */
   slowExecutionMs = 0;
   abortedScripts = 0;
   lastAbortedScript: SlowRecord | undefined;
@@ -52,7 +55,7 @@ export class SlowLog {
     return Math.min(EXECUTION_MS, this.latencyMs);
   }
 
-  /** Counts a request that has ended, and returns whether to `add` it. */
+  /** Counts a finished request if it was slow or large. Returns true if so, unless the rate limit forbids logging it. */
   admits({ name }: Caller, durationMs: number, sizeBytes: number, nowMs: number): boolean {
     if (durationMs < this.latencyMs && sizeBytes < LARGE_BYTES) return false;
     const reason = reasonOf(sizeBytes);

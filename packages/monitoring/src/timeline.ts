@@ -10,7 +10,7 @@ export interface Mark {
   readonly diskMs: number;
 }
 
-/** Requests that start within this time share a mark, so that a request costs no allocation or system call. */
+/** Requests that start within this time share a mark, so that most need no allocation or system call of their own. */
 const MARK_EVERY_MS = 1;
 
 /** Splits the duration of a request by what the node did meanwhile. */

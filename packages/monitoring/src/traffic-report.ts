@@ -50,7 +50,7 @@ function summed(rows: readonly ClientTraffic[], keyOf: (row: ClientTraffic) => s
   return [...sums.values()];
 }
 
-/** Most requests first. */
+/** The rows that are among the `TOP` highest by any measure, with the most requests first. */
 function busiest<Row extends TokenTraffic>(rows: readonly Row[]): Row[] {
   const tops = measures.flatMap((measure) =>
     rows

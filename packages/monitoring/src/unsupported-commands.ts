@@ -1,4 +1,4 @@
-/** Bounds the metric labels, because Redis module commands have no fixed list of names. */
+/** The limit on command names used as metric labels. It is needed because module commands can have any name. */
 const NAMES_MAX = 128;
 const REPORT_EVERY_MS = 60_000;
 

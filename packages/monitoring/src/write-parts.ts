@@ -1,8 +1,8 @@
 import { Durations } from './durations.ts';
 
 /**
- * Splits the latency of writes that the leader received itself into four consecutive phases. Writes that share a log
- * entry are timed once, from the arrival of the first.
+ * Splits the latency of writes that clients sent directly to the leader into four consecutive phases. Writes that share
+ * a log entry are timed once, from the arrival of the first.
  */
 export class WriteParts {
   /** The wait before the proposal to Raft: for the end of the event loop turn, and for earlier entries. */

@@ -244,8 +244,8 @@ export function checkName(name: string | undefined): void {
 }
 
 /**
- * A node without the cluster's token refuses all remote clients and joins, which must not go unnoticed. On a
- * non-loopback address, the start fails. On loopback, the node serves local callers, and warns if it had a token.
+ * Checks a start without the root secret (`token`), after which the node would refuse all remote clients and joins. On
+ * a non-loopback address, the start fails. On loopback, it continues, with a warning if `hadToken` is set.
  * @param listen the configured or stored listen address
  * @param hadToken whether an earlier start had a token
  * @throws {RequestError} VALIDATION
@@ -273,7 +273,7 @@ function checkBytes(option: string, bytes: number | undefined, min: number, hint
   if (!isWhole(bytes, min)) throw invalid(`invalid ${option}: ${bytes} bytes`, hint);
 }
 
-/** An option that was omitted passes. */
+/** Whether an option is omitted, or is an integer from `min` to `max`. */
 function isWhole(value: number | undefined, min: number, max = Number.MAX_SAFE_INTEGER): boolean {
   return value === undefined || (Number.isSafeInteger(value) && value >= min && value <= max);
 }

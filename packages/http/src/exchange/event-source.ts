@@ -11,7 +11,7 @@ export function failureEvent(error: unknown): string {
 
 /**
  * An `EventSource` gives up on any status but 200, and reconnects when a stream ends. So a temporary failure is sent as
- * a stream that ends at once. Undefined for other callers and for permanent failures.
+ * a stream that ends at once. Returns undefined if the failure is permanent, or the request is not for an event stream.
  */
 export function reconnectResponse({ method, headers }: IncomingMessage, error: unknown): HttpResponse | undefined {
   if (method !== 'GET' || headers.accept !== STREAM_TYPE) return undefined;

@@ -28,7 +28,7 @@ export interface Ports {
   readonly bodies: Bodies;
 }
 
-/** Tracks whether the client has gone. A half-closed connection counts, because the HTTP server cannot respond on it. */
+/** Tracks whether the client has gone. A half-close counts as gone, because the HTTP server can no longer respond. */
 class HttpSender extends Sender {
   readonly #socket: Socket;
 
@@ -38,8 +38,8 @@ class HttpSender extends Sender {
   }
 
   override isLate(nowMs: number): boolean {
-    // Report an orderly close, not a reset. A request with several writes, such as a bulk deletion, then continues for
-    // as long as it makes progress.
+    // Record the disconnect as an orderly close (`isReset` is false), so that a request with several writes, such as a
+    // bulk deletion, continues for as long as it makes progress.
     if (!this.#socket.readable) this.onClose(nowMs, false);
     return super.isLate(nowMs);
   }
@@ -113,7 +113,7 @@ async function dispatch(
   }
 }
 
-/** @throws {RequestError} VALIDATION for invalid percent-encoding, which would be decoded as different text */
+/** @throws {RequestError} VALIDATION for invalid percent-encoding, which `URLSearchParams` would silently accept */
 function queryOf(query: string): URLSearchParams {
   try {
     if (query.includes('%')) decodeURIComponent(query);

@@ -2,7 +2,10 @@ import { belongsInSlowLog, firstIdOf, type MeteredRequest, Requester } from '@ho
 import { isErrorCode } from '@holdfast/monitoring';
 import { type FailureCode, isWrite, operationCodes, type Request } from '@holdfast/protocol';
 
-/** Submits the operations of one HTTP request. Statistics count them as one request, under the first operation's name. */
+/**
+ * Submits the operations of one HTTP request. Traffic statistics and the slow log count them as one request, named
+ * after the first operation on sessions.
+ */
 export class MeteredRequester extends Requester {
   #first: Request | undefined;
   #startedAtMs = 0;

@@ -11,7 +11,7 @@ import { errorDocument } from '../exchange/http-response.ts';
 import { wallOffsetOf } from './session-response.ts';
 
 const LINES_TYPE = 'application/x-ndjson';
-/** Heartbeats are needed because proxies close connections that are idle for a minute. */
+/** Heartbeats are needed because HTTP reverse proxies often close connections that are idle for a minute. */
 const HEARTBEAT_MS = 15_000;
 /** The maximum number of event streams per node. */
 const LISTENERS_MAX = 512;

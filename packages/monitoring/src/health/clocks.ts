@@ -3,7 +3,7 @@ import { isUp, isVoter, type JudgedCluster, type JudgedNode } from './cluster.ts
 import { isIsolated } from './network.ts';
 import { duration, milliseconds } from './wording.ts';
 
-/** A clock error this large causes a warning. One wrong clock affects logs and certificate checks, but not expiry. */
+/** A clock error this large causes a warning. One wrong clock affects log timestamps and TLS, not session expiry. */
 const CLOCK_OFF_MS = 1_000;
 /** The threshold for a client's clock is higher, because that comparison includes the latency of a reply. */
 const CLIENT_CLOCK_OFF_MS = 3_000;

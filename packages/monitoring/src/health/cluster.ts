@@ -37,7 +37,7 @@ type Reported =
   | 'version'
   | 'startedAtMs';
 
-/** Null means unknown or not applicable, and never causes a finding. */
+/** One member, as the health rules see it. A null field is unknown or does not apply. */
 export interface JudgedNode extends Pick<NodeOverview, Reported> {
   /** Since when a learner has been caught up without being promoted. */
   readonly waitsToVoteSinceMs: number | null;
@@ -48,7 +48,7 @@ export interface JudgedNode extends Pick<NodeOverview, Reported> {
   readonly drainedUntilMs: number | null;
   readonly backup: BackupStatus | null;
   readonly backupEveryMs: number | null;
-  /** The process at the address of a member that is down: a node with another key, or the member still loading its data. */
+  /** What answers at the address of a member that is down: a different node, or the member still loading its data. */
   readonly occupant: 'other-node' | 'starting' | null;
   /** Null while the node is down or has not reported yet. */
   readonly info: NodeInfo | null;

@@ -1,4 +1,4 @@
-/** Reports commands from the last hour that can never succeed. The cluster itself is not at fault. */
+/** Reports the unsupported Redis commands and aborted scripts of the last hour. These need a fix in the client. */
 import { type Check, notice, type TitledFinding } from './check.ts';
 import type { JudgedCluster, JudgedNode } from './cluster.ts';
 import { listed, names } from './wording.ts';

@@ -6,8 +6,8 @@ import { percent } from './wording.ts';
 /** A node without a memory budget causes a warning above this share of its machine's or container's memory. */
 const UNMANAGED_SHARE_MAX = 0.9;
 /**
- * If tombstones exceed this share of used memory, the advice names them as the cause. That is rare with the disk
- * backend.
+ * If tombstones exceed this share of used memory, a low-memory finding names them as the cause. That is rare with the
+ * disk backend, which keeps them on disk.
  */
 const TOMBSTONE_SHARE_MAX = 0.2;
 

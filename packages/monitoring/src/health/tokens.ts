@@ -5,7 +5,7 @@ import { duration } from './wording.ts';
 
 /** Unlike certificates, tokens are not renewed automatically, so even a short-lived one gets this much warning. */
 const EXPIRING_MS_MIN = 3_600_000;
-/** How long an expired token causes a warning. By then, any client that still uses it has been noticed. */
+/** After a token has been expired this long, its warning becomes a notice: any failing client is known by then. */
 const EXPIRED_WARNING_MS = 86_400_000;
 
 export const tokens: Check = {

@@ -61,8 +61,8 @@ function heldUpgrade(cluster: JudgedCluster): TitledFinding[] {
 }
 
 /**
- * Warns of members that block the next state machine version. If the current version refuses Redis writes, it always
- * warns. Otherwise it warns only if all of them are down, because other findings cover a rolling upgrade.
+ * Warns of members that block the next state machine version. While any of those members is up, other findings cover
+ * the rolling upgrade, so this warning is given only if the current version refuses most Redis writes.
  */
 function waitingUpgrade(cluster: JudgedCluster): TitledFinding[] {
   const current = activeVersion(cluster);

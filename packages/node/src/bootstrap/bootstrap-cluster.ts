@@ -12,7 +12,7 @@ import { checkExpect } from './config-checks.ts';
 import { findCluster } from './find-cluster.ts';
 import { type Candidate, isSame } from './rules.ts';
 
-/** The timeout of one attempt to join. It lets the node log why it waits while the cluster has no quorum. */
+/** The timeout of one attempt to join. Between attempts, the node logs why it is waiting, such as a missing quorum. */
 const JOIN_ATTEMPT_MS = 10_000;
 
 /** The fields of a node record that describe the cluster and the node's membership. */

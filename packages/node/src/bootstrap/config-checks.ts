@@ -39,7 +39,7 @@ export function refuseConflicts(self: Candidate, found: readonly PollResult[]): 
     nodes.set(name, peerId);
     if (polled === 'self') continue;
     if ('clusterId' in polled) clusters.set(polled.clusterId, endpoint);
-    // If two nodes conflict, only the one with the higher peer ID fails.
+    // If two nodes share a name or an address, only the one with the higher peer ID fails to start.
     else if (polled.peerId < self.peerId) refuseDuplicate(self, polled, endpoint);
   }
   const [one, other] = [...clusters];

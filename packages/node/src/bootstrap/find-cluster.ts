@@ -82,7 +82,7 @@ function isComplete(found: readonly PollResult[]): boolean {
   return nodes.size === new Set(found.map(({ name }) => name)).size;
 }
 
-/** Returns a retryable failure instead of throwing it, because the cluster may lack a quorum only temporarily. */
+/** Returns a retryable error as a `problem` instead of throwing it, because the cluster may soon regain its quorum. */
 async function tryToJoin(
   { clusterId }: Extract<Step, { kind: 'join' }>,
   found: readonly PollResult[],

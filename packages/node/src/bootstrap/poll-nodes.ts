@@ -15,7 +15,7 @@ export interface PollNodesPorts {
   readonly clock: Clock;
   readonly token: () => Uint8Array | undefined;
   readonly resolveAddress: ResolveAddress;
-  /** This node's advertised address. It is never dialed, which some networks would not allow. */
+  /** This node's advertised address. It is never dialed, because on some networks a node cannot reach itself there. */
   readonly address: string;
   /** The peer ID last seen at each address. It lets a poll reuse the connection, whose setup is the main cost. */
   readonly lastPeerIds: Map<string, string>;
@@ -67,8 +67,8 @@ async function pollNode(endpoint: string, ports: PollNodesPorts): Promise<PollRe
     return { problem: 'the remote node uses a different token' };
   } catch (error) {
     if (!(error instanceof RequestError)) return { problem: problemOf(error) };
-    // During a secret rotation, a member may refuse this poll but accept a join, where both secrets are valid. So check
-    // whether the node is a member.
+    // A poll accepts only the current root secret, but a join also accepts the next one during a rotation. So if the
+    // poll is refused, check whether the remote node is a member, through which this node could still join.
     const member =
       error.code === 'NOT_AUTHORISED' ? await identifyPeer(endpoint, { host, clock, clusterId: '' }) : undefined;
     return member ?? { problem: describe(error.failure) };

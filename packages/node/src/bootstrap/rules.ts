@@ -1,8 +1,8 @@
 /**
  * The rules by which nodes started with the same `--join` and `--expect N` form one cluster.
  *
- * A node that has data resumes from it and skips these rules. An empty node polls all names repeatedly, and decides
- * from the responses of one round:
+ * A node that has data resumes from it and skips these rules. An empty node polls all `--join` names repeatedly, and
+ * decides from the responses of one round:
  *
  * 1. **A node is already a member**: join its cluster.
  * 2. **N empty nodes have found each other**: the node with the lowest peer ID proposes a cluster of exactly these N,

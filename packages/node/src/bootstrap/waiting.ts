@@ -22,7 +22,7 @@ export class WaitLogger {
   }
 
   /**
-   * @param quietMs how long the reason must persist before it is logged; 0 if the wait was long already
+   * @param quietMs how long the reason must persist before it is logged; 0 logs it at once
    * @returns whether the reason differs from the previous call's
    */
   report(text: string, quietMs = QUIET_MS): boolean {

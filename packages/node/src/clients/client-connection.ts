@@ -50,7 +50,7 @@ const openBytesMax = new Threshold('node.openRequestBytes', 16 * 1_048_576, [128
 const QUEUED_BYTES_MAX = 4 * 1_048_576;
 /** Above this backlog of replies, further queries are answered with OVERLOADED. They are safe to retry. */
 const queuedQueryBytesMax = new Threshold('node.queuedQueryReplyBytes', 16 * 1_048_576, [256, 8_192]);
-/** A frame of replies is sent at this size. Each failure counts as `FAILURE_BYTES`. */
+/** Batched replies are sent before their frame would exceed this size. An error reply counts as `FAILURE_BYTES`. */
 const replyFrameBytes = new Threshold('node.replyFrameBytes', 2 * 1_048_576, [64, 4_096]);
 const FAILURE_BYTES = 2_048;
 /** The approximate memory of a pending request, besides its body. */
@@ -218,7 +218,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
       else if (this.#client !== undefined && frame[0] !== frameKinds.proof) this.#receiveRequests(this.#client, frame);
       else this.#handshake.receive(frame);
     } catch (error) {
-      // The error concerns the whole channel, so no later frame can be trusted.
+      // An error here is a failed handshake or a protocol violation, so no later frame can be trusted.
       this.refuse(failureOf(error));
     }
   }
@@ -376,7 +376,10 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   }
 }
 
-/** The bytes exempt from the limit on open requests: a large request is never refused for its own size. */
+/**
+ * The bytes to ignore when checking this request against `openBytesMax`: its whole body if it is large, so that it is
+ * never refused for its own size.
+ */
 function excessOf({ body }: WireRequest): number {
   return body.length > legacyLimits.commandBytesMax ? body.length : 0;
 }

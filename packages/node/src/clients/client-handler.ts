@@ -108,7 +108,7 @@ export class ClientHandler {
     for (const connection of this.#connections) connection.sendAdvice();
   }
 
-  /** Lets clients fail over to members that joined after they connected. */
+  /** Sends clients the current member list, so that they can fail over to newly added members. */
   membersChanged(): void {
     const { leader, members } = this.#options.welcome();
     const addresses = members.map(({ address }) => address);

@@ -116,8 +116,8 @@ export class ClientHandshake {
           matches: (verifier) => verifyClientAuthCode(verifier, authCode, transcript),
         }),
       );
-      // Without a quorum, a token may be accepted unconfirmed, for stale reads. Proxies are excluded, because they
-      // treat an accepted handshake as proof that the token is valid.
+      // Without a quorum, the node cannot confirm that a token is still valid, but may accept it for stale reads.
+      // Proxies are excluded, because they treat an accepted handshake as proof that the token is valid.
       const caller = { ...this.#caller, acceptsUnconfirmed: extensions.proxy === undefined };
       this.#authenticate(caller, credentials, ({ principal, verifier }) => {
         const authCode = verifier === undefined ? null : nodeAuthCode(verifier, transcript);

@@ -5,7 +5,7 @@ const CLIENT_PROTOCOL = '/holdfast/client/1';
 const STARTING = 'this node is starting';
 
 /**
- * Accepts native clients as soon as the node is reachable. Reading the log takes a while, and until then clients get
+ * Accepts native clients as soon as the node is reachable. Until the node has read its log and started, they get
  * NOT_READY, so that they retry or use another node.
  */
 export class ClientListener {
@@ -17,7 +17,7 @@ export class ClientListener {
     host.handle(CLIENT_PROTOCOL, (channel) => this.#serve(channel), { anyone: true });
   }
 
-  /** Tells clients what the start is waiting for, if anything. */
+  /** Sets the reason for the wait, if any, that NOT_READY errors give while the node starts. */
   explain(waiting: string | undefined): void {
     this.#problem = waiting === undefined ? STARTING : `${STARTING}: ${waiting}`;
   }

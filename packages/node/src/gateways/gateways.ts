@@ -192,7 +192,8 @@ export class Gateways {
       endpoints: () => ({ redis: this.#masterAddress(nodeAddress), sentinel: this.#sentinelAddress(nodeAddress) }),
       masterNames: this.#masterNames,
       refreshSentinel: () => this.#sentinel?.refresh(),
-      // Disconnect the Redis clients, because most of them ask a Sentinel for the new master only when they reconnect.
+      // This node has gone out of service. Disconnect its Redis clients, because most of them ask a Sentinel for the
+      // new master only when they reconnect.
       onWithdrawn: () => {
         if (this.#sentinel !== undefined && !this.#isClosing) void this.#redis?.sendClientsAway(this.#graceMs);
       },
@@ -279,8 +280,8 @@ export class Gateways {
   #topology(ownAddress: string): Topology {
     const topology = this.#current.member?.sentinels.topology() ?? { master: undefined, sentinels: [] };
     const { master } = topology;
-    // Never send clients to this node while it is not ready. That could happen even if the master is on another host,
-    // because both may listen on the same loopback address.
+    // Never report this node's address as the master's while this node is not ready. A master on another host can have
+    // the same address, if both listen on loopback.
     if (master === ownAddress && this.#health() !== 'ready') return { ...topology, master: undefined };
     // If this node is the master and the only Sentinel, return its own address, even with a wildcard host (0.0.0.0). A
     // fixed host is needed only so that several Sentinels give the same answer.
