@@ -35,8 +35,8 @@ function isOutdatedAck(core: Core, { type, reject, term }: Message): boolean {
 }
 
 /**
- * Builds the response that reports how far the log is durable. It includes the term, in case entries are replaced
- * during the write.
+ * Builds the response that reports how far the log is durable. It includes the term, so that Raft can ignore it if a
+ * newer leader replaces the entries during the write.
  */
 function createAppendDone(core: Core, snapshot: SnapshotMeta | undefined): Message | undefined {
   const hasUnstable = core.log.unstable.entries.length > 0;

@@ -91,12 +91,15 @@ export interface Message {
   readonly term: Term;
   /** The term of the entry before `entries` (MsgApp), the last entry (vote requests), or `rejectHint` (MsgAppResp). */
   readonly logTerm: Term;
-  /** A log index, except in MsgHeartbeat: there, the milliseconds for which the follower must not vote, to grant a lease. */
+  /**
+   * A log index. In MsgHeartbeat, it is instead the leader's lease: the milliseconds in which the follower must not
+   * vote.
+   */
   readonly index: LogIndex;
   readonly entries: readonly Entry[];
   /**
-   * In vote messages, a nonzero value announces a committed entry whose term is `logTerm`. Such a message neither
-   * grants nor solicits a vote.
+   * A commit index. If it is nonzero in a vote request or response, `logTerm` is that entry's term, and the message
+   * neither requests nor grants a vote.
    */
   readonly commit: LogIndex;
   /** Only in MsgStorageAppend: the vote to make durable. */

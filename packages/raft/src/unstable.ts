@@ -2,7 +2,7 @@ import type { Entry, LogIndex, SnapshotMeta, Term } from './types.ts';
 
 /**
  * The part of the log that is not yet known to be durable: entries handed to the log writer or about to be, and a
- * snapshot being installed. Acknowledgements name term and index, since an entry may have been replaced meanwhile.
+ * snapshot being installed. The writer confirms entries by term and index, since they may be replaced during the write.
  */
 export class Unstable {
   snapshot: SnapshotMeta | undefined;
