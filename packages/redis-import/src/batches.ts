@@ -1,4 +1,4 @@
-/** Groups consecutive items into batches of at most `sizeMax`, by default in items. A larger item is a batch of its own. */
+/** Groups consecutive items into batches whose total `sizeOf` is at most `sizeMax`. A larger item gets its own batch. */
 export function* batches<T>(items: readonly T[], sizeMax: number, sizeOf = (_item: T) => 1): Generator<T[]> {
   let batch: T[] = [];
   let total = 0;

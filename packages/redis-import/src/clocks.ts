@@ -23,7 +23,10 @@ export class RedisClock {
     return elapsed.nowMs() + this.#offsetMs;
   }
 
-  /** Reads TIME. The offset is corrected only as far as the reply proves it wrong, so a slow reply adds no error. */
+  /**
+   * Reads TIME. The send and receive times bound the true offset, and the estimate is only clamped to those bounds, so
+   * a slow reply adds no error.
+   */
   async synchronize(): Promise<void> {
     const sentMs = elapsed.nowMs();
     const reply = await this.#connection.tryCall(['TIME']);

@@ -51,7 +51,7 @@ export class KeyCopier {
     if (keys.length > 0) await this.copyChanged(database, keys);
   }
 
-  /** Like `copyChanged`, for keys whose deletion has passed the safety checks. */
+  /** Like `copyChanged`, but deletes copies even if Redis was just flushed, because `SyncPlanner` has approved it. */
   deleteMissing(database: number, keys: readonly Buffer[]): Promise<void> {
     return this.#copy(database, batches(keys, PAGE_SIZE), false, true);
   }
@@ -135,7 +135,7 @@ export class KeyCopier {
   }
 }
 
-/** Rethrows the error unless the cluster refused only this key. */
+/** Returns the reason to skip the key if it is too large or unsupported. Rethrows any other error. */
 function refusalOf(error: unknown, { data }: SourceKey): { readonly reason: string | undefined } {
   const code = isRequestError(error) ? error.code : undefined;
   // A node without stream support cannot decode the request.

@@ -76,7 +76,7 @@ export class Ownership {
     this.#owned.add(owner);
   }
 
-  /** Called once the server has passed the safety checks. */
+  /** Called once `SyncPlanner` has compared the server's keys with the imported sessions, and accepted the server. */
   confirm(): void {
     this.isVerified = true;
     this.isUnidentified = false;

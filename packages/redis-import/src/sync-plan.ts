@@ -39,7 +39,7 @@ export class SyncPlanner {
 
   /**
    * @param databases the non-empty databases of the source
-   * @returns this source's sessions by database, with the keys to delete
+   * @returns this source's imported sessions by database, where `missing` lists the keys whose sessions must be deleted
    * @throws {RequestError} VALIDATION
    */
   async plan(databases: readonly number[]): Promise<readonly Group[]> {

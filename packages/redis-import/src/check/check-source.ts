@@ -15,7 +15,7 @@ export interface SourceCheck {
   /** The server's uptime, which is the longest period that its statistics can cover. */
   readonly uptimeMs: number | null;
   readonly sampledKeys: number;
-  /** Estimates of the selected keys, and of each node's memory and disk for them. Null if the keys were not seen. */
+  /** The estimated number and size of the selected keys, and the memory and disk that each node needs. Null if unknown. */
   readonly size: Readonly<Record<'keys' | 'dataBytes' | 'memoryBytes' | 'diskBytes', number>> | null;
   /** The most severe first. */
   readonly findings: readonly SourceFinding[];

@@ -14,7 +14,7 @@ const MEASURED_MEMBERS = 16;
 const MEMBER_BYTES = 64;
 /**
  * The check warns of a BullMQ queue with more finished jobs than this, because one script may have to delete them all.
- * A script may write five times as many keys, but a job can have several keys, and scripts also have a time limit.
+ * It is only a fifth of a script's limit on written keys, since a job can have several keys and scripts can time out.
  */
 export const FINISHED_JOBS_MAX = 5_000;
 
@@ -70,8 +70,8 @@ export class KeySample {
   }
 
   /**
-   * Finds BullMQ queues with too many finished jobs. A sample easily misses a queue's two sets, so their names are
-   * derived from the many job hashes, named PREFIX:QUEUE:ID.
+   * Finds BullMQ queues with too many finished jobs. A sample easily misses a queue's `completed` and `failed` sets, so
+   * their names are derived from the many job hashes, named PREFIX:QUEUE:ID.
    */
   async #findFinishedJobs(database: number, sized: readonly SizedKey[]): Promise<void> {
     const prefixes = sized.flatMap(({ key, type }) => (type === 'hash' && /^.*:/.exec(String(key))?.[0]) || []);

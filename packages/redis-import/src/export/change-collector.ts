@@ -22,7 +22,7 @@ export class ChangeCollector {
   #isClosed = false;
   /** Set when changes may have been missed. */
   needsFullSync = true;
-  /** Counts the changes seen so far, and each time that changes may have been missed. */
+  /** Incremented for each change seen, and whenever changes may have been missed. */
   writes = 0;
   idleSinceMs = Date.now();
 

@@ -95,7 +95,7 @@ export class KeyWriter {
     return keys.length === 0 ? 0 : Number(await this.#connection.call(['UNLINK', ...keys]));
   }
 
-  /** The target's clock minus the cluster's. Absolute times stay right however long a write is delayed. */
+  /** The target's clock minus the cluster's. Expiries are sent as absolute times, so a delayed write cannot extend them. */
   async #skewMs(): Promise<number> {
     await this.#clock.synchronize();
     return Math.round(this.#clock.nowMs - (this.#cluster.clusterNowMs() ?? Date.now()));

@@ -19,7 +19,7 @@ import { StreamGuard } from './stream-guard.ts';
 import { TargetGuard } from './target-guard.ts';
 
 /**
- * Without `follow`, an abort ends the export with the signal's reason.
+ * Without `follow`, aborting `options.signal` makes the export reject with the abort reason.
  * @throws {RequestError | RedisUnavailable | RedisFull} keys copied so far are kept
  */
 export async function runExport(client: ClusterClient, options: ExportOptions): Promise<ExportReport> {

@@ -12,7 +12,7 @@ import { type Content, contentOf, hasLabels, valueOfPage } from './redis-value.t
 import type { MemberPage, RedisKey } from './session-reader.ts';
 import { StreamCommands } from './stream-commands.ts';
 
-/** Without metadata, the session does not exist. */
+/** A Redis key and its session. `metadata` is undefined if the session does not exist. */
 type Located = RedisKey & { readonly id: string; readonly metadata: SessionMetadata | undefined };
 type Read = Located & { readonly content: Content };
 

@@ -31,8 +31,9 @@ export class SessionReader {
   }
 
   /**
-   * Fails within the client's own timeout if the cluster is unreachable.
-   * @throws {RequestError} FORBIDDEN if the token covers only a part of the scope, which the cluster would silently narrow
+   * Checks that the token may read the whole scope, because listings silently omit forbidden keys. It uses the client's
+   * default timeout, to fail early if the cluster is unreachable.
+   * @throws {RequestError} FORBIDDEN
    */
   static async open(client: ClusterClient, scope: Scope): Promise<SessionReader> {
     const probe = Buffer.concat([scope.prefix, Buffer.of(1)]);
@@ -112,9 +113,9 @@ export class SessionReader {
     }
   }
 
-  /** The session's Redis type. Undefined if it has changed since it was listed. */
+  /** The session's Redis type. Undefined if it was listed as a collection, but is gone or no longer readable as one. */
   async typeOf({ id, data }: ListItem): Promise<'string' | CollectionKind | undefined> {
-    // Sets, lists and sorted sets all look like arrays.
+    // A listing shows sets, lists, sorted sets and streams as arrays. Only a page of members names the type.
     return data === null || typeOf(data) === 'set' ? (await this.members(id, 0, 1))?.kind : typeOf(data);
   }
 

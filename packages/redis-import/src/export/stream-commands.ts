@@ -3,7 +3,7 @@ import { type CollectionMember, decodeStreamRow, formatStreamId, type StreamRow 
 import type { RedisCommand } from '../redis/connection.ts';
 import type { RedisReply } from '../redis/reply-reader.ts';
 
-/** Pages of a stream that changes meanwhile may repeat or miss rows. The commands are valid even then. */
+/** If the stream changes while it is read, its pages may repeat or miss rows. The commands are valid even then. */
 export class StreamCommands {
   readonly #losses = new Set<string>();
   readonly #version: number;
@@ -41,7 +41,7 @@ export class StreamCommands {
     yield ['XSETID', key, formatStreamId(max(lastId, this.#lastId)), ...(this.#version < 7 ? [] : counters)];
   }
 
-  /** Describes the data lost so far. Redis ignores an XCLAIM for an entry that the stream no longer has. */
+  /** Describes what the copy lacks so far. An empty XCLAIM reply means that Redis dropped a deleted entry's pending ID. */
   lossesAfter(commands: readonly RedisCommand[], replies: readonly RedisReply[]): string | undefined {
     if (commands.some(([name], i) => name === 'XCLAIM' && String(replies[i]) === ''))
       this.#losses.add('pending IDs of deleted entries dropped');

@@ -36,7 +36,7 @@ export class TargetGuard {
   readonly #exportName: string;
   #isWrite: ((command: string) => boolean) | undefined;
   #last: Counters | undefined;
-  /** Write commands sent since `#last`. Redis may have rejected or lost some. */
+  /** Write commands sent since the counters in `#last` were read. Redis may have rejected or lost some. */
   #sent = 0;
   hasForeignWrites = false;
   /** The Redis version, such as 6.2. */
@@ -71,9 +71,10 @@ export class TargetGuard {
   }
 
   /**
-   * Records that only this export has written since it began. The record is a script that is never run: the script cache
-   * accepts it when memory is full, does not show among the keys, and is lost in a restart just as the statistics are.
-   * @param ownsStreams also record that no selected stream is the target's own
+   * Records in Redis that no other client has written during this export, so that the next run needs no --replace. The
+   * record is a cached script that is never run: unlike a key, it can be stored when memory is full, is invisible to
+   * SCAN, and is lost in a restart together with the statistics.
+   * @param ownsStreams also record that the next run may overwrite every selected stream
    */
   async leaveReceipt(connection: RedisConnection, ownsStreams: boolean): Promise<void> {
     await this.check(connection).catch((error: unknown) => {
@@ -84,7 +85,7 @@ export class TargetGuard {
     if (ownsStreams) await connection.tryCall(['SCRIPT', 'LOAD', this.#receipt('streams')]);
   }
 
-  /** Whether Redis has had no write between an earlier run's `leaveReceipt` and the last `check`. */
+  /** Whether an earlier run called `leaveReceipt`, and Redis's write count was still the same at the last `check`. */
   async hasReceipt(connection: RedisConnection, subject: 'export' | 'streams' = 'export'): Promise<boolean> {
     const reply = await connection.tryCall(['SCRIPT', 'EXISTS', sha1(this.#receipt(subject))]);
     return this.blindSpots.size === 0 && Array.isArray(reply) && reply[0] === 1;

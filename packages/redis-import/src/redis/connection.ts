@@ -24,7 +24,7 @@ const REPLY_TIMEOUT_MS = 60_000;
 /** The PING interval. It is below the shortest idle `timeout` that Redis can be configured with. */
 const KEEP_ALIVE_MS = 500;
 const BUSY_RETRY_MS = 100;
-/** Short arguments are joined as text, which is faster than three buffers for each. */
+/** Arguments up to this size are joined into one string, which is faster than concatenating many small buffers. */
 const INLINED_BYTES_MAX = 1_024;
 
 interface ConnectionOptions {

@@ -65,7 +65,7 @@ export async function inspectServer(connection: RedisConnection): Promise<Server
 
 /**
  * The number of calls by command, such as `get`, `xgroup|create` or `json.set`. An empty map means that the server
- * hides them, since INFO itself would be counted.
+ * hides its statistics, because even an idle server would count this client's commands.
  */
 export function callsOf(info: ReadonlyMap<string, string>): Map<string, number> {
   const lines = [...info].filter(([name]) => name.startsWith('cmdstat_'));

@@ -14,7 +14,7 @@ export class SourceCollection {
   sizeBytes = 0;
   /** The members, or the fields of a hash. */
   readonly #names: string[] = [];
-  /** Hash values and scores. It also removes the duplicates that a scan may return. Lists do not use it. */
+  /** The hash value or score (empty in a set) by name. It also detects names that a scan repeats. Unused for lists. */
   readonly #values = new Map<string, string>();
   #content: Uint8Array | undefined;
 

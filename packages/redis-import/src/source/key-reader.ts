@@ -187,7 +187,7 @@ function pageLength({ bytes, elements }: SizedKey): number {
   return Math.min(PAGE_LENGTH_MAX, Math.max(1, Math.floor((elements * BATCH_BYTES_MAX) / bytes)));
 }
 
-/** Returns the next cursor, which is an index in a list and '0' at the end, and the items. */
+/** Returns a page's next cursor and its items. The cursor is '0' at the end. For a list, it is the next index. */
 function splitPage(entry: SizedKey, page: readonly RedisReply[], offset: number): [string, readonly Buffer[]] {
   if (!needsScan(entry)) return ['0', page as Buffer[]];
   if (entry.type !== 'list') return [String(page[0]), page[1] as Buffer[]];

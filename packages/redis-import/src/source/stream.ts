@@ -21,11 +21,11 @@ import type { RedisReply } from '../redis/reply-reader.ts';
 type Info = ReadonlyMap<string, RedisReply>;
 type Items = readonly (readonly RedisReply[])[];
 
-/** A larger stream is not kept in memory. It is read once to compare it, and again if it must be written. */
+/** A stream above this size is not kept in memory. It is read once for its digest, and again if it must be written. */
 export const KEPT_BYTES_MAX = 1_048_576;
 const PENDING_PAGE_LENGTH = 1_000;
 
-/** Describes the stream and all its groups and consumers, but lists only one of their entries each. */
+/** Requests the stream's metadata, groups and consumers. COUNT 1 keeps the lists of entries and pending IDs short. */
 export function describeStream(key: Buffer): RedisCommand {
   return ['XINFO', 'STREAM', key, 'FULL', 'COUNT', 1];
 }

@@ -35,8 +35,8 @@ export class ApplicationWrites {
   readonly #warn: (message: string) => void;
   readonly #written = new Set<string>();
   /**
-   * Keys, by ID, that Redis still had after an application wrote them in Holdfast. A full sync needs this list, because
-   * their sessions may have lost the import's tag.
+   * Keys, by ID, that Redis still had after an application wrote them in Holdfast. A full sync checks whether Redis has
+   * deleted them since. It needs this list because their sessions may have lost the import's tag.
    */
   readonly onBothSides = new Map<string, Buffer>();
   position: EventCursor;

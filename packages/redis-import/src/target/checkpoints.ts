@@ -26,7 +26,7 @@ export interface Checkpoint {
   readonly source: SourceIdentity | undefined;
   /** The cluster's events before this position have been examined. */
   readonly position: EventCursor;
-  /** The import may have written after `position`. */
+  /** True if the import had not finished, so events after `position` may be its own writes. */
   readonly isOpen: boolean;
   /** Describes the first application write that was detected. */
   readonly change: string | undefined;

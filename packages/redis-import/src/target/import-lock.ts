@@ -40,7 +40,7 @@ export class ImportLock {
     this.#client = client;
   }
 
-  /** Waits for the lock of a killed import to expire. @throws {RequestError} VALIDATION if its holder is alive */
+  /** Takes the lock, waiting for a killed import's lock to expire. @throws {RequestError} VALIDATION if a holder is alive */
   async acquire(source: string, scope: Scope, onWait: (holder: string) => void): Promise<void> {
     const own: Stored = { ...encodeScope(scope), source, holder: `process ${process.pid} on ${hostname()}` };
     const command = storeCommand(this.#id, encodeValue(own), { ttlMs: TTL_MS, tags: [TAG] });

@@ -69,7 +69,7 @@ export function isUnmodifiedCollection(metadata: SessionMetadata): boolean {
   return metadata.tags.includes(loadedTag(metadata)) && markerOf(metadata) !== undefined;
 }
 
-/** Partial updates preserve tags, so the data must be compared too. */
+/** Whether the expiry and data are as imported. The tag alone proves nothing, because partial updates preserve it. */
 export function isUnmodified({ id, data, metadata }: Session): boolean {
   const marker = markerOf(metadata);
   return hasImportedExpiry(metadata) && marker?.digest === digestOf(marker?.sourceId === undefined ? '' : id, data);

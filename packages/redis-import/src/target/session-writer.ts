@@ -21,7 +21,7 @@ export type WriteResult = Outcome | 'absent' | 'foreign';
 
 type CollectionKey = SourceKey & { readonly data: SourceMembers };
 
-/** A TTL starts when the write is applied. A copy that would outlive its key by more than this is rewritten. */
+/** A delayed write starts its TTL late. A session that would outlive its Redis key by more than this is rewritten. */
 const EXPIRY_LAG_MS_MAX = 3_000;
 
 export class SessionWriter {
@@ -65,7 +65,7 @@ export class SessionWriter {
       return 'unchanged';
     }
     const result = await this.#replace(id, metadata, key);
-    // The copy may have expired between the read and the write; otherwise an application changed it.
+    // If `#replace` found the session gone or changed, it has either expired (recreate it) or an application wrote it.
     const hasExpired = metadata.expiresAt !== null && metadata.expiresAt <= this.#clusterNowMs + EXPIRY_LAG_MS_MAX;
     return result ?? (hasExpired && mayCreate ? this.#create(id, key) : 'kept');
   }
@@ -78,7 +78,7 @@ export class SessionWriter {
     return (await ignoring('CONFLICT', this.#client.execute<'store'>(store, requestOptions))) ? 'created' : 'kept';
   }
 
-  /** Undefined if the session is no longer at this revision. */
+  /** Replaces or deletes an unmodified copy. Undefined if it is gone, too large to read, or no longer at this revision. */
   async #replace(id: string, metadata: SessionMetadata, key: SourceKey): Promise<WriteResult | undefined> {
     const { revision, ttlMs } = metadata;
     if (!isUnmodifiedCollection(metadata)) {
