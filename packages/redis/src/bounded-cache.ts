@@ -42,7 +42,7 @@ export class BoundedCache<Key, Value> implements Cache {
     this.#size = 0;
   }
 
-  /** The newest entry stays, so that a large script can still run in a shrunken cache. */
+  /** Keeps the newest entry unless it exceeds `fullSize`, so that a large script can still run in a shrunken cache. */
   #evict(): void {
     if (this.#size <= this.#sizeMax) return;
     for (const oldest of this.#entries.keys()) {

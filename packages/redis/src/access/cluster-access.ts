@@ -50,7 +50,7 @@ export interface ClusterAccess {
   ofType(requester: Requester, items: readonly ListItem[], type: string): Promise<readonly ListItem[]>;
   /**
    * Reads the sizes of the keys that blocking pops wait for.
-   * @param newcomers the clients that have just begun to wait, and must learn of every later change
+   * @param newcomers the clients that have just begun to wait; a proxy first subscribes to key changes for them
    */
   queueSizes(queues: readonly WaitQueue[], newcomers: readonly Requester[]): Promise<Map<WaitQueue, number>>;
   /** A log index that includes the caller's writes. */

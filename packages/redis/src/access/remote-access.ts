@@ -180,7 +180,7 @@ async function readOnNode(requester: Requester, units: readonly Unit[]): Promise
   }
 }
 
-/** Runs INFO, PUBSUB or SCRIPT on a node. @throws {ReplyError} if that is the node's reply */
+/** Runs a keyless command, such as INFO, PUBSUB or SCRIPT, on a node. @throws {ReplyError} if the reply is an error */
 async function callOnNode(
   { requester, version }: Pick<Caller, 'requester' | 'version'>,
   args: readonly (Buffer | string)[],

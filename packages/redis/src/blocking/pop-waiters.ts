@@ -22,7 +22,7 @@ export class PopWaiters extends Waiters {
     const results = await Promise.all(batches.map((batch) => this.pop(batch)));
     // If every pop succeeded, earlier waiters have taken all elements, so the remaining new waiters block.
     if (deferred.length === 0 && results.every(Boolean)) for (const waiter of unserved) this.block(waiter);
-    // A failed or unsent pop leaves its element without a change event, so check the key again.
+    // If a pop failed or was not sent, its element remains, but no change event follows. So check the key again.
     for (const [queue, size] of sizes) if (size > 0) this.revisit([queue]);
   }
 

@@ -89,7 +89,10 @@ export class StreamWaiters extends Waiters {
     if (!waiter.isDone) this.revisit(waiter.queues);
   }
 
-  /** Replaces `$` with actual IDs. Unless all IDs were `$`, the waiter does not block yet, and reads in the next round. */
+  /**
+   * Replaces XREAD's IDs, such as `$`, with the probe's. If all were `$`, the waiter blocks; otherwise it reads next
+   * round.
+   */
   #resolve(waiter: Waiter, ids: readonly string[]): void {
     const { call } = waiter.request;
     const args = [...call.args.slice(0, -ids.length), ...ids.map((id) => Buffer.from(id))];
@@ -104,7 +107,7 @@ export class StreamWaiters extends Waiters {
       const [undelivered, consumer] = probes.get(waiter)?.split(' ') ?? [];
       if (undelivered === undefined || waiter.isDone) return false;
       const isNew = consumer === 'new' && !waiter.isBlocked;
-      // A failed or unsent read leaves its entries without a change event, so check the keys again.
+      // If XREADGROUP fails or is not sent, the entries remain, but no change event follows. So check the keys again.
       if (undelivered !== '0') this.revisit(waiter.queues);
       else if (!isNew) this.block(waiter);
       const { subject } = this.#queryOf(waiter);

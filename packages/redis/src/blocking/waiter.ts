@@ -80,7 +80,7 @@ export class Waiter {
     if (this.isBlocked) this.request.onWake();
   }
 
-  /** If the pop took an element, or may have, call `finish` first. */
+  /** Applies any deferred timeout or cancellation. If the pop took an element, or may have, call `finish` first. */
   endPop(): void {
     this.isPopping = false;
     this.#endIfPossible();

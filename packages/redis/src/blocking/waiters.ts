@@ -11,10 +11,10 @@ import { type PopRequest, Waiter, type WaitQueue } from './waiter.ts';
 const OVERLOAD_PAUSE_MS = 100;
 
 /**
- * Blocking commands of one node. Waiting is local: the cluster sees only ordinary pops, which take effect at most once.
+ * Blocking commands of one node or proxy. The cluster sees only ordinary pops, which take effect at most once.
  *
- * They are served in rounds, one at a time. A round reads the keys that have changed or have a new waiter,
- * and sends pops for the elements found. A pop that loses to another node takes nothing, and its waiter keeps its position.
+ * Waiters are served in rounds that never overlap. A round reads the keys that have changed or have a new waiter, and
+ * sends pops for the elements found. If another client takes an element first, the waiter keeps its place in the queue.
  */
 export abstract class Waiters implements ChangeListener {
   readonly #service: RequestService;
@@ -79,7 +79,7 @@ export abstract class Waiters implements ChangeListener {
     this.#isServing = false;
   }
 
-  /** Reads the queues' keys, and replies to or blocks their waiters. Undecided new waiters return in a later call. */
+  /** Reads the queues' keys, and answers or blocks their waiters. A new waiter that gets neither joins a later round. */
   protected abstract runRound(newcomers: readonly Waiter[], queues: readonly WaitQueue[]): Promise<void>;
 
   /** Makes these queues part of a later round, even if their keys do not change. */

@@ -14,7 +14,7 @@ const TARGET_SHARE = 0.9;
 /** The pause between scans for idle keys is the longer of 1% of the idle timeout and 20 times the last scan's duration. */
 const IDLE_INTERVAL_SHARE = 0.01;
 const IDLE_PAUSE_FACTOR = 20;
-/** Deletions are small, because other requests wait while one is applied. */
+/** Keys are deleted in small batches, because other requests wait while a batch is applied. */
 const KEYS_PER_COMMAND = 250;
 
 export interface CacheNode {
@@ -84,7 +84,7 @@ export class Evictor {
     if (keys > 0) report('info', 'cache size limit exceeded; evicted least recently used keys', { database, keys });
   }
 
-  /** Pages of the keys that were last used at or before a time. Ends early if another node takes over. */
+  /** Pages of the keys that were last used at or before `timeMs`. Ends early if this node loses leadership. */
   async *#unusedSince(timeMs: number): AsyncGenerator<readonly ListItem[], undefined> {
     const filter = { prefix: prefixOf(this.#settings.database), accessedBefore: Math.max(0, Math.floor(timeMs) + 1) };
     let cursor: string | null = null;

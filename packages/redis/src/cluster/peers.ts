@@ -26,7 +26,7 @@ export function fieldsOf(body: Uint8Array): Fields {
   return new Fields(decodeArray(body, what), what);
 }
 
-/** Sends requests to the other nodes. Clients never wait for an unresponsive (silent) peer. */
+/** Sends requests to the other nodes. `find` and `broadcast` do not wait for an unresponsive (silent) peer. */
 export class Peers {
   readonly #transport: PeerTransport;
   readonly #peers = new Map<number, Peer>();

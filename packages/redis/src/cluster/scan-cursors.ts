@@ -32,7 +32,10 @@ export class ScanCursors {
     this.#first = (Math.floor(random * 2 ** 20) + 1) * CURSORS_PER_NODE;
   }
 
-  /** Returns a new cursor, which is odd if the scan has started over. */
+  /**
+   * Returns a new cursor. It is odd if the scan has already started over after a lost cursor, which may happen only
+   * once.
+   */
   issue(position: ScanPosition, hasRestarted: boolean): number {
     const number = this.#first + ((2 * this.#issued++) % CURSORS_PER_NODE) + Number(hasRestarted);
     this.cache.set(number, position);

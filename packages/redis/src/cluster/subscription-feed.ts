@@ -36,7 +36,7 @@ export class SubscriptionFeed {
     this.#changed[kind].add(name);
   }
 
-  /** Resolves when the peer has all changes so far, or has failed. An empty update detects a restarted peer. */
+  /** Resolves once the peer has all changes, or sending fails. Sends even without changes, to detect a restarted peer. */
   send(): Promise<void> {
     if (this.#isQueued) return this.#last;
     this.#isQueued = true;

@@ -96,7 +96,7 @@ function bitpos(keyspace: Keyspace, call: Call): Reply {
     if (value[offset >>> 3] === byteWithout) offset |= 7;
     else if (bitAt(value, offset) === bit) return offset;
   }
-  // Without an end, the range includes the zeros that follow the string.
+  // Without an `end` argument, the string counts as padded with zeros, so a search for 0 finds the bit after it.
   return bit === 0 && from < to && call.args.length < 5 ? to : -1;
 }
 

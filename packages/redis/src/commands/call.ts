@@ -5,7 +5,10 @@ import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { requireInteger } from './numbers-in-text.ts';
 import { requireAccess, requireKeys } from './permissions.ts';
 
-/** Matches write commands with keys that may be only read. `run` does not record their missing keys as deleted. */
+/**
+ * Write commands that only read some of their keys. For other writes, `run` may log a missing key as deleted, so that a
+ * pending restore cannot revive it. That would be wrong for a key that is only read.
+ */
 const readsSomeKeys = /^eval|^bitop$|^copy$|^pfmerge$|^sort$|store$/;
 
 /** An unconditional SET. */
@@ -81,7 +84,7 @@ export class Call {
   readonly keys: readonly string[];
   readonly database: number;
 
-  /** @throws {ReplyError} NOPERM: a call exists only once it is authorized */
+  /** @throws {ReplyError} NOPERM if the requester may not use the command or its keys */
   constructor(
     requester: Requester,
     command: KeyCommand,
@@ -157,7 +160,7 @@ export class Call {
   run(keyspace: Keyspace): Reply {
     // EVAL_RO counts no keyspace hits or misses itself: the commands that it calls do.
     const isLookup = this.isRead && this.command.name !== 'eval_ro';
-    // Track the keys before the command runs, because a client may cache an error.
+    // Record the keys for CLIENT TRACKING before the command can throw, because a client may cache an error reply.
     if (isLookup && keyspace.readIds !== undefined) for (const id of this.keys) keyspace.readIds.set(id, true);
     const reply = this.command.run(keyspace, this);
     if (isLookup) for (const id of this.keys) this.#countLookup(keyspace.has(id), keyspace);

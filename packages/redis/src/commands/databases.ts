@@ -70,12 +70,12 @@ async function flushall(database: Database, args: readonly Buffer[]): Promise<Re
   return flush({ ...database, number: 0 }, () => true);
 }
 
-/** The caller must be allowed to use the database. */
+/** Builds the Raft command that announces a flush. It does not check that the requester may use the database. */
 export function flushCommand({ principal }: Requester, database: number | 'all'): FlushCommand {
   return { type: 'flush', scope: principal.scope ?? (database === 'all' ? null : { prefix: '', db: database }) };
 }
 
-/** Logs the flush before its keys are listed, so that a concurrent restore cannot add keys that the listing misses. */
+/** Commits the flush to the Raft log before listing keys, so that a concurrent restore cannot add keys that it misses. */
 async function announce(requester: Requester, database: number | 'all'): Promise<void> {
   try {
     await requester.request(flushCommand(requester, database));
@@ -121,7 +121,7 @@ async function flushBatch(requester: Requester, ids: string[]): Promise<void> {
       ids.map((id) => ({ id, cause: 'flush' })),
     );
   } catch (error) {
-    // While disks are full, only a plain delete is accepted. Subscribers then get `del` events.
+    // Fall back to a plain delete, which works even while disks are full. Unlike a flush, it emits `del` events.
     if (!isOwnFault(error)) throw error;
     await requester.delete(ids);
   }

@@ -28,7 +28,7 @@ export function keysIn(items: readonly ListItem[], { number }: Database, { patte
   return keys;
 }
 
-/** Looks the types up, because a listing may omit a collection's data, and shows sets, lists and sorted sets as arrays. */
+/** Keeps the items of the searched type. It asks the cluster, because listed data does not reveal a collection's type. */
 export async function ofType(
   items: readonly ListItem[],
   { requester, cluster }: Database,

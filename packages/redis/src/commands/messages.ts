@@ -52,7 +52,8 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
     await session.port.cluster.announceSubscriptions(session.requester);
     return reply;
   };
-  // A subscription to keyspace notifications waits for the event watch to start, so it runs alone to keep its order.
+  // Keyspace subscriptions wait for the event watch to start. They get no group, so later commands cannot overtake
+  // them.
   const group: ConnectionCommand['group'] = (args) =>
     args.some((name) => isAboutKeys(name.toString('latin1', 0, CHANNEL_BYTES_MAX))) ? undefined : 'subscriptions';
   return { ...ofSubscribers, name: verb, access: 'read', arity: -2, group, run };
@@ -115,7 +116,7 @@ export const messages: readonly ConnectionCommand[] = [
   unsubscribing('unsubscribe', 'named'),
   unsubscribing('punsubscribe', 'patterns'),
   unsubscribing('sunsubscribe', 'shard'),
-  // PUBLISH runs alone, so that a subscriber sees the writes that preceded the message.
+  // PUBLISH waits for the connection's earlier writes (`isAlone`), so a subscriber that gets the message can read them.
   {
     kind: 'connection',
     name: 'publish',

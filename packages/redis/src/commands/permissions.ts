@@ -32,7 +32,7 @@ export function requireChannel(requester: Requester, command: string, channel: B
   if (!mayUseChannel(principal, channel)) throw refuse(requester, outsideScope(principal, command, 'a channel'));
 }
 
-/** A scope's channels start with its prefix. Keyspace notification channels are excluded, to prevent forged events. */
+/** A scoped token may use channels that start with its prefix, except keyspace channels, where it could forge events. */
 export function mayUseChannel({ scope }: Pick<Principal, 'scope'>, channel: Buffer): boolean {
   if (scope === undefined) return true;
   const name = channel.toString('latin1');

@@ -50,7 +50,7 @@ export function multiPopOptions(call: Call, ends: readonly [string, string]): { 
   return { isLast, count };
 }
 
-/** Converts inclusive indexes, which count from the end if they are negative. */
+/** Converts Redis's inclusive `start` and `stop` indexes to a rank range. Negative indexes count from the end. */
 export function rangeOfIndexes(start: number, stop: number, size: number): RankRange {
   const from = Math.min(size, start < 0 ? Math.max(0, size + start) : start);
   return { from, to: Math.max(from, Math.min(size, (stop < 0 ? size + stop : stop) + 1)) };

@@ -19,7 +19,7 @@ interface Scannable<T> {
   scan(cursor: number, count: number): ScanPage<T>;
 }
 
-/** @param repliesOf the name that MATCH applies to, followed by its value or score */
+/** @param repliesOf returns an item's name, which MATCH applies to, followed by its value or score, if any */
 export function memberScan<T extends Item>(
   open: (keyspace: Keyspace, id: string) => Scannable<T>,
   repliesOf: (item: T) => readonly [Buffer, ...Reply[]],

@@ -101,7 +101,7 @@ function select(keyspace: Keyspace, call: Call, options: SortOptions): Buffer[] 
   const set = keyspace.typeOf(call.key) === 'set' ? keyspace.setAt(call.key) : undefined;
   if (set === undefined && !options.isSorted) return readOrdered(keyspace, call, options);
   const elements = set === undefined ? readOrdered(keyspace, call) : work.collect(set.size, () => set.all());
-  // A set has no order of its own. Redis sorts it alphabetically wherever the result must be reproducible.
+  // Sort a set alphabetically even if BY disables sorting, as Redis does when the result must be reproducible.
   const { by, isAlpha } = options.isSorted ? options : { by: itself, isAlpha: true };
   const rows = work.map(elements, (element) => {
     const weight = by(element);

@@ -11,7 +11,7 @@ import { membersReply, storeSortedSet } from './scores.ts';
 import { workOf } from './work-limit.ts';
 
 type RangeKind = 'BYRANK' | 'BYSCORE' | 'BYLEX';
-/** A parsed range bound, which gives its rank in a set. Parsing comes first, because its errors precede WRONGTYPE. */
+/** Returns a range bound's rank in a set. Bounds are parsed before the key is read, so syntax errors precede WRONGTYPE. */
 type Bound = (set: SortedSetValue) => number;
 
 interface RangeOptions {

@@ -11,7 +11,10 @@ export type Item = Uint8Array | HashEntry | ScoredMember;
 /** The read limits of one command. */
 const VISITED_MEMBERS_MAX = 250_000;
 const VISITED_BYTES_MAX = 64 * 1_048_576;
-/** The time limit in Raft ticks. An election starts after 10 ticks at the earliest, and heartbeats are 2 ticks apart. */
+/**
+ * The time limit in Raft ticks, unless followers were warned of a stall. Together with the 2 ticks between heartbeats,
+ * it stays below the shortest election timeout of 10 ticks.
+ */
 const TICKS_MAX = 6;
 const TICK_MS_MIN = 50;
 /** The time limit is checked after this many steps. A step is one lookup, comparison or write, or 1 KiB of data. */
@@ -39,7 +42,7 @@ export class WorkLimit {
     this.#requestStall = requestStall;
   }
 
-  /** Resets the counters for a new command. The elapsed time is kept, but small commands are not timed at all. */
+  /** Resets the counters for a new command. Time adds up across commands, but each is timed only after `STEPS_PER_CHECK`. */
   enter(call: Call): this {
     if (call === this.#call) return this;
     this.#call = call;
@@ -98,7 +101,10 @@ export class WorkLimit {
       throw new WorkTimeExceeded(`ERR work on many keys or large collections ran longer than ${limitMs} ms, ${ADVICE}`);
   }
 
-  /** Charges in advance for decoding a hash or set that is stored as one value, which cannot be interrupted. */
+  /**
+   * Counts the steps for decoding a hash or set stored as one value. Call it first, since decoding cannot be
+   * interrupted.
+   */
   open(keyspace: Keyspace, id: string): void {
     this.step(keyspace.undecodedBytes(id));
   }
