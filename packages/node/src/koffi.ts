@@ -1,4 +1,4 @@
-/** Release packages replace this file, because they bundle the binaries (`scripts/packing/native.mjs`). */
+/** Loads Koffi, the FFI addon. In releases, `scripts/packing/native.mjs` replaces this file to load a bundled binary. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 

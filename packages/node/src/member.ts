@@ -137,8 +137,8 @@ export class Member {
   }
 
   /**
-   * Takes part in the cluster, and resolves when a write can be committed through this node.
-   * @throws {RequestError} NOT_READY when `signal` aborts, or the node is stopped, first
+   * Starts the member, and resolves when a write can be committed through this node.
+   * @throws {RequestError} NOT_READY if `signal` aborts or the node is stopped before then
    */
   async start(signal: AbortSignal | undefined): Promise<void> {
     const { knownMembers, knownAtIndex } = this.#parts;
@@ -179,7 +179,7 @@ export class Member {
     return this.#cluster.majority.isCutOff;
   }
 
-  /** The cluster's time now. */
+  /** The current time on the cluster-wide clock of the Raft log. */
   get timeMs(): number {
     return this.#replica.clusterClock.nowMs();
   }

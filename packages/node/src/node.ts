@@ -108,7 +108,7 @@ async function startOnce(platform: Platform, config: NodeConfig, gateways: Gatew
   }
 }
 
-/** Undefined when the peers do not admit this node with the data it has. */
+/** One start attempt. Resolves to undefined if peers refuse this node because it has lost acknowledged data. */
 async function start(
   platform: Platform,
   config: NodeConfig,
@@ -152,7 +152,8 @@ async function start(
   const listen = config.listen ?? known?.listen ?? defaults.listen;
   checkToken(config, listen, known?.hasToken === true);
   const { handshakesMax, connectionsMax } = gateways.requests.resources.connections;
-  // Streams must not time out while a busy leader is silent. That silence may grow with the election timeout.
+  // The transport drops a connection if opening a stream on it times out. Scale that timeout with the election timeout,
+  // which determines how long a busy leader may be silent.
   const slowness = Math.max(1, electionTimeoutMs(config.tickMs) / electionTimeoutMs());
   const streamTimeoutMs = Math.round(slowness * defaultHostLimits.streamTimeoutMs);
   const limits = { pendingConnectionsMax: handshakesMax, connectionsMax, streamTimeoutMs };

@@ -42,7 +42,7 @@ export interface Platform extends Pick<Environment, 'clock' | 'random' | 'random
 
 interface ProcessProbes {
   readonly gauges: () => ProcessGauges;
-  /** How long the event loop has waited for events in total. Default: it is never busy. */
+  /** The total idle time of the event loop. If omitted, the loop counts as always idle. */
   readonly idleMs?: () => number;
   /** Resident memory. */
   readonly memoryBytes: () => number;

@@ -3,7 +3,7 @@ import type { NodeId } from '@holdfast/raft';
 import type { NumberedPublication } from '@holdfast/redis';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 
-/** A batch is full at this size. It still fits into one peer query if the largest message is added last. */
+/** A batch takes no more messages beyond this size. This size plus the largest message still fits in one peer query. */
 const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 256;
 /** How long to retry without a connection. A member that has just started may serve proxies before it connects. */

@@ -79,8 +79,8 @@ export class SentinelGroup {
   }
 
   /**
-   * Call it before a drain begins. A tick detects a drain as a change from `#wasInService`, which is outdated if an
-   * earlier drain has ended since the last tick.
+   * Call it before a drain begins. A tick withdraws this node as master only if `#wasInService` is true. Without this
+   * call, that flag would still be false if an earlier drain had ended since the last tick.
    */
   beforeDrain(): void {
     this.#wasInService ||= this.#endpoints().redis !== null;

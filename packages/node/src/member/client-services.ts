@@ -106,9 +106,9 @@ export class ClientServices {
 }
 
 /**
- * The creation time for a native client's ID. The cluster refuses IDs that are too old or from the future. The client
- * cannot simply take a new ID then, because a write with an unknown outcome must be retried under the same one. While
- * the node starts, its clock may be wrong, so the client's clock is an upper bound.
+ * The creation time for a native client's ID, in log time. The cluster refuses IDs that are too old or from the future,
+ * and a client cannot change its ID while it retries a write with an unknown outcome. A starting node's clock may be
+ * ahead, so the result is then capped by the client's clock, but never precedes the last applied entry.
  */
 function clientCreationTimeMs({ replica, isServing }: MemberContext, clientWallMs: number | undefined): number {
   const { clusterClock, machine } = replica;

@@ -116,8 +116,8 @@ export class PeerNetwork {
   }
 
   /**
-   * Handles a peer's refusal of this node. If the peer says that this node is a copy, outdated or removed, the node may
-   * have to stop. All other refusals are transient.
+   * Handles a peer's refusal of this node. If the peer says that this node is a copy, has outdated data or was removed,
+   * the node may have to stop. After any other refusal, it just keeps redialing.
    */
   #onRefused(by: NodeId, refusal: PeerRefusal): void {
     if (refusal === 'DUPLICATE') this.#onDuplicate(by);

@@ -6,7 +6,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 
 const TIMEOUT_MS = 5_000;
-/** How long to wait for the integrity check of Redis collections. A longer one continues, and the next check reports it. */
+/** How long to wait for the audit of Redis collections. A slower audit keeps running, for the next check to report. */
 const AUDIT_WAIT_MS = 2_000;
 
 export interface ConsistencyCheckPorts {
@@ -42,7 +42,10 @@ export class ConsistencyCheck {
     return { appliedIndex: index, equal: new Set(hashes).size === 1, nodes };
   }
 
-  /** This node's shard hashes at a mark. @throws {RequestError} TIMEOUT; NOT_READY if it has no hashes for the mark */
+  /**
+   * This node's shard hashes at the `mark` entry at `index`.
+   * @throws {RequestError} TIMEOUT; NOT_READY if it has no hashes for that entry; CORRUPT for a damaged collection
+   */
   async ownHashesAt(index: LogIndex): Promise<readonly string[]> {
     const { waiters, machine } = this.#ports;
     await waiters.wait(index, TIMEOUT_MS);

@@ -18,8 +18,8 @@ export function duplicateCheck(
     const other = await queries.query(refusedBy, query).catch(() => null);
     if (other === null) return;
     const { address } = other.member;
-    // If both processes already serve, only the one with the copied data directory must stop. It recognizes itself by
-    // finding the other's address among its stored addresses.
+    // If both processes already serve, only the one with the copied data directory must stop. That is this process if
+    // the other's address is among its stored addresses, because a copy inherits the original's address list.
     if (!isServing() || parts.addresses.remembered.includes(address)) await parts.copyGuard.check([address]);
   }
 

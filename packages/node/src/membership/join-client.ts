@@ -60,11 +60,11 @@ export interface JoinOptions {
 }
 
 /**
- * Asks for membership. While the cluster has no leader or is starting it asks again, until the timeout or until
- * `signal` aborts; then the last failure is thrown.
+ * Asks for membership. Retries while the cluster has no leader or is starting, until the timeout or until `signal`
+ * aborts; then the last failure is thrown.
  *
- * @throws {RequestError} UNREACHABLE naming the addresses; NOT_AUTHORISED for a wrong or missing token, on either side;
- * VALIDATION when an address is this node itself or no Holdfast node; WRONG_CLUSTER; UPGRADE_REQUIRED
+ * @throws {RequestError} UNREACHABLE; NOT_AUTHORISED for a wrong or missing token, on either side; VALIDATION, as for
+ *   an invalid address or a name in use; WRONG_CLUSTER; UPGRADE_REQUIRED
  */
 export function requestJoin(host: Host, options: JoinOptions): Promise<JoinReply> {
   const { clock, timeoutMs = 30_000 } = options;

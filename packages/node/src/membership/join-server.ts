@@ -24,7 +24,7 @@ import {
   joinProtocol,
 } from './join-protocol.ts';
 
-/** Bounds the remembered failures, because unauthenticated callers can use any number of keys. */
+/** The limit on peers whose last join failure is remembered. A caller can generate any number of peer IDs. */
 const FAILURES_MAX = 256;
 
 export interface JoinServerOptions {

@@ -41,12 +41,12 @@ export class MajorityWatch {
     this.#ports = ports;
   }
 
-  /** False if too few voters are connected, or if there has been no leader for `LOST_AFTER_MS`. */
+  /** False if neither the leader nor a majority of voters is connected, or after `LOST_AFTER_MS` without a leader. */
   get hasQuorum(): boolean {
     return !this.#isLossReported && this.#isConnected;
   }
 
-  /** True without a leader and without connections to a majority. Neither an election nor forwarding can then help soon. */
+  /** No leader for `LOST_AFTER_MS` and no connected majority, so neither an election nor forwarding can help soon. */
   get isCutOff(): boolean {
     return this.#isLossReported && !this.#isConnected;
   }

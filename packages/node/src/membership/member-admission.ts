@@ -83,7 +83,7 @@ export class MemberAdmission {
     };
   }
 
-  /** Refuses a node that lacks the cluster's state machine version. It would stop at its first snapshot as a learner. */
+  /** Refuses a joiner that does not support the cluster's state machine version: it could not install a snapshot. */
   #refuseOutdated({ machineVersion = 0 }: JoinRequest): void {
     const { version } = this.#ports.machine();
     if (machineVersion >= version) return;
@@ -92,8 +92,8 @@ export class MemberAdmission {
   }
 
   /**
-   * Keeps a removed node from rejoining automatically after data loss. The exception is a node whose key belongs to a
-   * current member: it may have been restored from a disk image that has its earlier, removed ID.
+   * Keeps a removed node from rejoining automatically after data loss. A joiner with a current member's key is exempt:
+   * it may be that member, restored from an old disk image, and so report an earlier ID that has since been removed.
    */
   #refuseRemoved({ peerId, formerNodeId: formerId }: JoinRequest): void {
     const { directory } = this.#ports;
@@ -144,7 +144,7 @@ export class MemberAdmission {
   }
 }
 
-/** Members of that name under other peer ids than `peerId`. */
+/** The voters and learners that are named `name`, except those with `peerId`. */
 export function othersOfName(
   machine: SessionMachine,
   name: string,

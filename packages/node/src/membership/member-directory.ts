@@ -38,7 +38,7 @@ export class MemberDirectory {
   #configurationIndex = 0;
   readonly #listeners = new Set<() => void>();
 
-  /** Log index of the newest configuration or member change that filled this directory; 0 before the first. */
+  /** The log index as of which this directory lists the replicated members; 0 until `replace` is called. */
   get configurationIndex(): number {
     return this.#configurationIndex;
   }
@@ -64,7 +64,7 @@ export class MemberDirectory {
 
   /**
    * Adds a member that the local replicated state lacks, but that another member saw at `configurationIndex`.
-   * @returns false for a removed ID, an ID that belongs to another peer, or a configuration older than ours
+   * @returns false for a removed ID, another peer's ID, a configuration older than ours, or at `PROVISIONAL_MAX`
    */
   addProvisional(member: Member, configurationIndex: number): boolean {
     if (this.#removed.has(member.nodeId)) return false;
@@ -78,7 +78,7 @@ export class MemberDirectory {
     return true;
   }
 
-  /** Records a member's current address, learned from the member itself. Soft state; replicated state wins later. */
+  /** Records, in memory only, where a member now runs. This overrides its replicated address until that changes. */
   observeAddress(nodeId: NodeId, address: string): void {
     const member = this.#members.get(nodeId);
     if (member === undefined || member.address === address) return;

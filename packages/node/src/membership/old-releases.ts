@@ -41,7 +41,7 @@ export async function refuseOldNode(ports: ClientPorts, target: Target & { reado
   throw invalid(`${who} ${OLD_RELEASE}`, `no data was changed. ${WAYS_TO_UPGRADE}`);
 }
 
-/** What a node of an old release prints when it tries to join. */
+/** The refusal sent to a joiner of an old release. The joiner prints it, so "this node" means the joiner. */
 function oldJoiner(): RequestError {
   const problem = `this node is too old to join: start it with the newest release that the members run. ${WAYS_TO_UPGRADE}`;
   return new RequestError({ code: 'UPGRADE_REQUIRED', problem });

@@ -15,7 +15,7 @@ import {
 } from './peer-handshake.ts';
 import { PeerLane, type PeerLanePorts } from './peer-lane.ts';
 
-/** A peer that is silent for this long is disconnected. A live peer sends at least once a second. */
+/** A peer that is silent for this long is disconnected. An idle peer sends a keep-alive every one to two seconds. */
 const SILENCE_MS_MAX = 4_000;
 
 export interface PeerConnectionPorts extends Pick<PeerLanePorts, 'host' | 'clock' | 'random' | 'log'> {
@@ -84,7 +84,8 @@ export class PeerConnection {
     if (previous !== undefined) drop(previous, new PeerError('CLOSED', 'replaced by a newer channel'));
     this.#observeBoot(bootCounter);
     channel.frameBytesMax = laneFrameBytesMax[lane];
-    // Reads wait for replication, so give log entries more bandwidth than forwarded requests and pub/sub.
+    // Give log entries more of the shared connection's bandwidth than forwarded requests and pub/sub, because a
+    // follower's reads wait until it has the committed entries.
     if (lane === 'append') channel.widenWindow?.();
     this.#incoming.set(lane, channel);
     this.#heardAtMs = this.#ports.clock.monotonicMs();
@@ -103,7 +104,7 @@ export class PeerConnection {
     this.dropAll(new PeerError('STALLED', `no data received for ${SILENCE_MS_MAX} ms`));
   }
 
-  /** Drops all channels after the underlying connection is lost. */
+  /** Aborts all incoming and outgoing channels. The outgoing lanes then redial. */
   dropAll(reason: PeerError): void {
     for (const channel of this.#incoming.values()) drop(channel, reason);
     const hadIncoming = this.#incoming.size > 0;

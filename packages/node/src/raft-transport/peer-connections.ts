@@ -58,7 +58,7 @@ export interface PeerConnectionsOptions extends Pick<PeerConnectionPorts, 'isOld
   readonly random: () => number;
   readonly self: PeerIdentity;
   readonly directory: MemberDirectory;
-  /** The header fields of every frame: this node's clock readings and the state that it has acknowledged. */
+  /** This node's status for the header of every frame, such as its clock readings and its acknowledged term and index. */
   readonly frameInfo: () => FrameInfo;
   /** Whether that node has announced that it is blocked by long work. It is then not disconnected for being silent. */
   readonly isStalled?: (nodeId: NodeId) => boolean;
@@ -68,7 +68,7 @@ export interface PeerConnectionsOptions extends Pick<PeerConnectionPorts, 'isOld
    * has the result. See `confirmByMembers`.
    */
   readonly confirm?: (nodeId: NodeId, peerId: string) => Promise<boolean>;
-  /** The final check of a peer, on incoming and outgoing channels, against this node's durable record of that peer. */
+  /** Checks a peer in every handshake, incoming or outgoing. Refuses one that is removed, duplicated or rolled back. */
   readonly admit?: (nodeId: NodeId, peer: PeerClaim, isConnectedElsewhere?: boolean) => PeerRefusal | undefined;
 }
 
@@ -178,7 +178,7 @@ export class PeerConnections {
       if (FRAME_HEADER_BYTES + messageSize > limits.frameBytesMax) {
         throw new RangeError(`${message.type} of ${messageSize} bytes does not fit a frame`);
       }
-      // Split at the frame limit of earlier releases, so that only a single large entry can exceed it.
+      // Split batches at the smaller frame limit of earlier releases. Only a frame with one message can exceed it.
       if (
         batch.length > 0 &&
         (size + messageSize > legacyLimits.frameBytesMax || batch.length === MESSAGES_PER_FRAME_MAX)
@@ -284,7 +284,8 @@ export class PeerConnections {
     const member = directory.get(hello.from);
     if (member === undefined || member.peerId !== peerId || hello.from === self.nodeId) return 'NOT_A_MEMBER';
     const connection = this.#connections.get(hello.from);
-    // A peer of an old release may have been upgraded and moved. Record its address, so that the next dial can check.
+    // The peer was too old at our last dial, but may since have been upgraded and moved. Only our own dial rechecks its
+    // release, so record its address before refusing it.
     if (connection?.isOld === true && hello.address !== null) directory.observeAddress(hello.from, hello.address);
     if (connection?.isOld === true) return 'UPGRADE_REQUIRED';
     // Suspect a duplicate process only if the peer is still connected from another address. Otherwise a peer that

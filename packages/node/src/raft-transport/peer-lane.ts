@@ -34,9 +34,9 @@ export interface PeerLanePorts {
   readonly random: () => number;
   readonly log: Logger;
   readonly hello: () => PeerHello;
-  /** Runs beside the handshake. The lane stays closed if it rejects. */
+  /** Checks the peer concurrently with the handshake. If the promise rejects, the dial fails. */
   readonly checkPeer: (signal: AbortSignal) => Promise<void> | undefined;
-  /** Whether dialling again makes sense now; else the lane waits for `connect`. */
+  /** Whether the lane may redial by itself after a failure. If not, it stays idle until `connect` is called. */
   readonly mayRedial: () => boolean;
   /** Returns an error to reject the welcome, in which case nothing is sent. */
   readonly onOpen: (welcome: PeerWelcome) => PeerError | undefined;

@@ -29,7 +29,7 @@ interface RecoverOptions extends StoppedNodeOptions {
   readonly dropSessions: boolean;
   /** The first log entry to drop. */
   readonly until?: number | undefined;
-  /** Recovers a damaged directory by dropping unreadable data, and the log from the first entry that cannot be applied. */
+  /** Accepts a damaged directory: drops unreadable data, and truncates the log at the first entry that cannot apply. */
   readonly salvage?: boolean;
   /** Called before anything changes. Resolves to whether to proceed. */
   readonly confirm: (survivor: Survivor, plan: RecoveryPlan) => Promise<boolean>;
@@ -109,8 +109,8 @@ function withOfflineHint(error: Error, path: string): Error {
 }
 
 /**
- * Refuses a path without a node, which opening would create. Also refuses root in another user's directory, where it
- * would leave files that the node cannot read.
+ * Refuses a path without `node.json`, because opening it would create a new data directory. Also refuses to run as root
+ * in another user's directory, which would leave files that the node cannot read.
  */
 async function refuseForeignDirectory(path: string): Promise<void> {
   const file = join(path, 'node.json');
@@ -121,7 +121,7 @@ async function refuseForeignDirectory(path: string): Promise<void> {
   throw invalid(`${path} belongs to user ${uid}`, `run this command as that user: sudo -u '#${uid}' holdfast …`);
 }
 
-/** Recovery renames these directories, which a mount point does not allow. */
+/** Recovery renames the log, engine and snapshot directories, so none may be a mount point or a symbolic link. */
 async function refuseSeparateVolumes(directory: StorageBootPorts['directory']): Promise<void> {
   const { dev } = await stat(directory.path);
   for (const path of [directory.logDirectory, directory.engineDirectory, directory.snapshotDirectory]) {

@@ -97,8 +97,8 @@ export function encodeRequest(clusterId: string, number: number, request: Forwar
 
 /**
  * Decodes a forwarded request and submits it to `sink`.
- * @param sinceMsOf converts the start of a write's timeout to this node's clock. It returns undefined after this
- *   process was paused. The write is then refused, because only the sender knows whether the client still waits.
+ * @param sinceMsOf converts the start of a write's timeout to this node's clock. It returns undefined just after a
+ *   pause of this process. The write is then refused, because its client may have given up during the pause.
  * @throws for a malformed frame, or one from another cluster or recovery epoch
  */
 export function submitRequest(

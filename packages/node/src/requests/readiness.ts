@@ -35,7 +35,7 @@ export function readThrough({ requests }: Pick<Replica, 'requests'>, timeoutMs: 
   );
 }
 
-/** Whether requests should be sent to this node: only if a probe through it takes less than a second. */
+/** Decides whether this node should get requests. Among other conditions, a test request must succeed within a second. */
 export class Readiness {
   readonly #ports: ReadinessPorts;
   #drainedUntilMs: number | null = null;

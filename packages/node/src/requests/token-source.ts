@@ -15,7 +15,7 @@ const lagging: Failure = { code: 'NOT_READY', problem: 'this node lags too far b
 
 /** The replica's token table, confirmed by a linearizable read. A peer serves that read while the replica lags. */
 export function tokenSourceOf({ replica }: MemberContext, failover: Failover): TokenSource {
-  /** Token IDs at the latest `sync`: `valid` from its linearizable read, `before` from the local replica before it. */
+  /** Token IDs from the latest `sync`: `valid` is what its read returned, `before` what the replica held at its start. */
   let confirmed: { readonly number: number; readonly valid: Set<string>; readonly before: Set<string> } | undefined;
   let started = 0;
   const localIds = (): Set<string> => new Set(replica.machine.tokens.list().map(idOf));
@@ -23,8 +23,8 @@ export function tokenSourceOf({ replica }: MemberContext, failover: Failover): T
     find(name) {
       const token = replica.machine.tokens.get(name);
       if (token === undefined || confirmed === undefined || confirmed.valid.has(idOf(token))) return token;
-      // The last `sync` did not list this token, so it is new or revoked, and only the next `sync` can tell. A new
-      // monitor token is accepted anyway, because monitoring must work even if no `sync` succeeds.
+      // The last `sync` did not list this token, so it is new or revoked. Hide it until a `sync` lists it. A monitor
+      // token that arrived after the last `sync` began is accepted, because monitoring must work even if syncs fail.
       return token.role === 'monitor' && !confirmed.before.has(idOf(token)) ? token : undefined;
     },
     nowMs: () => replica.clusterClock.nowMs(),

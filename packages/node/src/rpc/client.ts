@@ -43,7 +43,7 @@ export async function connect(ports: ClientPorts, endpoint: Endpoint, target: Ta
   return new RpcStream(await dial(ports, endpoint, target), ports.clock, ports.signal);
 }
 
-/** Opens a stream for the duration of `use`. @throws {TransportError} if nothing was sent */
+/** Opens a stream for the duration of `use`. @throws {TransportError} if the dial fails; any error of `use` */
 export async function withStream<T>(
   ports: ClientPorts,
   endpoint: Endpoint,

@@ -2,7 +2,7 @@
 import { decodeFailure, encodeFailure, failureOf, RequestError } from '@holdfast/protocol';
 import { added, bytes, mapped, members, message, type Part, shortText, variants } from './schema.ts';
 
-/** Refuses a join under the key of a connected member. Retryable: the connection may be from an earlier process. */
+/** The joiner has the key of a connected member. Retryable: that connection may be left from the joiner's last run. */
 export class KeyInUseError extends RequestError {
   /** The address of the connected member. */
   readonly address: string;

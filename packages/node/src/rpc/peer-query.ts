@@ -69,7 +69,7 @@ export interface PeerQueriesOptions {
   readonly log: Logger;
 }
 
-/** Queries members and answers them. `confirm-member` is answered from the directory without a handler. */
+/** Sends queries to members and answers theirs. Only the handler for `confirm-member` is built in. */
 export class PeerQueries {
   readonly #options: PeerQueriesOptions;
   readonly #handlers = new Map<QueryKind, (request: never, from: NodeId) => unknown>();

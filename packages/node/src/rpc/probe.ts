@@ -1,4 +1,4 @@
-/** Asks a node, whether it is a member or not, if it holds a given value. The value itself is not disclosed. */
+/** Sends a string to any node, member or not. The node answers only whether it equals the one given to `serveProbe`. */
 import type { Clock } from '@holdfast/base';
 import type { Host } from '@holdfast/transport';
 import type { Method, Protocol } from './protocol.ts';

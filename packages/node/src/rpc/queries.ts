@@ -90,7 +90,7 @@ export const queries = {
   facts: query(2_000, empty, members({ json: text })),
   /** Tests whether large packets pass in both directions. */
   echo: query(2_000, members({ padding: bytes }), members({ padding: bytes })),
-  /** Reports that the sender's `echo` queries time out. The peer responds whether its own reach a third member. */
+  /** Tells the peer that `echo` queries to it time out. The peer answers whether it can echo with a third member. */
   'packet-loss': query(4_000, members({ isOutOfService: boolean }), members({ hasWorkingPath: boolean })),
   /** The peer's own slow log. */
   slowlog: query(1_000, members({ limit: integer, token: parts.textOrNull, reset: boolean }), members({ json: text })),

@@ -14,7 +14,7 @@ export interface ServerPorts<Request, C extends Callers> {
   readonly clock: Clock;
   /** If omitted, every caller is treated as a non-member. */
   readonly directory?: MemberDirectory;
-  /** Throws for a request meant for another cluster or node. Runs before the less specific membership check. */
+  /** Throws for a request meant for another cluster or node. Runs before the membership check, whose error says less. */
   readonly checkRecipient?: (request: Request) => void;
   /** The stream is closed when this resolves, unless it was detached. An error is reported to the caller. */
   readonly handle: (request: Request, stream: RpcStream, from: C extends 'members' ? Member : undefined) => unknown;
@@ -41,7 +41,7 @@ function requireMember(directory: MemberDirectory | undefined, peerId: string): 
   throw new RequestError({ code: 'NOT_AUTHORISED', problem, hint, reason: 'unknown-member' });
 }
 
-/** Serves one protocol: enforces its limits and its callers, and reports errors. */
+/** Serves one protocol: enforces its limits, refuses non-members if it is for members only, and reports errors. */
 export class RpcServer<Request, C extends Callers = 'anyone'> {
   readonly #protocol: Protocol<Request, C>;
   readonly #ports: ServerPorts<Request, C>;

@@ -70,7 +70,7 @@ export class RpcStream {
     return this.channel;
   }
 
-  /** A frame that has arrived already. */
+  /** Removes and returns the oldest unread frame, without waiting. Undefined if there is none. */
   take(): Uint8Array | undefined {
     const frame = this.#frames.shift();
     if (frame === undefined) return undefined;

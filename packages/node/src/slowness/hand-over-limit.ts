@@ -10,7 +10,7 @@ const PAUSE_MS = 2_500;
  * during each transfer. Members share the transfer times in their pings, so a restart does not reset the limit.
  */
 export class HandOverLimit {
-  /** The latest hand-overs, in cluster time, newest first. */
+  /** When the latest transfers were attempted, on the cluster-wide clock of the Raft log, newest first. */
   timesMs: readonly number[] = [];
 
   merge(timesMs: readonly number[]): void {

@@ -5,7 +5,7 @@ import { Pinger, type PingPorts, type PingReport, pingServer } from './pings.ts'
 import { RecentWaits } from './recent-waits.ts';
 import { type OwnWaits, slowWaitMs } from './slow-rule.ts';
 
-/** Pings cost CPU, so they are frequent only while some member has seen a delay. */
+/** Ping intervals. Pings cost CPU, so the shortest is used only while some member sees delayed pings. */
 const intervalsMs = { idle: 1_000, serving: 250, delayed: 100 } as const;
 /** A late timer is blamed on the node's own work if the process used at least this share of a core meanwhile. */
 const BUSY_SHARE = 0.25;

@@ -1,6 +1,6 @@
 /**
- * Gets this node out of the way while it is much slower than its peers: it hands over leadership, and advises its clients to
- * move. It refuses nothing, and votes and campaigns as before, so a wrong verdict costs one hand-over.
+ * While this node is much slower than its peers, it transfers leadership and advises its clients to move. It still
+ * serves requests, votes and campaigns, so wrongly judging it slow costs only a leadership transfer.
  */
 import { type Logger, Threshold } from '@holdfast/base';
 import type { Meters } from '@holdfast/monitoring';
@@ -69,7 +69,7 @@ export class SlowNode {
   readonly roundTripMs = (nodeId: NodeId): number =>
     this.#monitor.pingers.get(nodeId)?.roundTripMs ?? Number.POSITIVE_INFINITY;
 
-  /** False if that peer has reported that it is slow, drained or out of disk space. */
+  /** False if that peer has reported that it is slow, not ready (for example, drained) or short of disk space. */
   readonly canLead = (nodeId: NodeId): boolean => this.#monitor.pingers.get(nodeId)?.report?.canLead !== false;
 
   #judge(own: Omit<OwnWaits, 'nodeId' | 'wasSlow'>): void {
@@ -110,7 +110,8 @@ export class SlowNode {
     // fail too, so step down instead.
     if (outcome !== 'timeout' || !replica.raft.isLeader || !this.#ports.peers().includes(target)) return;
     log('warn', 'leadership transfer timed out: stepping down');
-    // `stepDown` tells the target to campaign. The entries in transit arrive first, so the target can usually win.
+    // `stepDown` tells the target to campaign. Entries already sent usually reach it before that message, so its log is
+    // recent enough to win.
     replica.raft.stepDown(target);
   }
 }

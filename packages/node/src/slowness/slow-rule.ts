@@ -1,8 +1,8 @@
 /**
- * Decides whether this node is slow, from ping delays and fsync latencies. Each other voter compares its wait for this
- * node with a limit: `SLOW_FACTOR` times its wait for a quorum without this node, and at least `slowWaitMs`. This node
- * is slow if a majority of the voters reaches that limit on average. So only a minority can be slow, and if all nodes
- * are equally slow, none is flagged.
+ * Decides whether this node is slow. A voter's wait for a node is its ping delay to that node plus that node's fsync
+ * latency. Each other voter has a limit: `SLOW_FACTOR` times its wait for a quorum that includes itself but not this
+ * node, and at least `slowWaitMs`. This node is slow if, on average over a majority of the voters, the wait for it
+ * reaches the limit. So only a minority can be slow, and if all nodes are equally slow, none is flagged.
  */
 import { Threshold } from '@holdfast/base';
 import type { SlowCause } from '@holdfast/protocol';

@@ -7,8 +7,8 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 import type { RequestOf } from '../rpc/queries.ts';
 
 /**
- * Asks members one after the other.
- * @throws {RequestError} BACKUP_GAP, naming those that did not answer
+ * Asks the members in turn, and returns the first successful response.
+ * @throws {RequestError} BACKUP_GAP if none supplies the entries; the message names members that did not answer
  */
 export async function fetchEntries(
   queries: Pick<PeerQueries, 'query'>,

@@ -39,8 +39,8 @@ export async function fetchLostState(
   const untilMs = clock.monotonicMs() + FETCH_TIMEOUT_MS;
   log('warn', 'this node has lost its state; requesting a snapshot from the other members', { members: others.length });
   for (;;) {
-    // Check the deadline before the attempt. Otherwise one long failed transfer could end the loop before another
-    // member is tried.
+    // Give up only after an attempt that began past the deadline. Otherwise one long failed transfer could use up the
+    // time before another member is tried.
     const isLastAttempt = clock.monotonicMs() >= untilMs;
     try {
       return await take(await fetchSnapshot(options, others, { indexMin, signal }));

@@ -7,7 +7,7 @@ import { choice, integer, type Message, mapped, members, message, type Part, tex
 
 const CONF_IDS_MAX = 1_024;
 
-/** From the requester: ask, received..., done. From the server: offer, chunks, footer. From either: failed. */
+/** The requester sends `ask`, `received` repeatedly, then `done`. The server sends the other kinds. */
 export const snapshotFrames = { ask: 1, offer: 2, chunk: 3, received: 4, footer: 5, done: 6, failed: 7 } as const;
 /** Precedes the bytes of a chunk, in the same frame. */
 export const chunkHead = new Uint8Array([snapshotFrames.chunk]);
@@ -23,7 +23,7 @@ export interface SnapshotRequest {
   readonly indexMin: LogIndex;
   /** The transfer to resume; 0 starts one. */
   readonly transferId: number;
-  /** How many of its chunks have arrived. */
+  /** How many chunks of the transfer to resume have already arrived. */
   readonly chunks: number;
 }
 

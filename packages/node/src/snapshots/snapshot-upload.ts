@@ -5,7 +5,7 @@ import type { RpcStream } from '../rpc/stream.ts';
 import type { RateLimiter } from './rate-limiter.ts';
 import { chunkHead, snapshotFooter, snapshotFrames, snapshotReceived } from './snapshot-frames.ts';
 
-/** Bytes of chunks that may wait in the stream. */
+/** The upload pauses while the stream's send queue holds more than this. */
 const QUEUED_BYTES_MAX = 1_048_576;
 /** The limit on unacknowledged chunks, which are retained to be resent if the stream breaks. */
 const WINDOW_CHUNKS = 16;

@@ -64,7 +64,7 @@ function isWeak(secret: Uint8Array): boolean {
   return secret.length < SECRET_BYTES_MIN || new Set(secret).size < DISTINCT_BYTES_MIN;
 }
 
-/** Lets members compare their secrets. */
+/** A short hash that lets members check that they have the same root secret, without sending it. */
 function fingerprintOf(secret: Uint8Array): string {
   return Buffer.from(computeAuthCode(secret, 'fingerprint')).toString('hex', 0, 4);
 }

@@ -76,9 +76,9 @@ export function createMember(
 }
 
 /**
- * Whether this start creates a single-node cluster, which ignores `holdUpgrade`. A new cluster has no release to roll
- * back to, and the option would keep it at the first state machine version. Nodes that bootstrap together need no
- * exception, because they start at the version that they all support.
+ * Whether this start creates a new cluster with one node. `holdUpgrade` is then ignored: such a cluster begins at the
+ * oldest state machine version and would stay there, although it has no release to roll back to. Nodes that bootstrap
+ * together need no exception, because they begin at a version that they all support.
  */
 function isLoneBootstrap({ bootCounter, configurationIndex }: NodeRecord): boolean {
   return bootCounter === 1 && configurationIndex === 0;

@@ -22,7 +22,7 @@ export async function commitFirst(replica: Committing, identity: MemberIdentity,
   }
 }
 
-/** A node that bootstraps alone allocates the first ID to itself. A renamed or moved node updates its member record. */
+/** Creates this node's member record if it bootstraps alone, or updates the record if its name or address changed. */
 async function introduce(
   { commands, machine, raft }: Committing,
   { nodeId, peerId, nonce, name, address }: MemberIdentity,

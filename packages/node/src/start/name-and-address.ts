@@ -15,8 +15,8 @@ type Settings = Pick<NodeConfig, 'name' | 'advertise' | 'defaultHost' | 'join' |
 type Stored = Pick<NodeRecord, 'name' | 'advertise' | 'nodeId' | 'members'>;
 
 /**
- * Until DHCP has named a host, it calls itself localhost. A node whose peers are on other hosts never takes that name or
- * address, because they could not reach it there. A numeric loopback address is deliberate, and is used.
+ * Until DHCP has named a host, it calls itself localhost. A node whose peers are on other hosts avoids that name and
+ * address, because they could not reach it there. An address such as 127.0.0.1 is taken as the operator's choice.
  * @param onIgnored is told of a setting that does not take effect
  * @throws {RequestError} VALIDATION for a new node on a host that has no usable name
  */

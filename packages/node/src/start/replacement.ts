@@ -127,7 +127,7 @@ export class SelfReplacement {
 
   async #begin({ nodeId }: NodeRecord, loss: DataLoss): Promise<Replacement> {
     const { disk, directory, clock, randomBytes } = this.#ports;
-    // The nonce has the format of release 0.3.0, which may resume this join after a rollback.
+    // Release 0.3.0 expects the former node ID in the nonce, and may resume this join after a downgrade.
     const nonce = `${Buffer.from(randomBytes(16)).toString('hex')}-was-${nodeId}`;
     return beginReplacement(disk, directory, { ...loss, nonce, wallMs: clock.wallMs() });
   }

@@ -8,7 +8,7 @@ const RETRY_MS = 20;
 const ATTEMPT_MIN_MS = 1_000;
 const ATTEMPT_MAX_MS = 16_000;
 const SILENCE_MAX_MS = 3_000;
-/** A new node waits this long to become a voter before it says that it is ready. */
+/** A learner delays serving for up to this long, in the hope of being promoted to voter first. */
 const PROMOTION_WAIT_MS = 5_000;
 
 export interface ServingPorts {
@@ -58,7 +58,8 @@ async function attempts({ clock, commit, isVoter }: ServingPorts, signal: AbortS
 }
 
 /**
- * Rejects once the signal aborts. Use it only for queries and pauses, because disk writes must be awaited.
+ * Settles like `work`, but rejects once the signal aborts. `work` then keeps running, so it must not be a disk write,
+ * which shutdown has to await.
  * @throws {RequestError} NOT_READY
  */
 export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {

@@ -32,7 +32,7 @@ interface Probe {
 }
 
 /**
- * Checks each member's advertised address. A running member may be unreachable there, because Raft also works over
+ * Checks each member's advertised address. A wrong one can otherwise go unnoticed, because Raft also works over
  * connections that the member opened itself. If a member is down, the probe detects another node at its address.
  */
 export class AddressProbes {
@@ -85,7 +85,7 @@ export class AddressProbes {
       channel.abort(new Error('the probe is complete'));
       return null;
     } catch (error) {
-      // The key is kept in the data directory, so a node with an empty directory has a new one.
+      // The responder has another peer key. It may be this member with a wiped data directory, which held the key.
       if (Object(error).code === 'WRONG_PEER') return 'other-node';
       return isUnsupported(error) ? 'starting' : null;
     }

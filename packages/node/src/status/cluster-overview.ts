@@ -142,7 +142,10 @@ export class ClusterOverview {
     };
   }
 
-  /** The leader's name. Null as soon as it is cut off from a quorum, which Raft notices up to a second later. */
+  /**
+   * The leader's name. Null if this node reaches neither a majority of the voters nor another node that leads, even
+   * though Raft may still name a leader for up to a second.
+   */
   #leader(nodes: readonly MeasuredNode[]): string | null {
     const { self, raft } = this.#ports;
     const leader = nodes.find(({ member }) => member.nodeId === raft.lead);

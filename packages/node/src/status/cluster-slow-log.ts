@@ -60,7 +60,7 @@ export class ClusterSlowLog {
   }
 }
 
-/** At most `limit` for each reason, newest first. */
+/** Keeps the newest `limit` entries of each kind (execution, size, latency), newest first. */
 function newest(entries: readonly SlowEntry[], limit: number): SlowEntry[] {
   const counts = { execution: 0, size: 0, latency: 0 };
   return entries.toSorted((a, b) => b.id - a.id).filter(({ reason }) => ++counts[reason] <= limit);

@@ -7,7 +7,7 @@ import { Since } from './since.ts';
 
 /** Shorter disconnections are not reported. */
 const DOWN_REPORTED_AFTER_MS = 2_000;
-/** A newly seen backup is reported as completed only if it is this recent. Startup may find older ones on disk. */
+/** A backup that was never seen running is reported only if it is this recent. Startup may find older ones on disk. */
 const NEW_BACKUP_MS = 60_000;
 
 export interface ClusterWatchPorts {

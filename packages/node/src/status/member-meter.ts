@@ -78,7 +78,10 @@ export class MemberMeter {
     };
   }
 
-  /** Undefined while this node is not serving or has no leader: it may have missed a correction of cluster time. */
+  /**
+   * How far this node's wall clock is ahead of the cluster's. Undefined while the node is not serving or has no leader,
+   * because it may then have missed a correction of the cluster's clock.
+   */
   #clockErrorMs(): number | undefined {
     const { clock, replica, isServing } = this.#ports;
     if (!isServing() || replica.raft.lead === NONE) return undefined;

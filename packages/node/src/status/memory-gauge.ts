@@ -11,8 +11,8 @@ import { oldGenerationLimitBytes } from './memory-limits.ts';
 import { anonymousMemoryBytes, residentMemoryBytes } from './process-gauges.ts';
 
 /**
- * More garbage than this forces a collection. V8 alone would allow 64 MiB of dead buffers and a multiple of the live
- * heap, whatever the container's limit.
+ * More garbage than this share of the memory limit forces a collection. V8 alone ignores the container's limit: it
+ * allows 64 MiB of dead buffers, and lets the heap grow to a multiple of its live size.
  */
 const GARBAGE_SHARE = 1 / 16;
 /** Replaces `GARBAGE_SHARE` while the process is not growing, since garbage then only reuses resident memory. */
@@ -30,7 +30,7 @@ const CRITICAL_FROM = 0.88;
 const PAUSE_PER_COLLECTION_MS = 20;
 /** With a memory limit below this, large buffers use mmap, which returns freed memory at once but costs page faults. */
 const SMALL_LIMIT_BYTES = 1_024 * 1_048_576;
-/** From this share on, the allocator's free pages are returned whenever the process has grown by `GARBAGE_SHARE / 2`. */
+/** Above this share of the limit, malloc's free pages go back to the system after each growth by `GARBAGE_SHARE / 2`. */
 const RELEASE_FROM = 0.65;
 /** An estimate of the memory outside V8, such as the storage engine's buffers and the compression threads. */
 const NATIVE_BYTES = 48 * 1_048_576;
@@ -104,7 +104,7 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
 
 /**
  * Measures resident memory without mapped files. If the system does not report that, the estimate is V8's current
- * memory plus the process's other memory from before the storage engine mapped its files.
+ * memory, plus `NATIVE_BYTES`, plus the memory outside V8 at startup, before the storage engine mapped its files.
  */
 function processMeter(): () => number {
   const managedBytes = (): number => {
