@@ -14,7 +14,7 @@ import { machineMemoryBytes } from './status/memory-limits.ts';
 import { anonymousMemoryBytes, descriptorsMax, processGauges, residentMemoryBytes } from './status/process-gauges.ts';
 import { systemClock } from './system-clock.ts';
 
-/** Rejects an unsuitable path only if it does not exist yet, so that existing data stays reachable. */
+/** Rejects a path that looks like a mistake, such as a URL, unless it already exists and so may hold data. */
 async function openDirectory(path: string): Promise<DataDirectory> {
   const problem = pathProblem(path);
   if (problem !== undefined && !existsSync(path)) throw invalid(problem, 'specify a local data directory');

@@ -38,7 +38,10 @@ export interface CollectionMember {
   readonly score: number;
 }
 
-/** Lists have `insert` and `remove`. The other kinds have `put` and `delete`, and sorted sets and streams also `remove`. */
+/**
+ * Lists support `insert` and `remove`, which work by rank. The other kinds support `put` and `delete`, which work by
+ * name. Sorted sets and streams also support `remove`.
+ */
 export type MemberChange =
   | ({ readonly type: 'put' } & CollectionMember)
   | { readonly type: 'delete'; readonly name: Uint8Array }

@@ -7,7 +7,7 @@ export interface CallOptions {
 }
 
 /**
- * Runs a call of several requests under one deadline.
+ * Runs a function that sends several requests, and aborts them all at one deadline.
  * @throws {RequestError} TIMEOUT at the deadline, or OUTCOME_UNKNOWN if a write is in flight
  */
 export async function withDeadline<T>(timeoutMs: number, run: (options: CallOptions) => Promise<T>): Promise<T> {

@@ -24,7 +24,7 @@ export type Failure =
   | { readonly code: 'NOT_READY'; readonly problem: string }
   /** The node's queues are full. Nothing was written; try again a little later. With `isShed`, reduce the load first. */
   | { readonly code: 'OVERLOADED'; readonly problem: string; readonly isShed?: true }
-  /** Too few nodes have free disk space. Nothing was written; reads, deletions and expiry still work. */
+  /** Nodes lack disk space or memory. Nothing was written; reads, deletions and expiry still work. */
   | { readonly code: 'NO_SPACE'; readonly problem: string }
   | {
       readonly code: 'NOT_AUTHORISED';
@@ -56,7 +56,7 @@ export type Failure =
 
 export type FailureCode = Failure['code'];
 
-/** The state machine must not set a reason: its failures are stored, so their bytes cannot change. */
+/** The values of `reason`. The state machine must set none: its failures are stored, and must match across releases. */
 export const failureReasons = [
   'backup-not-open',
   'redis-port-unavailable',

@@ -51,7 +51,7 @@ export class StallNoticeNeeded extends Error {
 export interface QueryView extends StateView {
   /**
    * Like `read` with data, but without the metadata or a copy: the bytes are valid until the next read. Undefined for a
-   * collection. The caller must let through whatever it throws.
+   * collection. The caller must not swallow exceptions, because the node uses them to delay or rerun the query.
    */
   readValue(id: string): Uint8Array | null | undefined;
   /**
@@ -66,7 +66,7 @@ export interface LeaderView {
   readonly isFull: boolean;
   /** If true, a write to a missing key must be logged as a deletion, so that a pending restore cannot revive the key. */
   readonly recordsMisses?: boolean;
-  /** The size of the log entries and execution results that are, or were, queued ahead of this request. */
+  /** The size of the log entries and execution results that this request has queued behind, even if applied by now. */
   backlogBytes?(): number;
   /** Why the active state machine version cannot write this ID; undefined if it can. */
   refuseId?(id: string): Failure | undefined;
@@ -93,8 +93,8 @@ export interface LeaderView {
 }
 
 /**
- * Computes the effects of an `execute` request. It may be called repeatedly for one request, so it has no side effects.
- * While `LeaderView.isPending` is present, it returns undefined instead of waiting for anything, and is called again later.
+ * Computes the effects of an `execute` request. It may run repeatedly for one request, so it must have no side effects.
+ * If it would have to wait while `LeaderView.isPending` is present, it returns undefined and is called again later.
  */
 export type Executor = (input: Uint8Array, view: StateView) => Effects | Promise<Effects> | undefined;
 
@@ -137,7 +137,10 @@ export interface SessionChange {
   readonly revision: number;
 }
 
-/** Follows the local state. It is called between log entries, before anything reads their result, and must not throw. */
+/**
+ * Observes the local state. It is called after each entry is applied, before any read sees the changes. It must not
+ * throw.
+ */
 export interface ChangeObserver {
   /** Receives the changes of one log entry, in order. */
   onChanges(changes: readonly SessionChange[]): void;
@@ -151,13 +154,17 @@ export interface LocalState {
   /** Visits the sessions that are live at `nowMs`, in no particular order. The caller authorizes them. */
   visitIds(prefix: string, nowMs: number, visit: SessionVisitor): Promise<void>;
   /**
-   * Totals for each non-empty group of sessions, including expired ones. Only the first call with each `groupOf` scans.
-   * @param sweepUntilMs first removes the sessions that have expired by then, but does not wait for a mass expiry
+   * Totals for each non-empty group, counting expired sessions that are not yet removed. Only the first call with a
+   * given `groupOf` function scans the sessions.
+   * @param sweepUntilMs first removes the sessions that have expired by then, unless they are too many to wait for
    */
   totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>>;
-  /** Replaces the observer, which gets every change after the returned revision. Undefined ends the reports. */
+  /** Replaces the observer, which gets every change after the returned revision. Pass undefined to remove it. */
   observe(observer: ChangeObserver | undefined): number;
-  /** Removes the sessions that have expired by `untilMs`. False if too many expired to remove now; reads skip the rest. */
+  /**
+   * Removes the sessions that have expired by `untilMs`. False if too many to remove now; reads still treat them as
+   * absent.
+   */
   removeExpired(untilMs: number): Promise<boolean>;
   /** The size of a session's record, without the pages of a collection. It loads no data, and is 0 if unknown. */
   storedBytes(id: string): number;

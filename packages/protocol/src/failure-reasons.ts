@@ -32,7 +32,10 @@ export function isValueTooLarge(failure: Failure): boolean {
   return failure.code === 'TOO_LARGE' && failure.what === 'the session data';
 }
 
-/** The error for a client ID created in the future. That time can come from a newly started node with a wrong clock. */
+/**
+ * The error for a client ID whose creation time is ahead of log time. A client can get such a time from a newly started
+ * node with a wrong clock.
+ */
 export function createdInFuture(aheadMs: number): Failure {
   return {
     code: 'VALIDATION',

@@ -12,10 +12,16 @@ const failingSamples = new Threshold('overload.failingSamples', 3, [1, 2]);
 const GROWTH_MIN = 0.1;
 /** Each sample period multiplies the weight of older samples in `MovingAverage` by this. */
 const DECAY = 0.7;
-/** Shedding ends when the queue has been empty for `EMPTY_SAMPLES` sample periods, or short for `SHORT_SAMPLES`. */
+/**
+ * Shedding ends once the queue stays empty for `EMPTY_SAMPLES` sample periods, or within `waitingMax` for
+ * `SHORT_SAMPLES`.
+ */
 const EMPTY_SAMPLES = 2.5;
 const SHORT_SAMPLES = 5;
-/** For this many request timeouts after shedding, mere queue growth restarts shedding: the overload may have only paused. */
+/**
+ * For this multiple of the request timeout after shedding, a growing queue sheds again even if it could still meet its
+ * deadlines, because the overload may only have paused.
+ */
 const RESUME_TIMEOUTS = 2;
 
 const deletions: ReadonlySet<string> = new Set([
@@ -59,9 +65,9 @@ export class MovingAverage {
  * Amounts are in any one unit, such as requests or bytes.
  */
 export class LoadShedder {
-  /** The timeout that the queue cannot meet; 0 while there is none. Requests with a longer one are not shed. */
+  /** The request timeout that the queue cannot meet; 0 while not shedding. Requests with a longer timeout are not shed. */
   failingTimeoutMs = 0;
-  /** More arrived in the last sample than was served. */
+  /** Whether the queue's peak length rose in the last sample by more than `GROWTH_MIN` of the amount served. */
   isGrowing = false;
   readonly #servedPerMs = new MovingAverage();
   /** The queue's peak length before this sample. `#peak` includes this sample. */

@@ -48,9 +48,12 @@ export const sinceVersion = {
   pipelinedExecution: 4,
   /** A tombstone records the time of the deletion. */
   deletionTime: 4,
-  /** The state machine refuses restored pages and counters that would later stop a node. */
+  /**
+   * A restore is refused if it has malformed collection pages or out-of-range timestamps or access counts, or would
+   * exhaust the revisions or collection IDs. Any of these could later stop a node.
+   */
   strictRestore: 4,
-  /** Every member grants the shorter leader lease that a heartbeat requests. */
+  /** For leader leases, followers refuse votes only for as long as a heartbeat requests, not a whole election timeout. */
   shortLease: 4,
   /** Members can report that they lack memory. */
   lacksMemory: 4,
@@ -65,13 +68,13 @@ export const sinceVersion = {
    * sessions. This applies during a restore, and after damaged data was salvaged.
    */
   missedWrites: 5,
-  /** Snapshots may contain whole storage blocks instead of single rows. */
+  /** Snapshots may contain the storage engine's raw blocks instead of individual rows. */
   blockSnapshots: 5,
 
   // Version 6, release 0.5.0.
   /**
-   * Deletions and flushes of sessions that exist only in a backup are recorded, with their scope, in a bounded table. A
-   * restore may lower its `deletedAfter` revision until its first chunk.
+   * Deletions and flushes of sessions that exist only in a backup are recorded, with their scope, in a bounded table,
+   * so that a restore does not revive the sessions. A restore may also lower `deletedAfter` until its first chunk.
    */
   mergeRule: 6,
   /** Every member serves the operations of Redis proxies. */

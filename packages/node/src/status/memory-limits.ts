@@ -19,9 +19,9 @@ export function machineMemoryBytes(): number {
 }
 
 /**
- * The smallest hard limit of this process's cgroup and its ancestors, or infinity. `process.constrainedMemory()`
- * misses the ancestors, and takes soft limits for hard ones.
- * @param root of the file system
+ * The smallest hard memory limit of this process's cgroup and its ancestors, or infinity. `process.constrainedMemory()`
+ * is unsuitable: it ignores the ancestors, and treats soft limits as hard ones.
+ * @param root the root directory of the file system
  */
 export function cgroupLimitBytes(root: string): number {
   const read = (...path: string[]): string => {
@@ -54,7 +54,7 @@ function unescaped(field: string): string {
   return field.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }
 
-/** The heap limit for long-lived objects. V8 reports only its sum with the young generation. */
+/** Estimates the size limit of V8's old generation. V8 reports only one limit for the old and young generations. */
 export function oldGenerationLimitBytes(): number {
   const flags = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ').replaceAll('_', '-');
   const flag = (name: string): number | undefined =>

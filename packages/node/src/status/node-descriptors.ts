@@ -54,7 +54,10 @@ export interface NodeDescriptorsOptions {
   /** This node's descriptor as of now. */
   readonly own: () => NodeDescriptor;
   readonly isPeerConnected: (nodeId: NodeId) => boolean;
-  /** Detects gossip from a second process with a connected member's key, which must not change the member's address. */
+  /**
+   * Whether the member is connected with another boot counter. The gossip then comes from a second process with the
+   * same key, and is ignored so that it cannot change the member's address.
+   */
   readonly isOtherProcess: (nodeId: NodeId, bootCounter: number) => boolean;
 }
 
@@ -65,8 +68,8 @@ interface ReceivedDescriptor {
 }
 
 /**
- * Publishes this node's descriptor once a second and soon after a change, and keeps the newest of every other member.
- * Only what a member's own key signed counts; there is at most one descriptor per member.
+ * Publishes this node's descriptor once a second and soon after a change, and keeps the newest of every other member. A
+ * descriptor is accepted only if the member that it describes has signed it.
  */
 export class NodeDescriptors {
   readonly #options: NodeDescriptorsOptions;

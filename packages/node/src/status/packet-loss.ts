@@ -104,13 +104,14 @@ export class PacketLoss {
     else if (responses.includes(false)) this.#setOutOfService(false);
   }
 
-  /** Echoes a large message. It uses a new TCP connection, which a packet that never arrives would block for good. */
+  /** Has a peer echo a large message. Uses a new TCP connection, since an undeliverable packet would block a shared one. */
   async #exchange(nodeId: NodeId): Promise<Outcome> {
     try {
       await this.#ports.queries.querySeparately(nodeId, { kind: 'echo', padding });
       return 'passed';
     } catch (error) {
-      // TIMEOUT means that the handshake's small packets got through.
+      // A failure to connect gives UNREACHABLE. TIMEOUT means that connecting, which needs only small packets, worked
+      // but the large message got no reply.
       return Object(error).code === 'TIMEOUT' ? 'dropped' : 'unreachable';
     }
   }

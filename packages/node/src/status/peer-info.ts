@@ -19,7 +19,7 @@ interface Polled {
   last?: { readonly info: NodeInfo; readonly atMs: number };
 }
 
-/** Polls the other members' `NodeInfo`. It includes security settings, so it uses members-only queries, not gossip. */
+/** Polls the other members' `NodeInfo` with members-only queries. It is not gossiped, as it includes security settings. */
 export class PeerInfo {
   readonly #ports: PeerInfoPorts;
   #polled = new Map<NodeId, Polled>();
@@ -34,7 +34,7 @@ export class PeerInfo {
     return last !== undefined && this.#ports.clock.monotonicMs() - last.atMs <= STALE_AFTER_MS ? last.info : null;
   }
 
-  /** Called every second with the peers that are up. Info from before a restart is discarded. */
+  /** Called every second with the peers that are up. Discards a peer's info if that peer has restarted. */
   poll(peers: readonly SeenNode[]): void {
     const nowMs = this.#ports.clock.monotonicMs();
     const before = this.#polled;

@@ -20,7 +20,7 @@ export function processGauges(): ProcessGauges {
   };
 }
 
-/** Opened once and never closed: memory must be measurable when no descriptor is free. Null: not Linux. */
+/** `/proc/self/status`, kept open so that memory can be measured when file descriptors run out. Null outside Linux. */
 let statusFile: number | null | undefined;
 const statusBytes = Buffer.alloc(4_096);
 
@@ -49,7 +49,7 @@ export function anonymousMemoryBytes(): number | undefined {
   return statusField('RssAnon');
 }
 
-/** Undefined if there is no limit. Node.js has already raised the soft limit to the hard one. */
+/** The open file limit; undefined if unlimited or unknown. Node.js raises the soft limit to the hard one at startup. */
 export function descriptorsMax(): number | undefined {
   try {
     const limit =

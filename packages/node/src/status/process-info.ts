@@ -3,7 +3,7 @@ import { electionTimeoutMs } from '@holdfast/replica';
 import type { NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
 
-/** The result is cached, because measuring memory reads files, and every readiness probe needs it. */
+/** How long the info is cached. Every readiness probe needs the info, and measuring memory requires file reads. */
 const CACHE_MS = 1_000;
 
 /** Memory use and settings, for the health rules. */

@@ -8,7 +8,7 @@ import { Unpacker } from './unpack.ts';
 export const valueLimits = { depthMax: limits.valueDepthMax, itemsMax: limits.valueItemsMax, anyValue: true };
 /** `encodeValue` embeds subtrees that are nested too deeply as bytes. This limits how many such embeddings can nest. */
 const PACKINGS_MAX = Math.ceil(limits.valueLevelsMax / (limits.valueDepthMax - 2));
-/** Short ASCII keys by a hash of their bytes. V8 adds a property much faster under a string that it has seen before. */
+/** Caches short ASCII map keys by a hash of their bytes. V8 adds a property much faster if its name string is reused. */
 const recentKeys = new Array<string>(4_096).fill('');
 
 /**
@@ -32,7 +32,7 @@ export function decodeStored(bytes: Uint8Array): unknown {
   }
 }
 
-/** @throws {RequestError} VALIDATION for bytes that `decodeValue` would refuse */
+/** @throws {RequestError} VALIDATION unless the bytes are one supported msgpack value within `valueLimits` */
 export function checkEncoded(bytes: Uint8Array): void {
   const problem = scan(bytes, valueLimits);
   if (problem !== undefined) throw notValue(problem);
@@ -44,7 +44,7 @@ function decodePacked(bytes: Uint8Array, packings: number): unknown {
   return new ValueUnpacker(bytes, packings).value();
 }
 
-/** Adds maps, dates and bigints, and undoes the escapes of `storedText`. The result shares no memory with the input. */
+/** Also decodes maps, dates, bigints and the escapes of `storedText`. The result shares no memory with the input. */
 class ValueUnpacker extends Unpacker {
   readonly #packings: number;
   readonly #mayHaveEscapes: boolean;
@@ -82,7 +82,7 @@ class ValueUnpacker extends Unpacker {
     const packed = size === 1 && this.#mayHaveEscapes ? this.#packedValue() : undefined;
     if (packed !== undefined) return decodePacked(packed, this.#packings + 1);
     const object: Record<string, unknown> = {};
-    /** Collects the fields instead of `object`, once a key is `__proto__` or not a string. */
+    /** Replaces `object` from the first key that is `__proto__` or not a string. */
     let entries: [unknown, unknown][] | undefined;
     for (let left = size; left > 0; left -= 1) {
       const key = this.#key();

@@ -10,7 +10,7 @@ export function layoutBytes(what: string, text: string, sizeBytesMax: 0xff | 0xf
   return sizeBytes;
 }
 
-/** Bytes of all tags with their lengths. @throws {RequestError} TOO_LARGE */
+/** The encoded size of the tags, including their length prefixes. @throws {RequestError} TOO_LARGE */
 export function tagsBytes(tags: readonly string[]): number {
   if (tags.length > 0xff) {
     throw tooLarge('the list of tags', tags.length, 0xff);

@@ -1,7 +1,7 @@
 /** Encodes and decodes msgpack numbers without a library, because an increment must give the same bytes on every node. */
 import { Unpacker } from './unpack.ts';
 
-/** The number in a msgpack value; undefined for anything else and for whole numbers that a double cannot hold. */
+/** Decodes a msgpack number. Returns undefined for other types, and for integers outside the safe range. */
 export function decodeNumber(value: Uint8Array): number | undefined {
   const token = value[0] ?? 0xc0;
   if (value.length === 1) return token < 0x80 ? token : token >= 0xe0 ? token - 0x100 : undefined;

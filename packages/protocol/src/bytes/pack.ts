@@ -17,7 +17,7 @@ const NATIVE_CHECK_BYTES = 512;
 
 const packer = new Packer({ useRecords: false, moreTypes: false });
 
-/** Encodes a plain array. The result may share a larger buffer; it is never written again. */
+/** Encodes a plain array. The result may be a view on a shared buffer, but later calls never overwrite its bytes. */
 export function encodeArray(values: readonly Packed[]): Uint8Array {
   return packer.encode(values, encodedBytesMax(values));
 }
@@ -137,7 +137,7 @@ export function scanValue(
       if (!isUtf8(bytes, at, at + textBytes)) return 'it holds text that is not UTF-8';
       at += textBytes;
     } else if (arrayItems >= 0) {
-      // Every item takes at least one byte, so a larger count is false and must not be allocated.
+      // Every item takes at least one byte. Reject a count above the remaining bytes before a decoder allocates for it.
       if (arrayItems > end - at) return TOO_SHORT;
       outer ??= [];
       if (outer.length >= depthMax) return `its arrays are nested deeper than ${depthMax}`;
@@ -151,7 +151,7 @@ function unusedKind(token: number): string {
   return `it holds a value of a kind that is not used here (0x${token.toString(16)})`;
 }
 
-/** A big-endian length; bytes beyond the end count as zero, the caller's end check catches that. */
+/** Reads a big-endian length. Bytes beyond the end count as zero, so the caller must check for truncated input. */
 export function readLength(bytes: Uint8Array, at: number, size: number): number {
   let length = 0;
   for (let i = 0; i < size; i++) length = length * 256 + (bytes[at + i] ?? 0);

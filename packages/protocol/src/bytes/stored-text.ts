@@ -22,7 +22,10 @@ export function storedText(text: string): string {
   return text.isWellFormed() && !text.includes(REPLACEMENT_CHARACTER) ? text : text.replace(needsEscape, escapesOf);
 }
 
-/** Escapes a field name, including `__proto__`, which nodes and msgpackr treat specially. Non-strings are refused later. */
+/**
+ * Escapes a field name. `__proto__` is escaped too, because nodes and msgpackr treat it specially. A non-string is
+ * returned unchanged, for validation to refuse.
+ */
 export function storedName(name: string): string {
   if (typeof name !== 'string') return name;
   return name === '__proto__' ? name + EMPTY_ESCAPE : storedText(name);

@@ -1,6 +1,6 @@
 /**
- * The one MessagePack decoder. Replicas must decode a command alike, and msgpackr does not: its strings depend on whether
- * its optional native addon is installed.
+ * Holdfast's own MessagePack decoder. All replicas must decode a command identically, but the strings that msgpackr
+ * decodes depend on whether its optional native addon is installed.
  */
 import { float64At, textAt, uint16At } from './in-place.ts';
 

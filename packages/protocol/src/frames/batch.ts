@@ -30,8 +30,8 @@ export function batchCommandBytes(command: BatchCommand): number {
 
 /**
  * Encodes a batch. `originNode` is a u32; the other numbers are safe integers.
- * @param version of the state machine that its commands need
- * @throws {RequestError} TOO_LARGE over `limits.entryBytesMax`
+ * @param version the state machine version that the commands need
+ * @throws {RequestError} TOO_LARGE over `limits.entryBytesMax` or `limits.itemsPerFrameMax`
  */
 export function encodeBatch(header: BatchHeader, commands: readonly BatchCommand[], version = 1): Uint8Array {
   let total = BATCH_HEAD_BYTES;

@@ -1,6 +1,6 @@
 /**
- * Request and reply frames, laid out by hand: byte 0 kind, byte 1 version, u16 count, then the items. An item is a
- * fixed head and its body. Bodies are not copied on decoding; small ones are gathered on encoding.
+ * Request and reply frames. The layout is u8 kind, u8 version, u16 count, then the items, each a fixed-size header and
+ * a body. Decoding copies no bodies. Encoding copies only small ones, into one buffer.
  */
 
 import { malformed } from '../bytes/pack.ts';
@@ -56,8 +56,8 @@ export function frameKind(frame: Uint8Array): FrameKind {
 }
 
 /**
- * Encodes requests as the parts of one frame.
- * @throws {RequestError} TOO_LARGE when they do not fit in one frame: the caller keeps count with `REQUEST_HEAD_BYTES`
+ * Encodes requests as the parts of one frame. Callers can compute its size in advance with `REQUEST_HEAD_BYTES`.
+ * @throws {RequestError} TOO_LARGE if the requests do not fit in one frame
  */
 export function encodeRequestFrame(requests: readonly WireRequest[]): Uint8Array[] {
   const writer = new ItemWriter('requests', requests.length, REQUEST_HEAD_BYTES, (i) => requests[i]?.body.length ?? 0);
@@ -107,8 +107,8 @@ export function decodeRequestFrame(frame: Uint8Array): WireRequest[] {
 }
 
 /**
- * Encodes replies as the parts of one frame.
- * @throws {RequestError} TOO_LARGE when they do not fit in one frame: the caller keeps count with `REPLY_HEAD_BYTES`
+ * Encodes replies as the parts of one frame. Callers can compute its size in advance with `REPLY_HEAD_BYTES`.
+ * @throws {RequestError} TOO_LARGE if the replies do not fit in one frame
  */
 export function encodeReplyFrame(replies: readonly WireReply[]): Uint8Array[] {
   const bodies = replies.map((reply) => (reply.ok ? reply.body : encodeFailure(reply.failure)));

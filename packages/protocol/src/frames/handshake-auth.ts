@@ -1,6 +1,6 @@
 /**
- * Mutual authentication of client and node, as in SCRAM (RFC 5802) with channel binding. There is no salt and no key
- * stretching: only verifiers of tokens are stored, and a token has 256 random bits.
+ * Mutual authentication of client and node, as in SCRAM (RFC 5802) with channel binding. Salts and key stretching are
+ * unnecessary: the only stored verifiers are those of tokens, whose 256 random bits cannot be guessed.
  */
 import { createHash } from 'node:crypto';
 import { computeAuthCode, isSameAuthCode } from './auth-code.ts';
@@ -45,7 +45,10 @@ export function nodeAuthCode({ serverKey }: Verifier, handshake: HandshakeTransc
   return handshakeAuthCode(serverKey, 'node', handshake);
 }
 
-/** Signs the handshake for one side. In the basic handshake this is the whole auth code, and `key` is the root secret. */
+/**
+ * Signs the handshake for one side. The basic handshake, which does not use SCRAM, passes the root secret as `key` and
+ * sends the result as its auth code.
+ */
 export function handshakeAuthCode(
   key: Uint8Array,
   side: 'client' | 'node',

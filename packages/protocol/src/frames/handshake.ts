@@ -21,8 +21,9 @@ export const CREDENTIALS_MAX = 2;
 const extendedMarker = Buffer.from('HFAUTH/2');
 
 /**
- * Marks the client's nonce to offer the extended handshake: older nodes refuse extra fields, but accept any nonce. The
- * node's auth code covers the nonce, so an attacker cannot remove the offer unnoticed (see RFC 8446, section 4.1.3).
+ * Offers the extended (SCRAM) handshake by marking the client's nonce, because older nodes refuse extra fields but
+ * accept any nonce. The node's auth code covers the nonce, so an attacker cannot remove the offer unnoticed (see RFC
+ * 8446, section 4.1.3).
  */
 export function offerExtended(nonce: Uint8Array): Uint8Array {
   const marked = new Uint8Array(nonce);
@@ -166,7 +167,7 @@ export function decodeStall(bytes: Uint8Array): number {
   return durationMs;
 }
 
-/** Why a node asks clients to prefer another. `full`: it is at its connection limit, apart from a reserve for operators. */
+/** Why a node asks clients to prefer another node. `full`: only the connection slots reserved for operators are left. */
 export type Advice = 'slow' | 'draining' | 'full';
 
 /** Null withdraws the advice. Only for a client that sent the extension `adviceNotices`. */

@@ -38,7 +38,7 @@ export type WireReply =
 export interface Hello {
   readonly protocolVersion: 1;
   readonly clientId: Uint8Array;
-  /** When the client ID was created. Null on first contact, which means the welcome's `logTimeMs`. */
+  /** When the client ID was created. A new client sends null, and both sides then use `Welcome.logTimeMs`. */
   readonly createdMs: number | null;
   /** The expected cluster, if known. A node of another cluster refuses the client. */
   readonly clusterId: string | null;

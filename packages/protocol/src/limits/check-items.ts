@@ -8,7 +8,7 @@ const MAP32 = 0xdf;
 const HINT = 'split it over several keys';
 
 /**
- * Limits the items of a map or array over 1 MiB, to bound its decoding time. Smaller data is bounded by its size.
+ * Limits the item count of a map or array over 1 MiB, to bound its decoding time. Smaller data always decodes quickly.
  * @throws {RequestError} VALIDATION
  */
 export function checkItems(data: Uint8Array): void {

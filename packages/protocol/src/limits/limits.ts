@@ -1,6 +1,6 @@
 import { sinceVersion } from '../machine-versions.ts';
 
-/** Limits on requests. Each is checked wherever input enters: in the client, the CLI and the node. */
+/** Limits on requests and on the cluster's resources. Input is checked wherever it enters: client, CLI and node. */
 export const limits = {
   /** A session ID in UTF-8: enough for a binary Redis key of 32 KiB. Stored formats have 16 bits for its length. */
   idBytesMax: 44 * 1_024,
@@ -15,7 +15,7 @@ export const limits = {
   /** The members of one Redis hash, set, list or sorted set, or the rows of one stream. */
   collectionMembersMax: 10_000_000,
   collectionBytesMax: 1_024 * 1_048_576,
-  /** Data that `take` returns. The reply is kept for retries, and must fit the frame of every client. */
+  /** The data that `take` may return. The reply is cached for retries, and must fit older clients' smaller frames. */
   takeBytesMax: 3 * 1_048_576,
   /** The nesting depth of maps and arrays that the decoder accepts. */
   valueDepthMax: 128,
@@ -81,11 +81,11 @@ export const limits = {
   /** Client ids remembered at once; below state machine version 4, further ones are refused. */
   clientsMax: 100_000,
   shardsMax: 4_096,
-  /** The sessions in one `restore-chunk` command: enough for one session of the maximum size. */
+  /** The data of one `restore-chunk` command: enough for one session of the maximum size. */
   restoreChunkBytesMax: 9 * 1_048_576,
   /** Backups that may retain the log at once. A further one replaces the oldest. */
   backupHoldsMax: 8,
-  /** Concurrent reads of one backup, from state machine version 3 on. */
+  /** Concurrent chunk reads of one backup, from state machine version 3 on. */
   backupReadsMax: 8,
   /** How long the log is retained for the next incremental backup (log time). */
   backupHoldMs: 24 * 3_600_000,

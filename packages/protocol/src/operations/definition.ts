@@ -11,20 +11,20 @@ interface Definition<R extends { readonly type: string }, A> {
   readonly answer: Codec<A>;
 }
 
-/** A right that a caller's role must include. Each includes those before it. */
+/** The right that an operation requires of the caller's role. Each level includes those listed before it. */
 export type AccessLevel = 'monitor' | 'read' | 'write' | 'admin';
 
 /** The rules by which the request service authorizes an operation. */
 interface Protected<R> {
   readonly access: AccessLevel | ((request: R) => AccessLevel);
   /**
-   * The keys that it reads, changes or counts, which decides what a scoped token may do:
-   * - `named`: those of `idsOf`, which must be in the scope;
-   * - `filter`: those that match its `filter`, which is narrowed to the scope;
-   * - `user`: those of its `user`, of which only the ones in the scope count;
-   * - `token`: it reports on the requests of its `token`, which is set to the caller's own;
-   * - `all`: any, so it is refused;
-   * - `none`.
+   * The keys that the operation reads, changes or counts. This decides how a token limited to a scope may use it:
+   * - `named`: the keys from `idsOf`, which must be in the scope;
+   * - `filter`: the keys that match the request's `filter`, which is narrowed to the scope;
+   * - `user`: the sessions of the request's `user`, ignoring those outside the scope;
+   * - `token`: the keys in past requests of the request's `token`, which is forced to the caller's own;
+   * - `all`: any key, so scoped tokens are refused;
+   * - `none`: no keys, so the scope is irrelevant.
    */
   readonly keys: 'named' | 'filter' | 'user' | 'token' | 'all' | 'none';
   /** The sessions that the request names. Required with `named`, and also used to order writes to one session. */

@@ -62,7 +62,7 @@ export function isQueryCode(operationCode: number): boolean {
   return byCode[operationCode]?.kind === 'query';
 }
 
-/** Whether a request changes anything: writes carry an identity and go through the log. */
+/** Whether a request is a client's or the cluster's own write, as opposed to a query. */
 export function isWrite(request: Request | Command): request is Command {
   return definitionOf(request.type).kind !== 'query';
 }
@@ -73,7 +73,10 @@ export function needsSpace(operationCode: number): boolean {
   return definition?.kind !== 'query' && definition?.grows === true;
 }
 
-/** The first state machine version that can run a command. Other codes give 1, and are refused elsewhere. */
+/**
+ * The first state machine version that can run a command. Returns 1 for queries and unknown codes, which other checks
+ * refuse.
+ */
 export function versionNeededBy(operationCode: number, body: Uint8Array): number {
   const definition = byCode[operationCode];
   if (definition === undefined || definition.kind === 'query') return 1;
@@ -138,7 +141,7 @@ export function isAlwaysServed(query: Query): boolean {
   return definition.kind === 'query' && definition.isAlwaysServed === true;
 }
 
-/** Whether a healthy node responds promptly: true for lookups and writes, false for scans. */
+/** Whether a healthy node responds promptly: true for writes and for queries defined with `isQuick`. */
 export function isQuick(operation: Request['type']): boolean {
   const definition = definitionOf(operation);
   return definition.kind === 'query' ? definition.isQuick === true : true;

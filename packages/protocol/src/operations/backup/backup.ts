@@ -17,7 +17,7 @@ import { query, write } from '../definition.ts';
 
 /** The log position at which one part of a backup ends and the next begins. */
 export interface BackupCursor {
-  /** The log index. Together with that entry's term, it identifies one history. */
+  /** The log index. With `term`, it identifies the log up to that entry, by Raft's Log Matching property. */
   readonly index: number;
   readonly term: number;
   /** The state machine version. All entries of a part have the same version. */
@@ -49,7 +49,7 @@ export interface BackupBegun extends BackupCursor {
   readonly shardsDigest: number;
   /** The node encrypts its data at rest, so the backup must be encrypted too. */
   readonly isSealed: boolean;
-  /** Wall clock time minus log time. Absent if it is 0, because older clients reject it. */
+  /** Wall clock time minus log time. Omitted when 0, because older clients reject a response with this field. */
   readonly wallOffsetMs?: number | undefined;
 }
 

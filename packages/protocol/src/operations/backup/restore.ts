@@ -21,8 +21,8 @@ import { query, write } from '../definition.ts';
 
 /**
  * Opens the staging area, whose sessions stay invisible until `restore-commit`. There is only one area, so the command
- * is refused while another restore uses it, unless that has been idle for a minute. From version 6, repeating the
- * command before the first chunk lowers `deletedAfter`.
+ * is refused while another restore uses it, unless that restore has been idle for a minute. From state machine version
+ * 6, a client can repeat the command before the first chunk to set a lower `deletedAfter`.
  */
 export interface RestoreBeginCommand {
   readonly type: 'restore-begin';
@@ -31,9 +31,9 @@ export interface RestoreBeginCommand {
   /** `replace` discards all existing sessions. `merge` keeps live sessions, and adds the missing ones. */
   readonly mode: 'replace' | 'merge';
   /**
-   * The revision of a backup of this cluster: sessions deleted after it stay deleted. 2^53 - 1 stands for a backup of
-   * another cluster. Null restores deleted sessions too. Deletions after `restore-begin` are always respected, except
-   * in a blocking restore before version 5.
+   * Sessions deleted after this revision are not restored. Pass the backup's revision, 2^53 - 1 for a backup of another
+   * cluster, or null to restore deleted sessions too. Sessions deleted after `restore-begin` always stay deleted,
+   * except before state machine version 5 in a restore whose commit blocks the cluster.
    */
   readonly deletedAfter: number | null;
 }
@@ -59,8 +59,10 @@ export const restoreBegin = write({
 
 /**
  * For a restore in `merge` mode, copies the next batch of existing sessions into the staging area, so that the commit
- * need not block. Repeat it until `isDone` before sending any chunk. It also resets the restore's idle timer. From
- * version 6 it applies flushes and deletions by user to the staged sessions, as a node also does before a commit.
+ * need not block. Repeat it until `isDone` before sending any chunk. It also resets the restore's idle timer.
+ *
+ * From state machine version 6, it also drops staged sessions that a later flush or `delete-by-user` covers. A node
+ * proposes the command itself to finish that work before a commit.
  */
 export interface RestoreCopyCommand {
   readonly type: 'restore-copy';
@@ -108,8 +110,8 @@ export const restoreChunk = write({
 });
 
 /**
- * Lets all staged sessions take effect, at the end of this command's log entry and before anything later. A deletion in
- * the same entry can prevent that: repeat the commit if `restore-status` still says `staging`.
+ * Makes all staged sessions visible at the end of this command's log entry. A later deletion in the same entry can
+ * cancel the commit, so repeat the commit if `restore-status` still says `staging`.
  */
 export interface RestoreCommitCommand {
   readonly type: 'restore-commit';
@@ -117,8 +119,8 @@ export interface RestoreCommitCommand {
   /** The number of chunks that must have been staged. */
   readonly chunks: number;
   /**
-   * Set by the receiving node, from state machine version 4, so that the commit applies only to the restore that the
-   * node checked, and not to a later one with the same `restoreId`.
+   * The first collection ID reserved for the restore, which is unique to it. From state machine version 4, the node
+   * that validated the restore sets this, so that the commit cannot apply to a later restore with the same `restoreId`.
    */
   readonly firstCollectionId?: number;
 }
@@ -188,7 +190,7 @@ export interface RestoreOutcome {
   readonly revision: number;
   /** Disk damage has destroyed the record of changes made after `backup`, so restoring that backup could undo them. */
   readonly isInDoubt?: boolean;
-  /** If sessions lost to disk damage await a restore, only backups below this revision contain them. Otherwise 0. */
+  /** If sessions lost to disk damage await a restore, the revision that a backup must precede to contain them; else 0. */
   readonly salvageRevision?: number;
 }
 

@@ -1,7 +1,7 @@
 import { boolean, integer, members, request, response, rows, text, textsOrNull } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
-/** Hashes of every node at one applied index; `shardHashes` null for a node that did not answer. */
+/** Every node's per-shard state hashes at one applied index. `shardHashes` is null for a node that did not answer. */
 export interface CheckReport {
   readonly appliedIndex: number;
   readonly equal: boolean;

@@ -1,7 +1,7 @@
 import { integer, request, response, text } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 
-/** Marks a node as about to stop, so that its `/readyz` fails. Any node forwards the request. */
+/** Marks node `nodeId` as about to stop, so that its `/readyz` fails. Other nodes forward the request to it. */
 export interface DrainQuery {
   readonly type: 'drain';
   readonly nodeId: number;

@@ -19,7 +19,7 @@ export interface ReplaceMemberQuery {
   readonly oldId: number;
   readonly newId: number;
 }
-/** Promotes a caught-up learner to voter, when the cluster cannot tell whether it is meant to replace a member. */
+/** Promotes a caught-up learner to voter. A learner that may be meant to replace a member is not promoted automatically. */
 export interface PromoteMemberQuery {
   readonly type: 'promote-member';
   readonly nodeId: number;

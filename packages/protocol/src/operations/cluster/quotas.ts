@@ -8,7 +8,7 @@ import type { Scope } from '../shared/scope.ts';
 import { checkScope } from './tokens.ts';
 
 export const QUOTAS_MAX = 256;
-/** A key's name counts as at least this many bytes. That covers its metadata, and a rename within this size is free. */
+/** A key's name is charged at least this many bytes, to cover its metadata. Renames among shorter names change no usage. */
 export const QUOTA_KEY_BYTES_MIN = 256;
 
 /** A null limit means unlimited. */
@@ -82,9 +82,10 @@ export const listQuotas = query({
 });
 
 /**
- * The usage above which a write is refused. Without eviction, this is the limit itself. Eviction needs time to catch
- * up, so with it new anonymous sessions may exceed the limit by 10%. Other writes get 20%, so that a flood of those
- * sessions cannot block them. Logged commands depend on this rule: a change needs a new state machine version.
+ * The usage above which a write is refused. Without eviction, this is the limit itself. With eviction, which needs time
+ * to catch up, writes that create sessions without a user may exceed the limit by 10%. Other writes (`mayUseReserve`)
+ * may exceed it by 20%, so that a flood of such sessions cannot block them. Changing this rule needs a new state
+ * machine version, because log replay depends on it.
  * @param max one of the quota's limits
  */
 export function quotaCeiling({ evictAfterMs }: QuotaLimits, max: number, mayUseReserve: boolean): number {

@@ -23,7 +23,7 @@ import { type CollectionEffect, collectionEffect } from '../shared/member-change
 import { decodeStoreBody, encodeStoreBody } from '../shared/store-body.ts';
 import type { FlushCommand } from './flush.ts';
 
-/** Proposed like any write, but never logged. Its reply is that of the `effects` that replace it. */
+/** Sent to the leader like any write. The leader logs an `effects` command instead, whose result is the reply. */
 export interface ExecuteCommand {
   readonly type: 'execute';
   /** The number of client commands in `input`, for metrics. */
@@ -80,7 +80,7 @@ export interface KeyRead {
 
 /** Effects are applied only if all of this holds. */
 export interface EffectsDependencies {
-  /** Identifies the round, a group of requests that the leader executed in sequence. It is the log index before them. */
+  /** Identifies a round (requests that the leader executed in sequence) by the log index just before its first entry. */
   readonly round: number;
   /** The number of earlier effects commands in the round, all of which must have been applied. */
   readonly position: number;
@@ -91,7 +91,7 @@ export interface EffectsDependencies {
 export interface EffectsResult {
   /** `retry`: nothing was applied, and the request may be sent again under a new identity. */
   readonly outcome: 'applied' | 'retry';
-  /** Null for a retry if the output was too long for the deduplication table, and has left the node's own cache. */
+  /** Null if a duplicate request's output is lost: too long for the deduplication table, and gone from the node's cache. */
   readonly output: Uint8Array | null;
 }
 

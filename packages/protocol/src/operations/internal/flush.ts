@@ -3,7 +3,7 @@ import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
 
-/** Announces a Redis flush, so that it also applies to sessions that a restore is about to bring back. It deletes nothing. */
+/** Records a Redis flush, so that a restore does not revive the flushed sessions. Other commands delete the live ones. */
 export interface FlushCommand {
   readonly type: 'flush';
   /** Null for all databases. */

@@ -5,7 +5,7 @@ import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
 
-/** A new quota counts only changes. This command adds the usage of the sessions that already existed when it was set. */
+/** Adds to a new quota's usage the sessions that existed when it was set. Until then, it counts only later changes. */
 export interface QuotaBaselineCommand extends Scope {
   readonly type: 'quota-baseline';
   /** The log index at which the quota began to count. A baseline for any other index is ignored. */

@@ -1,13 +1,16 @@
 /**
- * A scoped token's write that affects the sessions of a user: a deletion by user, or a write with a user limit. The request
- * service wraps it, so that only sessions in the scope count. The reply is that of the wrapped command.
+ * Wraps a scoped token's `delete-by-user`, `revoke-sessions` or write with a per-user session limit, so that it counts
+ * and deletes only the user's sessions within the token's scope. The reply is that of the wrapped command.
  */
 
 import { boolean, bytes, each, integer, members, nested, request, response, text, texts } from '../../bytes/parts.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
-/** A user's sessions in the token's scope. They are listed in advance, as the state indexes only 1,000 for each user. */
+/**
+ * A user's sessions in the token's scope. The node lists them before proposing the command, because the state machine
+ * indexes only 1,000 sessions for each user.
+ */
 export interface ListedUser {
   readonly user: string;
   readonly ids: readonly string[];
