@@ -68,7 +68,7 @@ async function isOwn(path: string): Promise<boolean> {
   return found?.isDirectory() === true && (process.getuid === undefined || found.uid === process.getuid());
 }
 
-/** A directory is abandoned if it or its node subdirectories have lock files, and none of those locks is held. */
+/** True if the marker file matches, the directory or its subdirectories have lock files, and no lock is held. */
 async function isAbandoned(path: string): Promise<boolean> {
   if ((await readFile(join(path, MARKER_FILE), 'utf8').catch(() => '')) !== basename(path)) return false;
   const below = await readdir(path);

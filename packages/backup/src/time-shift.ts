@@ -5,7 +5,7 @@ import type { BackupClient } from './ports.ts';
 
 type ClusterTime = Answers['time'];
 
-/** The tolerated clock skew. A backup dated further in the future is treated as taken now. */
+/** The tolerated clock skew. A backup dated more than this far in the future is treated as taken now. */
 const AGREEMENT_MS = 1_000;
 
 export async function timeOf(client: BackupClient): Promise<ClusterTime | undefined> {

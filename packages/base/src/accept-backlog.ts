@@ -37,7 +37,7 @@ export function isAcceptFlood(): boolean {
   return isDraining && acceptsInRow >= FLOOD_ACCEPTS;
 }
 
-/** Runs `work` now, unless connections are being accepted. It then waits for them, for at most `DRAIN_MS_MAX`. */
+/** Runs `work` now or, if connections are arriving, when they stop arriving, but after at most `DRAIN_MS_MAX`. */
 export function afterAccepts(work: () => void): void {
   if (isDraining) waiting.push(work);
   else work();

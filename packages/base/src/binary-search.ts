@@ -1,4 +1,4 @@
-/** The first number from `low` that satisfies a monotonic condition, or `high` if none below it does. */
+/** The lowest integer in [low, high) that is wanted, or `high` if none is. Once true, `isWanted` must stay true. */
 export function firstWhere(low: number, high: number, isWanted: (at: number) => boolean): number {
   let from = low;
   let to = high;

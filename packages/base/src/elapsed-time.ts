@@ -12,7 +12,7 @@ export interface MachineTime {
 const POLL_INTERVAL_MS = 1_000;
 /** A wall clock jump of this size suggests that the machine has slept, so the uptime is read at once. */
 const JUMP_MS = 500;
-/** Shorter sleeps are ignored. The limit must exceed the uptime's resolution: 10 ms on Linux, 1 s on some systems. */
+/** The shortest sleep that counts. It must exceed the uptime's resolution: 10 ms on Linux, 1 s on some systems. */
 const SLEEP_MIN_MS = 200;
 const COARSE_SLEEP_MIN_MS = 2_000;
 

@@ -1,13 +1,13 @@
 /** Holds data that can be read or computed again. */
 export interface Cache {
   readonly sizeBytes: number;
-  /** Sets its limit. Unless the limit grows, the cache also returns unused memory, if possible to the system. */
+  /** Sets the size limit. An equal or lower limit also asks the cache to free unused memory, ideally to the OS. */
   resize(sizeBytesMax: number): void;
 }
 
-/** The part of the node's memory budget that caches and internal queues use. */
+/** The interface through which caches and internal queues use the node's memory budget. */
 export interface MemoryPressure {
-  /** Writes that add data must be refused. */
+  /** Whether memory is so short that writes that add data must be refused. */
   readonly isExhausted: boolean;
   /** Scales the size limits of queues whose contents cannot be dropped, such as replication queues. At most 1. */
   readonly queueScale: number;

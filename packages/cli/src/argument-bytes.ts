@@ -1,6 +1,6 @@
 /**
- * Node.js decodes arguments as UTF-8 and replaces invalid bytes with U+FFFD, so two different IDs in another encoding
- * could name the same session.
+ * Rejects arguments that are not UTF-8. Node.js replaces their invalid bytes with U+FFFD, so two different IDs in
+ * another encoding could otherwise name the same session.
  */
 import { textOfBytes } from '@holdfast/protocol';
 import { usageError } from './parse.ts';

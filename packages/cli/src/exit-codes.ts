@@ -43,7 +43,7 @@ export const exitCodeByFailure: Record<FailureCode, number> = {
   FORBIDDEN: exitCodes.notAuthorised,
   TIMEOUT: exitCodes.timeout,
   OUTCOME_UNKNOWN: exitCodes.timeout,
-  // Only a very old --request-id causes this error, so the argument is at fault, and nothing was written.
+  // A usage error, because only an outdated --request-id causes it. This attempt wrote nothing.
   CLIENT_EXPIRED: exitCodes.usage,
   RESULT_DROPPED: exitCodes.unexpected,
   WRONG_CLUSTER: exitCodes.usage,

@@ -21,7 +21,7 @@ export function printable(text: string): string {
   return escapeUnicodeControls(text).replace(/[\u0000-\u001f]/g, escaped);
 }
 
-/** Escapes the terminal and bidirectional controls that `JSON.stringify` leaves alone. JSON keeps its value. */
+/** Escapes the terminal and bidirectional controls that `JSON.stringify` leaves. JSON still parses to the same value. */
 export function escapeUnicodeControls(text: string): string {
   return text.replace(/[\u007f-\u009f\u2028\u2029\p{Bidi_Control}]/gu, escaped);
 }

@@ -22,9 +22,9 @@ export function tuneGarbageCollector(): void {
 }
 
 /**
- * Caps a proxy's young generation at `YOUNG_GENERATION_MB`. V8's own limit cannot change after startup. So after each
- * collection, this turns growth off at the cap, or on again if V8 has shrunk the generation while idle. Nodes set the
- * limit on a worker thread instead, but a worker would cost each proxy a second heap.
+ * Caps a proxy's young generation at `YOUNG_GENERATION_MB`. V8's own limit cannot change after startup, but its growth
+ * factor can. After each collection, this sets the factor to 1 at the cap, and to 2 below it, since V8 shrinks an idle
+ * generation. Nodes set the limit on a worker thread instead, but a worker would cost each proxy a second heap.
  */
 export function limitYoungGeneration(): void {
   let factor = 2;

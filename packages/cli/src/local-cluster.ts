@@ -34,7 +34,7 @@ export class LocalCluster {
   readonly proxy: LocalProcess;
   /** The dashboard URL of the first node that reported an HTTP port. */
   dashboard: string | undefined;
-  /** The dashboard URL of the last node, which survives a failure of the first leader. */
+  /** The last node's dashboard URL. It stays reachable if the user kills n1, which leads a new cluster. */
   lastDashboard: string | undefined;
   /** A file with the current leader's process ID, for the printed `kill` commands. Removed if the leader exits. */
   readonly leaderFile: string;
@@ -119,7 +119,7 @@ export class LocalCluster {
     await this.proxy.start();
   }
 
-  /** Waits until every node votes: from then on, any minority may fail. */
+  /** Waits until every node is a voter. From then on, the cluster survives the failure of any minority. */
   async allVote(): Promise<void> {
     const nodes = this.nodes.map(({ address }) => address);
     const client = await this.#io.connect({ nodes, timeoutMs: 5_000, token: undefined });

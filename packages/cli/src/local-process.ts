@@ -39,7 +39,7 @@ export const ANY_PORT = '127.0.0.1:0';
 
 export class LocalProcess {
   readonly name: string;
-  /** The requested address, and the actual one once the process is ready. */
+  /** The Redis listen address: as requested at first, and as actually bound once the process is ready. */
   redis: string;
   readonly #io: Io;
   readonly #options: LocalProcessOptions;

@@ -8,12 +8,12 @@ const BACKLOG_BYTES_MAX = 1_048_576;
 /** These actions are always logged, because a point-in-time restore that undoes one needs its timestamp. */
 const massDeletions: ReadonlySet<unknown> = new Set(['flushall', 'flushdb', 'delete-matching']);
 
-/** Whether a log entry is printed at every log level: an audited action that a token authorized, or a mass deletion. */
+/** Whether an entry is printed at every log level: an authenticated caller's audited action, or any mass deletion. */
 export function isAudited(fields: Readonly<Record<string, unknown>>): boolean {
   return fields.audit === 'action' && (fields.token !== 'local' || massDeletions.has(fields.action));
 }
 
-/** Returns a logger that prints messages of level `lowest` or higher, and all audited actions. */
+/** Returns a logger that prints messages of level `lowest` or higher, and those for which `isAudited` is true. */
 export function nodeLogger(io: Pick<Io, 'stderr' | 'nowMs'>, lowest: LogLevel, json: boolean): NodeSettings['log'] {
   const from = logLevels.indexOf(lowest);
   let dropped = 0;

@@ -38,7 +38,7 @@ export function outputOf(stream: NodeJS.WriteStream): ProcessOutput {
   };
 }
 
-/** Waits for an empty write, because `drain` is emitted only after the buffer was full. */
+/** Waits for earlier writes by queueing an empty one. The `drain` event would fire only if the buffer had filled. */
 function flushed(stream: NodeJS.WriteStream): Promise<void> {
   return new Promise((resolve) => {
     // The callback also runs after an error, which the `error` listener in `outputOf` records.

@@ -56,7 +56,7 @@ export class Output {
       return;
     }
     const cells = [head, ...rows.map((row) => row.map(({ human }) => human))];
-    // A very long id must not widen the other rows.
+    // Ignore very long cells, such as huge IDs, when sizing a column, so that other rows are not padded to match.
     const widthOf = (cell = '') => (cell.length > 512 ? 0 : cell.length);
     const widths = head.map((_, column) => Math.max(...cells.map((row) => widthOf(row[column]))));
     for (const row of cells) {

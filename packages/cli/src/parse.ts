@@ -22,7 +22,7 @@ export function integerOption(name: string, min: number, max: number): (value: s
 /** A duration of at least `minMs`. */
 export function durationOption(name: string, minMs: number): (value: string) => number {
   return (value) => {
-    // The parser rejects signs, but a negative duration should get a range error instead of a syntax error.
+    // `parseDurationMs` would report a minus sign as a syntax error. Use -1 to get the clearer range error below.
     const durationMs = value.startsWith('-') ? -1 : parseDurationMs(value, name);
     if (durationMs >= minMs && durationMs <= limits.ttlMsMax) return durationMs;
     const problem =

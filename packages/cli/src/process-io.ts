@@ -108,7 +108,7 @@ function spawnNode(args: readonly string[]): NodeProcess {
       if (process.platform !== 'win32') child.kill('SIGCONT');
     },
     stop: () => {
-      // Sent as a message, because on Windows every signal kills. Sending to an exited child fails harmlessly.
+      // Send an IPC message, since on Windows a real signal kills at once. Sending to an exited child fails harmlessly.
       child.send('SIGTERM', () => {});
       const timer = setTimeout(() => child.kill('SIGKILL'), STOP_GRACE_MS);
       child.once('exit', () => clearTimeout(timer));

@@ -87,7 +87,7 @@ export async function sendQuota(client: SessionClient, limits: QuotaLimits): Pro
 
 export const quotaColumns = ['SESSIONS', 'BYTES', 'EVICT AFTER'];
 
-/** Usage and limits, as `used/limit`. */
+/** The cells for `quotaColumns`. Usage appears as `USED of LIMIT` on a terminal, and as `USED/LIMIT` in a pipe. */
 export function quotaCells(quota: QuotaInfo | undefined): Cell[] {
   if (quota === undefined) return quotaColumns.map(() => text(null));
   const usage = (used: number, max: number | null, format: (value: number) => string): Cell => ({

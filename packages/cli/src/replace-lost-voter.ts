@@ -35,7 +35,7 @@ async function isSettled(
     const { items } = await client.execute<'members'>({ type: 'members' });
     const own = items.findLast((member) => member.peerId === peerId);
     const lost = items.find((member) => member.name === name && member.peerId !== peerId && member.role === 'voter');
-    // A learner is promoted automatically unless a voter has the same name.
+    // Only a learner that shares a voter's name needs a replacement. Any other learner is promoted automatically.
     if (own?.role !== 'learner' || lost === undefined) return true;
     const { nodes } = await client.execute<'status'>({ type: 'status' });
     if (nodes.find((one) => one.peerId === lost.peerId)?.state !== 'down') return false;
@@ -43,7 +43,7 @@ async function isSettled(
     log('warn', 'this node replaced a lost voter', { name, lost: lost.nodeId, node: own.nodeId });
     return true;
   } catch (error) {
-    // This node has not caught up, or there is no quorum.
+    // Expected while this node is catching up or there is no quorum. The caller retries.
     log('debug', 'this node is not a voter yet', { problem: problemOf(error) });
     return false;
   }

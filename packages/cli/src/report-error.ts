@@ -42,7 +42,7 @@ function reportOf(error: unknown, invocation: Invocation): Report {
   if (isRequestError(error)) return ofFailure(error.failure, invocation.command);
   if (error instanceof CommanderError) return ofUsage(error, invocation);
   const report = ofOther(error);
-  // Replace the hint if the temporary engine that replays a backup failed, because the engine's hints assume a node.
+  // Backups are replayed in a temporary storage engine. If it fails, replace its hint, which is written for a node.
   const isScratch = /^ENGINE_(FULL|FAILED)$/.test(report.code) && report.message.includes('holdfast-restore-');
   if (!isScratch) return report;
   const remedy = report.message.includes('file descriptors')
@@ -116,7 +116,7 @@ function usageHint(code: string, word: string, suggestion: string, { command, ta
   return `${help}; to pass it as an argument, put it after --: holdfast ${command} -- ${word}`;
 }
 
-/** Exit codes for the stable error codes that storage and transport throw while a node starts. */
+/** Exit codes for storage and transport errors, which have a stable `code` but are not `RequestError`s. */
 const otherExitCodes: Readonly<Record<string, number>> = {
   ADDRESS_IN_USE: exitCodes.usage,
   DIRECTORY_LOCKED: exitCodes.usage,

@@ -15,7 +15,7 @@ export async function run(argv: readonly string[], io: Io): Promise<number> {
     const program = await programFor(argv, io);
     // Report `help WORD` as an unknown command if WORD is not a command. Commander would print the general help.
     const wanted = commandIn(argv);
-    // If an option comes first, `wanted` may be its value, so let Commander report the option instead.
+    // In `holdfast --node X get`, `wanted` is X. Treat it as known, so that Commander reports the misplaced option.
     const isKnown =
       wanted === undefined || argv[0]?.startsWith('-') || commandTable.some(({ name }) => name === wanted);
     named = program.commands.find((command) => command.name() === wanted);

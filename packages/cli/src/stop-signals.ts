@@ -26,7 +26,8 @@ export class StopSignals {
     });
     process.on('SIGTERM', () => this.#requestStop('SIGTERM', exitCodes.terminated));
     process.on('SIGHUP', () => {
-      // Ignore SIGHUP under nohup, since Node.js undoes nohup's own setting. Assume nohup if stdin is not a terminal.
+      // nohup makes a process ignore SIGHUP, but Node.js resets that. So ignore the signal here if stdin is not a
+      // terminal, which suggests nohup.
       this.#isHungUp = !hasTerminal;
       if (!this.#isHungUp) this.#requestStop('SIGHUP', exitCodes.hungUp);
     });

@@ -40,7 +40,8 @@ export async function readToken(path: string, warn: (warning: string) => void, h
 export type Secrets = readonly [current: Uint8Array] | readonly [current: Uint8Array, next: Uint8Array];
 
 /**
- * Reads a token file and, if it exists, `FILE.next`. The next secret has its own file because a secret may span lines.
+ * Reads a token file and, during a rotation, the next secret from `FILE.next`. One file could not hold both on separate
+ * lines, because a secret may itself span lines.
  * @param hint tells the user how to obtain the file's contents
  * @throws {RequestError} VALIDATION
  */
@@ -60,7 +61,7 @@ export async function readSecrets(
   return next === undefined || isSameAuthCode(current, next) ? [current] : [current, next];
 }
 
-/** @throws {RequestError} VALIDATION, also if the file holds a client token, whose holder would gain all rights */
+/** @throws {RequestError} VALIDATION, also for a client token: as a root secret, it would give that client all rights */
 export async function readRootSecrets(path: string, warn: (warning: string) => void): Promise<Secrets> {
   const secrets = await readSecrets(path, warn, ROOT_SECRET_HINT);
   const at = secrets.findIndex((secret) => tokenNameOf(secret) !== null);
@@ -76,7 +77,7 @@ function isDenied(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EACCES';
 }
 
-/** The hint for an unreadable token file. Only the service's user should chown it, or the node would lose access. */
+/** The hint for an unreadable token file. Clients are not told to chown it, because the node would then lose access. */
 function accessHint(isClient: boolean): string {
   if (isClient) return 'run the command with sudo, or specify a token file that this user can read';
   // The hint uses the numeric ID, because a container's user may have no name on the host.

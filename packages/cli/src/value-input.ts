@@ -6,7 +6,7 @@ import { reasonOf } from '@holdfast/storage';
 import type { Io } from './io.ts';
 import { usageError } from './parse.ts';
 
-/** JSON text may be longer than the stored value, because of whitespace and escapes. */
+/** The input limit is above the value limit, because whitespace and escapes make JSON longer than the stored value. */
 const INPUT_BYTES_MAX = 8 * limits.valueBytesMax;
 const ARGUMENT_SOURCE = 'the value';
 
@@ -21,7 +21,7 @@ export interface InputOptions {
 }
 
 /**
- * Reads the value of `store`, the fields of `patch`, or the document of `txn`.
+ * Reads the value of `store`, the fields of `patch` or `save`, or the document of `txn`.
  * @param argument JSON, `-` for standard input, or `@FILE`; default: standard input, if it is piped
  * @returns bytes with `raw`, and otherwise any JSON value
  * @throws {RequestError} VALIDATION with the position of the error, TOO_LARGE

@@ -22,7 +22,7 @@ export class AbandonedWrites {
   readonly #fencesAll: boolean;
   #writes: AbandonedWrite[] = [];
 
-  /** @param fencesAll makes every new write fence all abandoned ones. A proxy needs this, as its writes hide their keys. */
+  /** @param fencesAll makes every new write fence all abandoned ones. For a proxy, whose writes have empty `ids`. */
   constructor(fencesAll = false) {
     this.#fencesAll = fencesAll;
   }

@@ -34,7 +34,7 @@ export class Client extends Operations implements AsyncDisposable {
   readonly #settings: Settings;
   readonly #dispatcher: Dispatcher;
   readonly #earlier: EarlierClients;
-  /** Undefined if the caller supplied a host, which the client must not close. */
+  /** The dialler to close with the client. Undefined if the caller supplied its own as `options.host`. */
   readonly #dialler: Dialler | undefined;
   readonly #closing: AbortController;
   #closed: Promise<void> | undefined;
@@ -155,8 +155,8 @@ export class Client extends Operations implements AsyncDisposable {
 
 /** The session that a linearizable query reads. The query waits for this client's earlier writes to it. */
 function readIds(query: Query): readonly string[] {
-  // One ID is enough to route a batch of GETs like a single read. The other IDs are not needed for ordering, because a
-  // proxy orders each connection's commands itself.
+  // Any non-empty result routes the batch as a linearizable read, so one ID is enough. The batch need not wait for
+  // writes to the other IDs, because a proxy orders each connection's commands itself.
   if (query.type === 'redis-get') return query.ids.slice(0, 1);
   const isCurrent = query.type === 'touch-due' || ((query.type === 'get' || query.type === 'meta') && !query.stale);
   return isCurrent ? [query.id] : [];

@@ -2,7 +2,7 @@
 
 import type { Operation, SessionMetadata } from '@holdfast/protocol';
 
-/** The minimum interval between samples, since the offset changes little. */
+/** The minimum interval between samples. The cluster's clock drifts only slowly against the local one. */
 const LEARN_EVERY_MS = 1_000;
 /** Operations whose `lastAccessedAt` is the time at which they were served. */
 const reportingTime: readonly Operation[] = ['get', 'store', 'touch', 'patch'];
@@ -26,7 +26,7 @@ export class ClusterTime {
     return this.#offsetMs === undefined ? undefined : Math.round(this.#steadyMs() + this.#offsetMs);
   }
 
-  /** Takes the time from a handshake, unless a response has supplied it already. A newly started node's time may lag. */
+  /** Samples a handshake's time, but only until a response has been sampled, as a starting node may report an old time. */
   onWelcome(reportedMs: number, waitedMs: number): void {
     if (this.#learnedAtMs < 0) this.sample(reportedMs, waitedMs);
   }

@@ -41,7 +41,7 @@ const IN_FLIGHT_BYTES_MAX = 12 * 1_048_576;
 
 export interface ConnectionEvents {
   onReply(connection: Connection, request: OpenRequest, reply: WireReply): void;
-  /** The connection is draining or has ended, and returns these requests. `failure` is the node's error, if any. */
+  /** The connection is draining or has ended, so `requests` get no reply on it. `failure` is the node's error, if any. */
   onLost(connection: Connection, requests: readonly OpenRequest[], failure: Failure | undefined): void;
   /** The connection accepts requests again. */
   onDrain(): void;
@@ -94,14 +94,14 @@ export class Connection {
   advice: string | null;
   /** The client presented no credential. */
   readonly isAnonymous: boolean;
-  /** Set once a request that any node could serve was sent here. Until then, `NodeChoice` seeks no better node. */
+  /** Whether a request that any node could serve has been sent here. If not, `NodeChoice` looks for no better node. */
   hasMovableWork = false;
   /** The backups that have begun here and not ended. They keep a draining connection open. */
   backups = 0;
   readonly liveness: Liveness;
   /** When the client sent its last handshake frame before the welcome, on the monotonic clock. */
   readonly openedAtMs: number;
-  /** The connection takes no new requests, and closes when those in flight have finished. */
+  /** The connection takes no new requests except those of a running backup, and closes when its work has finished. */
   draining = false;
   hasEnded = false;
   /** The connection ended although neither side meant to close it. */
@@ -118,9 +118,9 @@ export class Connection {
   #probe: Probe | undefined;
 
   /**
-   * Dials a node and shakes hands.
-   * @throws {RequestError} WRONG_CLUSTER, NOT_AUTHORISED, NOT_READY, UPGRADE_REQUIRED
-   * @throws {TransportError} when there is no such node
+   * Dials a node and performs the handshake.
+   * @throws {RequestError} if the handshake fails (see `handshake`), or the node is too old for a proxy
+   * @throws {TransportError} if the dial fails
    */
   static async open(dialler: Dialler, address: string, options: ConnectionOptions): Promise<Connection> {
     const channel = await dialler.dial(address, CLIENT_PROTOCOL, { signal: options.signal });
@@ -201,7 +201,7 @@ export class Connection {
     return Number(this.welcome.extensions?.electionTimeoutMs ?? timeouts.electionMs);
   }
 
-  /** A longer election timeout means slower hosts, so the client waits this many times longer for the node. */
+  /** The factor for the client's waits on this node. It grows with the election timeout, which is raised on slow hosts. */
   get timeScale(): number {
     return Math.max(1, this.electionMs / timeouts.electionMs);
   }
@@ -223,7 +223,7 @@ export class Connection {
     return (!this.draining || this.backups > 0) && this.#channel.queuedBytes < QUEUED_BYTES_MAX;
   }
 
-  /** Request bytes that may be sent now. The last request may exceed this. */
+  /** The bytes left under the in-flight limit. The last request of a batch may overshoot the limit. */
   get freeBytes(): number {
     return IN_FLIGHT_BYTES_MAX - this.#inFlightBytes;
   }

@@ -20,8 +20,8 @@ import { jittered, pause, withAttemptTimeout } from './waits.ts';
 
 const { staggerMs, roundStepMs, retryMsMax, justFailedMs } = timeouts.client;
 /**
- * The number of failures that the backoff counts when a node at its connection limit drops this client. The longer
- * pause protects the node, which pays for a whole handshake on each redial.
+ * Being dropped by a node at its connection limit counts as this many failures, to lengthen the backoff. That protects
+ * the node, which pays for a whole handshake on each redial.
  */
 const FULL_FAILURES = 25;
 
@@ -179,7 +179,7 @@ export class Connector {
   /** Stops using a connection. `withdraw` decides which of its pending requests are resent on another. */
   leave(connection: Connection, reason: LeaveReason): void {
     if (connection.hasEnded) return;
-    // With `failed`, `withdraw` aborts the connection, so `onLost` handles its replacement.
+    // For the reason `failed`, `withdraw` aborts the connection, and the `onLost` handler then replaces it.
     const needsAnother = connection === this.#connection && reason !== 'failed';
     if (needsAnother) this.#connection = undefined;
     if (reason !== 'voluntary') this.avoid(connection);
@@ -190,7 +190,8 @@ export class Connector {
 
   /**
    * Switches from `current` to a connection that passes `isBetter`, and keeps using `current` until then. If `current`
-   * is the main connection, `candidates` are dialled in turn. Otherwise the only alternative is the main connection.
+   * is the main connection, `candidates` are dialled in turn. If it is another, such as the one to the leader, only the
+   * main connection is tried.
    */
   async move(
     current: Connection,
@@ -260,8 +261,8 @@ export class Connector {
   }
 
   /**
-   * Whether a proxy may reject a password early: the nodes that refused it are at least as many as those yet to answer.
-   * A proxy checks few passwords at a time, so waiting for a frozen node would block other logins.
+   * Whether a proxy may reject a password without waiting for all nodes. At least as many must have refused it as have
+   * yet to answer. A proxy checks few passwords at a time, so waiting for a frozen node would block other logins.
    */
   readonly #isWrongPassword = (errors: readonly unknown[], silent: number, untried: readonly string[]): boolean => {
     const { proxy, token } = this.#options;
@@ -283,7 +284,8 @@ export class Connector {
       this.#setAvoided(connection, connection.advice !== null);
       return connection;
     } catch (error) {
-      // An aborted dial counts against the node if it lasted `staggerMs`, less 10% because timers can fire early.
+      // Avoid the node unless it only refused our credentials. If we aborted the dial, avoid the node only if the dial
+      // had already taken `staggerMs` (less 10%, because timers can fire early).
       const isNodeAtFault = stopped.aborted ? this.#nowMs - startedAtMs >= 0.9 * staggerMs : !isNotAuthorised(error);
       if (isNodeAtFault) this.nodes.setAvoided(address, this.#nowMs);
       throw error;
@@ -295,7 +297,7 @@ export class Connector {
     const epoch = epochOf(connection);
     if (epoch < this.#epoch) {
       void connection.close();
-      // Retryable: the recovered cluster may only be restarting.
+      // NOT_READY makes the client retry, because the recovered cluster's nodes may only be down for a restart.
       const problem = `${connection.address} belongs to a cluster that a recovery has superseded; stop that node`;
       throw new RequestError({ code: 'NOT_READY', problem });
     }
@@ -320,7 +322,8 @@ export class Connector {
   }
 
   #learnMembers({ memberAddresses, leader }: Connection): void {
-    // Forget members only if the node has a leader. Otherwise it may have missed changes, or have been removed itself.
+    // Drop members that this node does not list only if it knows a leader. A node without one may have missed
+    // membership changes, or have been removed itself.
     if (leader !== null) this.nodes.keepMembers(memberAddresses, this.#nowMs);
     this.nodes.addMembers(memberAddresses);
   }

@@ -31,7 +31,7 @@ interface Executor {
 
 /** The maximum number of passes over the list. A session that changed during one pass is retried in the next. */
 const PASSES_MAX = 20;
-/** The number of initial passes that, for any filter, delete a session only if it is unchanged since it was listed. */
+/** The first passes delete a session only if it is unchanged since it was listed. Later passes may skip that check. */
 const GUARDED_PASSES = 2;
 /** Filter conditions that an ordinary save does not affect, so a session that was saved after listing still matches. */
 const labelConditions: readonly string[] = ['prefix', 'shard', 'user', 'tag'];
@@ -65,7 +65,7 @@ export async function deleteByUser(client: Executor, user: string, options: Dele
 function checkDeletionFilter(filter: ListFilter): void {
   checkQuery({ type: 'count', filter });
   const conditions = Object.entries(filter);
-  // Not compared with Object.prototype: test runners create objects in other realms.
+  // Test the prototype chain's length, because a test runner's sandbox has a different `Object.prototype`.
   const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(filter) ?? filter) === null;
   if (conditions.length === 0 && !isPlain) {
     throw invalid('the filter is not a plain object', 'pass conditions such as { user }; is an await missing?');
@@ -115,7 +115,8 @@ async function deleteInSteps(
   if (user !== undefined && except === undefined && Object.keys(others).length === 0) {
     const { deleted, left } = await revoke(client, user, prefix, each);
     if (deleted > 0) count(deleted);
-    // If the prefix matched nothing, it may be outside the token's scope. Only listing reports that, as FORBIDDEN.
+    // If the prefix matched nothing, go on to list it: only `list` reports a prefix outside the token's scope
+    // (FORBIDDEN).
     if (left === 0 && (deleted > 0 || prefix === '')) return;
   }
   const isByLabels = Object.keys(filter).every((name) => labelConditions.includes(name));
@@ -153,7 +154,10 @@ function deleteListed(
   return client.execute<'delete'>({ type: 'delete', ids: sessions.map(({ id }) => id) }, options);
 }
 
-/** Below state machine version 4 this deletes nothing, and the caller falls back to listing. */
+/**
+ * Deletes a user's sessions by prefix. Below state machine version 4, it only returns `left: 1`, so the caller lists
+ * them.
+ */
 async function revoke(
   client: Executor,
   user: string,
@@ -163,7 +167,7 @@ async function revoke(
   try {
     return await counted(client.execute<'revoke-sessions'>({ type: 'revoke-sessions', user, prefix }, options));
   } catch (error) {
-    // After a failover, NOT_SUPPORTED arrives as the `cause` of OUTCOME_UNKNOWN.
+    // If a failover left an earlier attempt unanswered, NOT_SUPPORTED arrives as the `cause` of OUTCOME_UNKNOWN.
     const refusal = hasCode(error, 'OUTCOME_UNKNOWN') ? error.cause : error;
     if (!hasCode(refusal, 'NOT_SUPPORTED')) throw error;
     return { deleted: 0, left: 1 };

@@ -8,7 +8,8 @@
  * and remembers the result, so resending is safe. After an attempt without a definite reply, the write is _in doubt_: it
  * ends with that result or with OUTCOME_UNKNOWN. These invariants are asserted here and in `Connection.send`:
  *
- * - A request is settled once. Until then it is in flight on at most one connection, and never ahead of its session's order.
+ * - A request is settled once. Until then it is in flight on at most one connection, and never overtakes an earlier
+ *   write to its sessions.
  * - A write is sent only on a connection that has announced its client ID.
  * - A write in doubt keeps its request ID, and the client never rejects it as not executed.
  */
@@ -54,7 +55,7 @@ import { Retries } from './retries.ts';
 import { SessionOrder } from './session-order.ts';
 import { GracefulAbort, SignalWatch } from './signal-watch.ts';
 
-/** The failure when even a fresh client ID counts as expired. Its creation time came from a starting node that lags. */
+/** Reported if even a new client ID is refused as expired, because a lagging node supplied too old a creation time. */
 const clockBehind: Failure = { code: 'NOT_READY', problem: "the node has not caught up with the cluster's time" };
 
 /** Requests of one turn of the event loop share a frame, and one timer serves all deadlines. */
@@ -187,7 +188,10 @@ export class Dispatcher implements ConnectorEvents {
     this.#makeReady(request);
   };
 
-  /** With lease reads, linearizable reads (those with `ids`) go to the leader. Other queries may be node-specific. */
+  /**
+   * With lease reads, linearizable reads of sessions (those with `ids`) go to the leader. Other queries stay on the
+   * main connection, because their result may depend on the node.
+   */
   #queueOf({ isWrite, ids }: OpenRequest): ReadyQueue {
     if (isWrite) return this.#readyWrites;
     return ids.length > 0 && this.#leader.servesReads ? this.#readyLeaderReads : this.#readyReads;
@@ -266,7 +270,7 @@ export class Dispatcher implements ConnectorEvents {
     }
     connection.refusals = 0;
     if (request.isWrite && !request.isRepeat) this.#renewal?.onUsed();
-    // If the cached size was not known in advance, the body's length is a close upper bound.
+    // Record the space that the response takes in the cluster's cache. The body's length is a close upper bound.
     this.#settle(request, { keptBytes: request.cachedBytesMax ?? reply.body.length });
     try {
       const response = request.decode(request.operation, reply.body);
@@ -289,7 +293,8 @@ export class Dispatcher implements ConnectorEvents {
     else if (step === 'retry') this.#retry(connection, request, failure);
     else if (step === 'renew') this.#renew(request, createdInFutureMs(failure));
     else if (step === 'unknown') this.#fail(request, outcomeUnknown(request, this.#connectivity));
-    // If an earlier attempt may have delivered the messages, say so. A plain failure would make the caller republish.
+    // Report an unknown outcome if an earlier attempt may have published the batch, or the caller would publish it
+    // again.
     else if (request.operation === 'redis-publish-batch')
       this.#fail(request, unlessUnknown(failure, request, this.#connectivity));
     else if (failure.code === 'NOT_FOUND' && request.absentAsUndefined) {
@@ -331,7 +336,10 @@ export class Dispatcher implements ConnectorEvents {
     else this.#identity = this.#newIdentity(this.time.nowMs());
   }
 
-  /** Sends the client ID on the main and leader connections. Reconnecting is a last resort, as it ends subscriptions. */
+  /**
+   * Announces a changed client ID on the main and leader connections. A connection is replaced only if it cannot change
+   * its ID, because reconnecting ends subscriptions.
+   */
   #announceIdentity(reason: LeaveReason): void {
     const main = this.#connector.connection;
     if (main?.identify(this.#identity) === false) this.#connector.leave(main, reason);
@@ -407,7 +415,7 @@ export class Dispatcher implements ConnectorEvents {
 
   #fail(request: OpenRequest, failure: Failure): void {
     if (request.settled) return;
-    // If the caller reused an earlier request ID, keep the write's outcome open, so that the ID can be retried again.
+    // A failed retry by request ID also counts as unknown, so that the cluster keeps the response for another retry.
     this.#settle(request, { isUnknown: request.isRepeat || failure.code === 'OUTCOME_UNKNOWN' });
     // OUTCOME_UNKNOWN carries the last failure as its cause.
     const { lastFailure = this.#connector.lastFailure } = request;

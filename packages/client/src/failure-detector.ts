@@ -11,7 +11,10 @@ import { pause } from './waits.ts';
 const { client } = timeouts;
 const probeAfterMs = new Threshold('client.probeAfterMs', client.probeAfterMs, [1, 50]);
 const patienceMs = new Threshold('client.patienceMs', client.patienceMs, [1, 100]);
-/** Each resend multiplies the wait before changing nodes (`patienceMs`) by this, as the request itself may be slow. */
+/**
+ * Each resend of a request multiplies `patienceMs`, the wait before changing nodes, by this factor, because the request
+ * may be slow on every node.
+ */
 const PATIENCE_FACTOR = 4;
 const CHECK_MS = 50;
 
@@ -24,9 +27,10 @@ interface Suspicion {
 }
 
 /**
- * Moves requests away from a node that is frozen, cut off or far behind. The probe is a linearizable read, so only a node
- * that reaches a quorum can answer it. A slow node is left only for one that answers its own probes sooner. During an
- * election, a bulk write on the leader or a general overload, no node does, and the client stays where it is.
+ * Moves requests away from a node that is frozen, cut off or far behind. When replies are late, it probes the node with
+ * a linearizable read, which needs a quorum. The client leaves a slow node only if another answers probes sooner.
+ * During an election, a bulk write on the leader or a general overload, all nodes are slow, so the client stays where
+ * it is.
  */
 export class FailureDetector {
   readonly #clock: ClientClock;

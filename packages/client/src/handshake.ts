@@ -1,4 +1,4 @@
-/** The client's side of the handshake: extended where the node supports it, basic with nodes before 0.2.0. */
+/** The client's side of the handshake. Nodes before 0.2.0 get a basic one, without named tokens or extensions. */
 import {
   type Challenge,
   clientAuthCode,

@@ -33,7 +33,7 @@ export interface Identity {
   readonly clientId: Uint8Array;
   /** The log time at which the ID was created. Undefined until the first handshake reports the time. */
   createdMs: number | undefined;
-  /** The lowest sequence number whose response is still needed. Writes carry this watermark to free older responses. */
+  /** The lowest sequence number whose response is still needed. Writes carry it, so the cluster can drop older responses. */
   lowestUnanswered(sequence: number): number;
   /**
    * Allocates the sequence number of a new write. Undefined while the window or the response cache is full.
@@ -127,7 +127,7 @@ export class ClientIdentity implements Identity {
     if (!this.#hasCapacity(0) || this.#states.includes(ABANDONED_UNCOUNTED)) this.#giveUpLowest();
   }
 
-  /** False for a write that was already answered or given up, which its caller may still retry by request ID. */
+  /** False once the window has moved past the write. Such numbers still occur, because callers can retry by request ID. */
   #isInWindow(sequence: number): boolean {
     return sequence >= this.#lowest && sequence < this.#next;
   }

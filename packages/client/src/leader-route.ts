@@ -4,7 +4,7 @@ import type { Environment } from './environment.ts';
 import type { LeaveReason } from './leaving.ts';
 import { Backoff } from './waits.ts';
 
-/** The leader is dialled only after this many requests, so that a program with a single request needs one connection. */
+/** The leader is dialled only after this many batches of requests, so that a single request needs only one connection. */
 const REQUESTS_BEFORE = 1;
 
 /**
@@ -48,7 +48,7 @@ export class LeaderRoute {
       this.#servesReads = connection.welcome.extensions?.leaseReads === true;
       const address = connection.isLeader ? null : connection.leader;
       if (address === this.#address) return;
-      // A leader that was replaced without reporting it may be frozen, so treat its connection as failed.
+      // If the old leader has not itself reported that it lost leadership, it may be frozen, so treat it as failed.
       this.drop(connection.leader === this.#address ? 'voluntary' : 'failed');
       this.#address = address;
       this.#backoff.reset();

@@ -1,14 +1,15 @@
 /**
  * Decides which pending requests are resent when a client leaves a node. The others finish on the old connection, which then
- * closes. A healthy node keeps its requests, because a resent write costs twice and can no longer be refused for certain.
+ * closes. A healthy node keeps its requests, because resending a write doubles the work. It also turns a later refusal
+ * into an unknown outcome, since the first attempt may still be applied.
  *
  * | Reason    | The node                                             | Resent requests                                 |
  * | --------- | ---------------------------------------------------- | ----------------------------------------------- |
  * | voluntary | serves, but is drained, distant or no longer leads   | reads and writes, once they are overdue         |
  * | refusing  | reports that it is not ready or has no quorum        | the same, and the next step of a backup         |
- * | slow      | lags or calls itself slow                            | reads and writes                                |
+ * | slow      | lags or reports itself as slow                       | reads and writes                                |
  * | outrun    | answers no probe while another node does             | everything, except a backup that is not stalled |
- * | failed    | is silent, or was replaced without having noticed it | everything                                      |
+ * | failed    | is silent, or was deposed without having noticed it  | everything                                      |
  */
 import { transferMs } from '@holdfast/protocol';
 import type { Connection } from './connection.ts';

@@ -45,7 +45,7 @@ export function statusCommand(io: Io): Command {
 /** Tries a linearizable read, which needs a quorum. Returns its error, or undefined if the cluster serves requests. */
 async function problemOfService(client: SessionClient): Promise<unknown> {
   try {
-    // Any linearizable read will do. If `meta` is forbidden, a monitor token can use `stats`, and a scoped one `watch`.
+    // Try three reads, because tokens have different rights: `stats` suits a monitor token, and `watch` a scoped one.
     await client
       .execute<'meta'>({ type: 'meta', id: 'status --check', stale: false })
       .catch(ifForbidden(() => client.execute<'stats'>({ type: 'stats' })))

@@ -22,7 +22,7 @@ interface DevOptions {
 
 const PORT_MAX = 65_535;
 const DEFAULT_REDIS_PORT = 6379;
-/** The nodes' Redis ports count upwards from 6379, so this port never collides with them. */
+/** By default, the nodes' Redis ports count upwards from 6379, so this port does not collide with them. */
 const DEFAULT_PROXY_PORT = 6378;
 
 export function devCommand(io: Io): Command {
@@ -137,7 +137,7 @@ function printWhatNext(io: Io, cluster: LocalCluster, keptDirectory: string | un
   io.stdout.write(`${lines.join('\n')}\n`);
 }
 
-/** Instructions for trying a node failure. Omitted with fewer than three nodes, which would not survive one. */
+/** Instructions for trying a node failure. Empty on Windows, and below three nodes, where a failure ends the quorum. */
 function failureLines({ nodes, leaderFile, reviveCommand, lastDashboard }: LocalCluster): string[] {
   if (nodes.length < 3 || reviveCommand === undefined) return [];
   const leader = `$(cat ${shellWord(leaderFile)})`;

@@ -138,7 +138,7 @@ async function eachNode(
         await work(async (rotate) => {
           const report = await direct.execute<'keys'>({ type: 'keys', rotate });
           if (report.node === name) return report;
-          // The response came from a different node.
+          // Another node answered, so treat the intended one as unreachable.
           throw new RequestError({ code: 'UNREACHABLE', addresses: [address], problem: `${name} is not responding` });
         });
       } catch (error) {

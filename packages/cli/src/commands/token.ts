@@ -107,7 +107,7 @@ function createToken(io: Io, name: string, options: CreateOptions): Promise<void
     const info = await client.execute<'create-token'>(command);
     if (scope !== undefined && hasQuotaOptions(options)) {
       await changeQuota(client, scope, options).catch(async (error: unknown) => {
-        // The quota failed, so revoke the token to free its name. Ignore errors: nobody has seen the token yet.
+        // Setting the quota failed, so revoke the token to free its name. If that fails too, nobody knows the secret.
         await client.execute<'revoke-token'>({ type: 'revoke-token', name }).catch(() => undefined);
         throw error;
       });
@@ -144,7 +144,7 @@ async function createFromFile(io: Io, name: string, path: string, options: Creat
   });
 }
 
-/** Warns of nodes that accept clients without a token. It must not fail, because the token was already created. */
+/** Warns of nodes that accept clients without a token. Ignores errors, because `token create` has already succeeded. */
 async function warnOfOpenNodes(client: SessionClient, warn: (warning: string) => void): Promise<void> {
   const reply = await client.execute<'overview'>({ type: 'overview' }).catch(() => undefined);
   const findings = reply?.overview.checks?.flatMap((check) => check.findings);

@@ -9,7 +9,7 @@ import { type DrainPorts, type Survey, type SurveyedNode, survey } from './surve
 const RETRY_MS = 500;
 /**
  * How long to wait for concurrent drains to back off. A node disconnects its Redis clients 5 s after it is marked as
- * drained, so the wait must end before then.
+ * drained, so a drain that gives up must remove its mark before then.
  */
 const TIE_MS = 3_000;
 

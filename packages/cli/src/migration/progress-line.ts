@@ -23,7 +23,7 @@ export class ProgressLine {
     if (!this.#isShown) return;
     const { isTTY } = this.#io.stderr;
     const nowMs = this.#io.nowMs();
-    // The rate of a later phase counts from its own start.
+    // Restart the timer when the phase changes, so that the keys per second refer to the current phase.
     if (this.#phase !== undefined && progress.phase !== this.#phase) this.#startedAtMs = nowMs;
     const isDue = nowMs - this.#shownAtMs >= (isTTY ? REDRAW_MS : LINE_MS);
     // A change of phase is shown immediately.

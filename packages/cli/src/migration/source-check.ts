@@ -12,7 +12,7 @@ const verdicts = {
   good: 'No problem was found.',
 };
 
-/** These findings concern options that Holdfast has too, so they do not fail `--strict`. */
+/** These findings do not fail `--strict`: they report Redis settings for which Holdfast has equivalent options. */
 const advisoryCodes = ['idle-timeout', 'client-certificates'];
 
 export function reportCheck(output: Output, check: SourceCheck, isStrict: boolean): void {

@@ -269,8 +269,8 @@ const dataPath = (value: string) => (value === '' ? value : pathOption('--data')
 const interval = durationOption('--cleanup-interval', 0);
 
 /**
- * Accepts 500 ms to 4 s. A Lua script could outlast a shorter election timeout. A longer one would be useless, because
- * a peer that is silent for 4 s is disconnected anyway.
+ * Accepts 500 ms to 4 s. With a shorter timeout, a Lua script could block the leader long enough to cause an election.
+ * A longer timeout would be useless, because a peer that is silent for 4 s is disconnected anyway.
  */
 function electionTimeout(value: string): number {
   const timeoutMs = durationOption('--election-timeout', 1)(value);

@@ -17,7 +17,7 @@ export function variablesIn(text: string): Map<string, string> {
   return new Map(Array.from(assignments, ([, name = '', value = '']) => [name, value.replaceAll(/["'\s]/g, '')]));
 }
 
-/** Describes the lines that name a setting in a form that has no effect, as with `export` or without the prefix. */
+/** Returns a warning for each setting that is ignored because of its form, such as `export …` or no HOLDFAST_ prefix. */
 export function malformedLines({ path, text }: SettingsFile, known: readonly string[]): string[] {
   return text.split('\n').flatMap((line, index) => {
     const word = /^\s*(?:export\s+)?(?:HOLDFAST_|--)?([\w-]+)/.exec(line)?.[1] ?? '';
