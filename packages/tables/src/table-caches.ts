@@ -21,7 +21,7 @@ export class TableCaches<Name extends string> {
     return this.#isEnabled ? this.#shares[name] * this.#sizeBytes : 0;
   }
 
-  /** Without caching, entries leave memory as soon as they are written. */
+  /** While caching is disabled, a changed entry leaves memory as soon as a checkpoint has written it. */
   setEnabled(isEnabled: boolean): void {
     this.#isEnabled = isEnabled;
     for (const [name, { entries }] of Object.entries<Table>(this.#tables())) {

@@ -9,7 +9,7 @@ export interface TableFormat extends RowFormat {
     readonly sizeOf: (view: DataView, valueAt: number) => number;
     readonly belongsTo: (row: Row, overflow: Uint8Array) => boolean;
   };
-  /** Checkpoints discard expired rows. Otherwise they stay until they are deleted. */
+  /** If true, checkpoints discard expired rows. Otherwise such rows stay until they are explicitly deleted. */
   readonly discardsExpired?: boolean;
 }
 

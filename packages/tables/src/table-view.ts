@@ -26,7 +26,7 @@ interface ScanRange {
   readonly after?: ScanPosition | undefined;
   /** Allows the scan to skip rows without this label. */
   readonly labelHash?: number | undefined;
-  /** The most results in one slice. */
+  /** The maximum number of results in each batch that `scan` yields. */
   readonly sliceLength?: number;
   /** A table with the same partitions. Each row is visited together with that table's row of the same key. */
   readonly join?: TableView | undefined;
@@ -41,8 +41,9 @@ interface Frozen {
 }
 
 /**
- * A point-in-time view of a table. Lookups read the table itself until it is about to change, so a short-lived view
- * costs nothing. A row from `get` is valid until the caller yields, and the bytes of a scanned row until `close`.
+ * A point-in-time view of a table. It captures the contents (freezes) only for a scan or just before the table changes.
+ * Until then, lookups read the table itself, so a short-lived view costs nothing. A row from `get` is valid until the
+ * caller's next `await`. The bytes of a scanned row are valid until `close`.
  */
 export class TableView {
   readonly #table: TableParts;
@@ -111,7 +112,7 @@ export class TableView {
     return checkedOverflow(table, row, found);
   }
 
-  /** Visits rows in order and yields batches of results, except undefined. A batch before a pause may be empty. */
+  /** Calls `visit` on each row in order, and yields the results that are not undefined, in batches that may be empty. */
   async *scan<Result>(
     range: ScanRange,
     pacer: Pacer,

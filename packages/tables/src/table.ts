@@ -54,7 +54,7 @@ export class Table implements TableParts {
     this.compactors = [new Compactor(this.stored), new Compactor(this.overflow)];
   }
 
-  /** True only if the table has no keys. Deleted keys still count until a checkpoint. */
+  /** True guarantees that the table has no keys. After the last key is deleted, this stays false until a checkpoint. */
   get isEmpty(): boolean {
     return this.entries.currentBytes === 0 && this.stored.runs.length === 0;
   }
@@ -117,7 +117,7 @@ export class Table implements TableParts {
   /**
    * Publishes an entry from `make`, once its value is written.
    * @param old the cached entry with the same key, or 0
-   * @param hasSameOverflow the overflow of the value is that of `old`
+   * @param hasSameOverflow whether the separately stored end of the value is unchanged from `old`
    */
   insert(address: Address, old: Address, hasSameOverflow = false): void {
     if (old === 0) {

@@ -150,7 +150,8 @@ export class StreamChannel implements Channel {
   #streamClosed(error: Error | undefined): void {
     if (error !== undefined) this.#finish(this.#broken(error));
     else if (this.#state === 'closing') this.#finish(undefined);
-    // After a graceful close by the peer, the receiver first delivers its remaining frames, then closes the channel.
+    // A close that the peer did not announce is an error. Otherwise the receiver closes the channel after its last
+    // frame.
     else if (!this.#receiver.farEnded) this.#finish(this.#broken(undefined));
   }
 

@@ -1,4 +1,4 @@
-/** Accepts direct TLS connections on libp2p's port. A connection's first byte distinguishes the two protocols. */
+/** Accepts direct TLS connections on libp2p's port. A connection's first byte tells whether it is TLS or libp2p. */
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { type SecureContext, TLSSocket } from 'node:tls';
 import { noteAccepted } from '@holdfast/base';
@@ -23,8 +23,8 @@ const REFUSAL_TIMEOUT_MS = 500;
  */
 const HANDSHAKES_PER_TURN = 4;
 /**
- * One extra handshake starts for every this many ms since the batch was scheduled. Otherwise a slow event loop would
- * lower the rate of handshakes.
+ * A batch of handshakes grows by one for each interval of this length that it waited for the event loop. Otherwise a
+ * slow event loop would lower the rate of handshakes.
  */
 const TURN_MS_PER_HANDSHAKE = 10;
 

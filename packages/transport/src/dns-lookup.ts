@@ -18,7 +18,7 @@ const QUICK_TIMEOUT_MS = 1_000;
 /** After the A or AAAA response, how long to wait for the other. Some name servers never answer one of the two types. */
 const OTHER_FAMILY_MS = 100;
 /**
- * If DNS fails to find a name within this time, `getaddrinfo` is tried too. It is skipped after a slower failure,
+ * If the DNS search fails in less than this time, `getaddrinfo` is tried too. It is skipped after a slower failure,
  * because it would wait just as long for the same name servers.
  */
 const PROMPT_RESPONSE_MS = 1_000;
@@ -36,7 +36,7 @@ export interface NameSources {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly hostname: () => string;
   readonly families: () => readonly Family[];
-  /** Sends one DNS query. It fails with a `code` of `node:dns`. */
+  /** Sends one DNS query. On failure, the error's `code` is one of the error codes of `node:dns`. */
   readonly query: (query: Query, family: Family, signal: AbortSignal) => Promise<readonly string[]>;
   /** `getaddrinfo`, which also knows sources such as mDNS. */
   readonly system: (name: string) => Promise<readonly string[]>;
@@ -116,7 +116,7 @@ type Miss = 'absent' | 'failed' | 'refused' | 'timeout' | 'unreachable';
 type Outcome = readonly string[] | Miss;
 type Send = (query: Query) => Promise<Outcome>;
 
-/** Any other error, such as SERVFAIL, is `failed`. */
+/** Classifies DNS error codes. Any code not listed, such as SERVFAIL, counts as `failed`. */
 const missByCode: Readonly<Record<string, Miss>> = {
   [dns.NOTFOUND]: 'absent',
   [dns.NODATA]: 'absent',

@@ -7,7 +7,7 @@ export type TransportFailure =
   /** The peer has an unexpected identity. `expected` is null if a dial without a peer ID reached this host itself. */
   | { readonly code: 'WRONG_PEER'; readonly address: string; readonly expected: string | null; readonly actual: string }
   | { readonly code: 'ADDRESS_IN_USE'; readonly address: string }
-  /** Not `host:port` or a TCP multiaddr, or not an address of this machine to listen on. */
+  /** The address is malformed, or this machine cannot listen on it. */
   | { readonly code: 'INVALID_ADDRESS'; readonly address: string; readonly problem: string }
   /** An outgoing frame, or the announced length of an incoming one, exceeds the limit. */
   | { readonly code: 'FRAME_TOO_LARGE'; readonly sizeBytes: number; readonly sizeBytesMax: number }

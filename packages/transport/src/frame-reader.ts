@@ -2,7 +2,7 @@ import { TransportError } from './errors.ts';
 
 /** Bytes of the big-endian length before every frame. */
 const HEADER_BYTES = 4;
-/** A partial frame's buffer grows 16-fold up to this size, so that most frames are copied once. Beyond it, it doubles. */
+/** A partial frame's buffer grows 16-fold up to this size, so that most frames are copied once. Larger buffers double. */
 const LEAP_BYTES_MAX = 262_144;
 const LEAP_FACTOR = 16;
 
@@ -11,7 +11,7 @@ const LEAP_FACTOR = 16;
  * are assembled in a buffer that grows as data arrives, so a bogus length cannot cause a large allocation.
  */
 export class FrameReader {
-  /** A change applies to frames whose length has not been read yet. */
+  /** The size limit of a frame. Changing it affects only frames whose length has not been read yet. */
   frameBytesMax: number;
   #chunks: Uint8Array[] = [];
   /** Where the next unread byte is: in `#chunks[#index]`, at `#offset`. */
@@ -27,7 +27,7 @@ export class FrameReader {
     this.frameBytesMax = frameBytesMax;
   }
 
-  /** Takes a chunk over; it must not change afterwards. */
+  /** Queues a chunk without copying it, so the caller must not modify it afterwards. */
   push(chunk: Uint8Array): void {
     if (chunk.length > 0) this.#chunks.push(chunk);
   }

@@ -82,7 +82,7 @@ export class FrameReceiver {
     if (!this.#delivering) this.#continue();
   }
 
-  /** Hands out frames until there are none, or the caller wants no more. */
+  /** Delivers the buffered frames unless paused, pauses or resumes the stream to match, and reports the stream's end. */
   #continue(): void {
     if (this.#delivering || this.#stopped) return;
     this.#delivering = true;

@@ -4,8 +4,8 @@ import { queueMicrotask } from './timers.ts';
 import { atTurnEnd } from './turn.ts';
 
 /**
- * `onDrain` fires after a flush that leaves less than this queued, which is half the flow control window. It fires only
- * if the queue has reached `DRAIN_BYTES_MIN` since the previous call.
+ * `onDrain` fires after a flush that leaves less than `DRAIN_BYTES` (half the flow control window) queued, but only if
+ * the queue has reached `DRAIN_BYTES_MIN` since `onDrain` last fired.
  */
 const DRAIN_BYTES = 524_288;
 const DRAIN_BYTES_MIN = 65_536;
@@ -19,7 +19,7 @@ export class FrameSender {
   readonly #onError: (error: unknown) => void;
   readonly #queue = new FrameQueue();
   #flushScheduled = false;
-  /** Most bytes queued since `onDrain` was last called. */
+  /** The peak of `queuedBytes` since `onDrain` was last called. */
   #queuedPeak = 0;
   #stopped = false;
   #onEmpty: (() => void) | undefined;

@@ -32,7 +32,7 @@ interface GossipsubInternals {
   sendSubscriptions(peer: string, topics: string[], subscribe: boolean): void;
 }
 
-/** Gossipsub among the peers given to `setPeers`. It never learns of any other connection or stream. */
+/** Runs gossipsub among the peers given to `setPeers`, and hides all other peers' connections and streams from it. */
 export class GossipsubGossip implements Gossip {
   /** To be started by libp2p. */
   readonly service: GossipSub;

@@ -171,7 +171,7 @@ class Libp2pHost implements Host {
     const accept = (stream: Stream, connection: Connection): void => onChannel(this.#adopt(stream, connection));
     const max = this.#limits.streamsPerProtocolMax;
     this.#libp2p.handle(protocol, accept, { maxInboundStreams: max, maxOutboundStreams: max }).catch(() => {
-      // The handler is registered synchronously. Only an update of the peer store can fail later.
+      // Safe to ignore: the handler was registered synchronously, and only the later peer store update can fail.
     });
   }
 

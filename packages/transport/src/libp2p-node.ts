@@ -55,7 +55,7 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
   const { listen, privateKey, gossip: withGossip, copyDescriptor } = settings;
   const identity = privateKey === undefined ? await generateKeyPair('Ed25519') : decodePrivateKey(privateKey);
   const context = ownContext(identity);
-  // By itself libp2p would accept only IPv6 on `[::]`, unlike every other listener.
+  // Without `ipv6Only: false`, libp2p would refuse IPv4 on `[::]`, unlike Holdfast's other listeners.
   const listenOpts = { noDelay: true, ...tcpKeepAlive, ipv6Only: false };
   const transport = tcp({
     dialOpts: { noDelay: true, ...tcpKeepAlive, ...names.connectOptions },

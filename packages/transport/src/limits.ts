@@ -2,13 +2,13 @@
 export interface HostLimits {
   /** Longest frame that may be sent or received. */
   readonly frameBytesMax: number;
-  /** Open connections in all; more are refused. */
+  /** The limit on open connections, applied separately to libp2p and direct TLS connections. More are refused. */
   readonly connectionsMax: number;
   /** Limit on connections in their handshake. It must be so high that a flood of idle sockets cannot lock out peers. */
   readonly pendingConnectionsMax: number;
   /** New connections from one IP address in a second. */
   readonly connectionsPerSecondMax: number;
-  /** A connection that has not finished its handshake by then is closed. */
+  /** An incoming connection is closed if its handshake takes longer than this. */
   readonly handshakeTimeoutMs: number;
   /** `dial` without a signal gives up after this long. */
   readonly dialTimeoutMs: number;

@@ -39,8 +39,8 @@ export class NameResolver {
   }
 
   /**
-   * Registers a user of the resolver. A lookup keeps the process alive, so the last user to leave cancels all lookups.
-   * @returns the function with which that user leaves
+   * Registers a user of the resolver. The last release cancels all pending lookups, which would keep the process alive.
+   * @returns a function that releases this registration
    */
   retain(): () => void {
     const user = {};

@@ -25,18 +25,18 @@ export interface Channel {
    */
   frameBytesMax?: number;
   /**
-   * This end's ID, which the peer sees as `remote.peerId`. Authentication covers it, so a man in the middle cannot
-   * relay a login.
+   * This end's ID, which the peer sees as `remote.peerId`. Authentication proofs are bound to this ID, so a man in the
+   * middle cannot relay a login.
    */
   readonly selfId?: string;
   /**
-   * Queues one frame made of `parts`; they are not copied, so do not change them. All frames of one turn of the event
-   * loop leave in one write. Nothing is sent after the channel closed.
+   * Queues one frame made of `parts`; they are not copied, so do not change them. The frames of one event loop turn are
+   * written together, as far as flow control allows. Nothing is sent after the channel has closed.
    */
   send(...parts: Uint8Array[]): void;
   /** Bytes accepted by `send` and not yet written to the connection. The caller must bound this. */
   readonly queuedBytes: number;
-  /** Called when `queuedBytes` has fallen below half of the channel's window again. */
+  /** Called when a large send queue has drained to less than half of the flow control window. */
   onDrain: (() => void) | undefined;
   /** Called with each frame, in order. The bytes stay valid. Frames that arrive before this handler is set are buffered. */
   onFrame: ((frame: Uint8Array) => void) | undefined;
@@ -77,13 +77,13 @@ export interface Host extends Dialler {
    * @param options.anyone also accept direct connections from clients without a peer ID. Default false.
    */
   handle(protocol: string, onChannel: (channel: Channel) => void, options?: { readonly anyone?: boolean }): void;
-  /** Called when a peer's connection closes, with all its channels. A dead process is noticed within milliseconds. */
+  /** Called when the last connection to a peer closes. The death of a peer's process is noticed within milliseconds. */
   onPeerDisconnect: ((peerId: string) => void) | undefined;
-  /** Best-effort broadcasts to subscribed peers. Undefined on a host that only dials. */
+  /** Best-effort broadcasts to subscribed peers. Undefined unless the host listens and has gossip enabled. */
   readonly gossip: Gossip | undefined;
 }
 
-/** Signed messages to every subscribed peer, at most a few a second; delivered at most once, perhaps never. */
+/** Broadcasts signed messages to subscribed peers. Meant for a few messages a second. Each arrives at most once. */
 export interface Gossip {
   /** The only peers with which messages are exchanged; initially none. Streams of other peers are reset. */
   setPeers(peerIds: readonly string[]): void;

@@ -7,7 +7,7 @@ export interface SearchPlan {
   readonly servers: readonly string[];
   /** How long one server may take for one query. */
   readonly timeoutMs: number;
-  /** How often the list of servers is tried. */
+  /** How many times the list of servers is tried. */
   readonly attempts: number;
 }
 

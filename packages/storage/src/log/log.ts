@@ -74,7 +74,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     });
   }
 
-  /** Whether there is a log in `directory`, whole or damaged. */
+  /** Whether `directory` contains a log, even a damaged one. */
   static async exists(disk: Disk, directory: string): Promise<boolean> {
     return (await disk.list(directory)).some((name) => firstSequenceOf(name) !== undefined);
   }
@@ -171,14 +171,14 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return [...new Set(ids.filter((id) => id !== undefined))];
   }
 
-  /** Requests a new segment, encrypted with the newest key. `compact` removes those with older keys as soon as it can. */
+  /** Requests a new segment, unless the active one has the newest encryption key. `compact` removes old-key segments. */
   renewKey(): void {
     const { keyring } = this.#options;
     const active = this.#writer.segments.at(-1)?.cipher;
     if (keyring !== undefined && active?.keyId !== keyring.newest.id) this.#writer.beginSegment();
   }
 
-  /** The newest durable checkpoint. The log may be trimmed up to it, and an engine rebuild replays from it. */
+  /** The newest durable checkpoint. The state up to its index is stored elsewhere, so the log may be trimmed to there. */
   get lastCheckpoint(): Checkpoint {
     return this.#checkpoint;
   }
@@ -258,16 +258,16 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 
   /**
-   * Call periodically. Within two calls, the segment header records which records are durable, so that recovery cannot
-   * mistake their corruption for a torn write. This costs an extra sync only if the log is idle.
+   * Call periodically. By the second call after a record is synced, the segment header marks it as durable, so that
+   * recovery cannot mistake its corruption for a torn write. This costs an extra sync only if the log is idle.
    */
   recordDurableEnd(): void {
     if (this.#writer.pollFloor()) this.append({ entries: [], mustSync: true }, () => {});
   }
 
   /**
-   * Notes durably that the state up to `index` is durable outside the log; the log may then be trimmed up to there.
-   * @throws {StorageError} as `append`
+   * Records in the log that the state up to `checkpoint.index` is durable elsewhere, which allows trimming to there.
+   * @throws {StorageError} the errors that `append` passes to its callback
    */
   checkpoint(checkpoint: Checkpoint): Promise<void> {
     if (this.#isClosed) return Promise.reject(this.#closedError());

@@ -16,7 +16,7 @@ const SYNC_EVERY_BYTES = 4 * 1_048_576;
 /** How many chunks the thread pool may be compressing or decompressing while the caller continues. */
 const CHUNKS_AHEAD = 3;
 
-/** Writes one snapshot to a file that gets its name only when it is whole and durable. */
+/** Writes one snapshot to a temporary file, and renames the file once it is complete and synced. */
 export class SnapshotWriter {
   readonly #disk: Disk;
   readonly #file: DiskFile;
@@ -68,8 +68,8 @@ export class SnapshotWriter {
   }
 
   /**
-   * Adds a chunk of at most 256 KiB. Wait for each before the next, and do not modify it afterwards.
-   * @throws {StorageError} `NO_SPACE`, `IO`; the file is gone then.
+   * Adds a chunk of at most 256 KiB, which must not be modified afterwards. Await each call before making the next.
+   * @throws {StorageError} `NO_SPACE`, `IO`, after removing the temporary file
    */
   write(chunk: Uint8Array): Promise<void> {
     return this.#guard('write', async () => {

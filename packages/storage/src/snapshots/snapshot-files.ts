@@ -146,7 +146,7 @@ export class SnapshotFiles {
     return this.#remove(({ meta }) => meta.index < index);
   }
 
-  /** Removes snapshots up to `index` that are encrypted with an older key. The state must be durable elsewhere. */
+  /** Removes damaged files, and snapshots up to `index` with an old encryption key. The state must be durable elsewhere. */
   removeOfOlderKeys(index: LogIndex): Promise<void> {
     const newest = this.#envelope.keyring?.newest.id;
     return this.#remove(({ meta, keyId }) => meta.index <= index && keyId !== newest);

@@ -30,7 +30,7 @@ export function encodeSnapshotHeader({ clusterId, meta, metaBytes, keyDerivation
   return bytes;
 }
 
-/** Returns only the format version if it is too new to read. @throws {RangeError} */
+/** Decodes a header. For a format that is too new, returns only its version. @throws {RangeError} if malformed */
 export function decodeSnapshotHeader(bytes: Uint8Array): SnapshotHeader | { readonly newerVersion: number } {
   const reader = new ByteReader(bytes);
   if (reader.uint32() !== SNAPSHOT_MAGIC) throw new RangeError('invalid snapshot header');

@@ -10,7 +10,7 @@ export interface BlockOptions {
   readonly blockBytes: number;
   /** The target size of a segment, whose blocks are deleted together. */
   readonly segmentBytes: number;
-  /** The size of an engine write, and the work between two yields. */
+  /** The target size of one engine write. Long jobs also yield to the event loop after processing this many bytes. */
   readonly batchBytes: number;
   /** How many runs of similar size are merged. At least 2. */
   readonly mergeWidth: number;
@@ -102,7 +102,7 @@ export class BlockIo {
     return block;
   }
 
-  /** Copies the block. @param recordBytes the mean size of its records, which decides whether it is compressed */
+  /** Stores a copy as block `nextNumber`. @param recordBytes the mean row size; blocks of small rows are not compressed */
   append(block: Uint8Array, recordBytes: number): void {
     const { buffer, blocks } = this.#filling;
     const isLarge = block.length > this.options.batchBytes / 4;
@@ -113,7 +113,7 @@ export class BlockIo {
     this.nextNumber += 1;
   }
 
-  /** Writes that are added without a `send` between them are atomic. */
+  /** Adds a write to the current batch, which `send` writes atomically. */
   add(write: EngineWrite): void {
     this.#filling.writes.push(write);
     this.#filling.sizeBytes += OPERATION_BYTES + (write.type === 'put' ? write.value.length : 0);
@@ -146,7 +146,10 @@ export class BlockIo {
     return this.engine.get(blockKey(number)) !== undefined;
   }
 
-  /** How many blocks an interrupted checkpoint left. They are consecutive, because a crash keeps a prefix of the batches. */
+  /**
+   * Counts the blocks from `nextNumber` on, which an interrupted checkpoint wrote but never committed. Their numbers
+   * have no gaps, because a crash loses only the latest batches.
+   */
   countOrphans(): number {
     let bound = 0;
     while (this.has(this.nextNumber + bound)) bound = 2 * bound + 1;

@@ -1,6 +1,6 @@
 import { finish } from '../murmur3.ts';
 
-/** These values give 0.5% false positives. Three probes are optimal for a filter that was halved twice (then 15%). */
+/** These values give 0.5% false positives, or 15% after two calls of `halve`. Three probes are optimal for the latter. */
 const BITS_PER_KEY = 16;
 const PROBES = 3;
 
@@ -34,7 +34,7 @@ export class BloomFilter {
     return true;
   }
 
-  /** Trades memory for false positives, down to one byte. */
+  /** Halves the filter's size, unless it is one byte already. This raises the rate of false positives. */
   halve(): void {
     const bits = this.#bits;
     if (bits.length === 1) return;

@@ -4,7 +4,7 @@ import { RunCursor } from './run-cursor.ts';
 import { Run, type RunSet } from './run-set.ts';
 import { RunWriter } from './run-writer.ts';
 
-/** The share of dead bytes that starts a compaction. At one half, it copies no more bytes than it frees. */
+/** Compaction starts when deleted or replaced rows exceed this share of the bytes. At 0.5, it frees more than it copies. */
 const deadShareMax = { busy: 0.5, idle: 0.2 } as const;
 
 interface Merge {

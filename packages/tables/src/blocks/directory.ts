@@ -1,10 +1,10 @@
 /**
- * The directory of a segment describes its rows, which are numbered by ordinals. It is used in memory as it is stored:
+ * A segment's directory indexes its rows by ordinal (row number). It has the same layout in memory and on disk:
  *
  *     header    u32 rows, u32 blocks, u32 postings, u32 bytes per row entry
- *     rows      u32 key hash, u32 end offset in the segment, f64 expiry if the table has any
+ *     rows      u32 key hash, u32 end offset in the segment, f64 expiry if the table's rows can expire
  *     blocks    u32 first ordinal, u32 end offset of its fence
- *     postings  u32, ascending: the high bits of a label hash and an ordinal
+ *     postings  u32, ascending: the high bits of a label's hash (a user or tag), then the ordinal of a row with it
  *     fences    the beginning of each block's first key
  */
 import { ByteBuffer, firstWhere, invariant, Threshold, viewOf } from '@holdfast/base';

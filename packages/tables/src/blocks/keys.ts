@@ -1,12 +1,15 @@
 /** The keys under which tables are stored in the engine. None contains user data. */
 
 const kinds = { root: 16, block: 32, bitmap: 33 } as const;
-/** The prefix of every key: two bytes and its kind. */
+/** The length of every key's prefix: two marker bytes, and one byte for the kind of key. */
 export const KEY_PREFIX_BYTES = 3;
 
 export const rootKey = newKey(kinds.root);
 
-/** Blocks sort before all keys that are overwritten, so LevelDB's new tables do not overlap those with older blocks. */
+/**
+ * Block keys only ascend, and sort before all keys that get overwritten. LevelDB's new SST files therefore do not
+ * overlap the files that hold older blocks, which saves compacting those.
+ */
 export function blockKey(number: number): Uint8Array {
   const key = numberedKey(kinds.block, number, 6);
   key[1] = 0xfe;

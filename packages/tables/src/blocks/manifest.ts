@@ -1,7 +1,8 @@
 /**
- * The root value commits a checkpoint: `[format, machine version, machine state, layout]`. The layout is
- * `[next block, obsolete ranges, run sets]`, encoded as bytes so that older releases can read the format and refuse it.
- * A run set is a list of runs, a run is a list of segments, and a segment is `[its directory's block, live rows]`.
+ * Writing the root record commits a checkpoint. It is `[format, machine version, machine state, layout]`. The layout is
+ * `[next block, obsolete ranges, run sets]`, nested as a byte string so that older releases can still decode the root
+ * and refuse its format number. A run set is a list of runs, a run is a list of segments, and a segment is `[block
+ * number of its directory, count of live rows]`.
  */
 import { decodeArray, encodeArray, Fields, RequestError } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';

@@ -13,7 +13,7 @@ export class Row {
   hash = 0;
   /** Rows are ordered by partition, then by key. The partition of a session is its shard. */
   partition = 0;
-  /** The row's segment slot and ordinal as one number, or 0 for a row in a slab. */
+  /** Identifies a stored row: `Segment.slot` in the high bits, the row number in the low bits. 0 for a row in a slab. */
   location = 0;
   /** The row's heap address, or 0 for a row in a block. */
   address = 0;
@@ -62,6 +62,6 @@ export interface RowFormat {
   readonly partitions: number;
   /** Infinity if the row does not expire. */
   readonly expiryOf?: (view: DataView, valueAt: number) => number;
-  /** Reports the hash of each label by which a scan can select the row. */
+  /** Calls `add` with the hash of each of the row's labels (a session's user and tags), by which scans can filter. */
   readonly labelsOf?: (view: DataView, valueAt: number, add: (labelHash: number) => void) => void;
 }

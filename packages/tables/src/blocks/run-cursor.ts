@@ -21,7 +21,7 @@ export class RunCursor implements Cursor {
   #from = noKey;
   #skipped: ReadonlySet<number> | undefined;
   #block: Block | undefined;
-  /** The ordinal at which `#block` ends, or 0 if it must be looked up. */
+  /** The ordinal of the first row after `#block`, or 0 if the next row's block must be looked up. */
   #blockEnd = 0;
 
   /** @param labelHash skips rows that certainly lack this label */

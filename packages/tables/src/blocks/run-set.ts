@@ -42,7 +42,7 @@ export class RunSet {
   runs: Run[] = [];
   /** Increases with every change to the hash index. */
   indexVersion = 0;
-  /** Lookups retain this many bytes of the blocks that they read, until `releaseBlocks`. */
+  /** Lookups keep the blocks that they read in memory, up to this total. `releaseBlocks` drops them and resets this to 0. */
   retainedBytesMax = 0;
   readonly #retained = new Map<number, Block>();
   #retainedBytes = 0;
@@ -70,7 +70,7 @@ export class RunSet {
     return this.io.options.mergeWidth;
   }
 
-  /** Reads a block only if the index has the hash. */
+  /** Returns the live row with this key. It reads from disk only if the index contains `hash`. */
   find(hash: number, key: Uint8Array, from: number, to: number): Row | undefined {
     if (this.#index.size === 0) return undefined;
     this.#wantedKey = key;
@@ -136,7 +136,7 @@ export class RunSet {
     return segment;
   }
 
-  /** Makes a row live. @param source the location of the row that it is a copy of, or 0 */
+  /** Makes a row live. @param source if compaction copied the row, the location of the original, which dies; otherwise 0 */
   activate(segment: Segment, ordinal: number, source: number): void {
     const hash = segment.directory.hashOf(ordinal);
     segment.setLive(ordinal, true);
@@ -149,7 +149,7 @@ export class RunSet {
     this.segmentOf(source).setLive(source & ORDINAL_MASK, false);
   }
 
-  /** Must follow the last `activate` of a segment, once its directory is stored. */
+  /** A hook for subclasses. Call it after a segment's last `activate`, once the segment's directory is stored. */
   finishSegment(_segment: Segment): void {}
 
   /** Removes and returns the segments that have no live rows. */

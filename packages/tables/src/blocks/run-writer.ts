@@ -26,7 +26,7 @@ export class RunWriter {
   }
 
   /**
-   * Adds the row's key with the bytes `from` to `to` as its value.
+   * Writes a row with the key of `row`, and the range `from` to `to` of `row.bytes` as its value.
    * @returns whether the caller must await `catchUp` before it adds more
    */
   add(row: Row, from = row.valueAt, to = row.end): boolean {
@@ -93,7 +93,7 @@ export class RunWriter {
     this.#blockRows = 0;
   }
 
-  /** The last run, if all its keys precede `row`. Appending to it saves compacting sorted input, like a snapshot. */
+  /** The last run, if `row` may be appended to it. Sorted input, such as a snapshot, thus forms one run without merging. */
   #runEndingBefore(row: Row): Run | undefined {
     const run = this.#set.runs.at(-1);
     const last = run?.segments.at(-1);

@@ -98,14 +98,14 @@ export class Segment {
     );
   }
 
-  /** Whether the first row of a block sorts after the given position. */
+  /** Whether the first row of a block sorts after (`partition`, `key`). */
   beginsAfter(block: number, partition: number, key: Uint8Array, directory = this.directory): boolean {
     const ordinal = directory.firstOrdinalOf(block);
     const order = this.partitionOf(ordinal) - partition || directory.compareFence(block, key);
     return (order ?? this.rowAt(ordinal, directory).compareKey(key)) > 0;
   }
 
-  /** The only block that can contain the given position. */
+  /** The only block of this segment that can contain (`partition`, `key`). */
   blockFor(partition: number, key: Uint8Array, directory = this.directory): number {
     return firstWhere(1, directory.blocks, (block) => this.beginsAfter(block, partition, key, directory)) - 1;
   }

@@ -10,7 +10,7 @@ import { isSet, KEY_LENGTH_BYTES, type Segment } from './segment.ts';
 /** The memory of a string in an array, besides its characters. */
 const STRING_BYTES = 28;
 
-/** A key with one character for each byte. Such strings sort like the keys, and take less memory than arrays. */
+/** Converts a key to a string with one character per byte. Such strings sort like keys, and are smaller than byte arrays. */
 export function sortKeyOf(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }

@@ -11,10 +11,13 @@ import { SparseIndex, sortKeyOf } from './sparse-index.ts';
 /** The memory budget of all indexes. It grows in proportion if the session cache exceeds `BASE_CACHE_BYTES`. */
 const indexBytesMax = new Threshold('sessions.sparseIndexBytes', 8 * 1_048_576, [0, 16]);
 const BASE_CACHE_BYTES = 64 * 1_048_576;
-/** Removing expired rows costs a disk read, so it waits until this share of a segment has expired, or for `sweepDelayMs`. */
+/**
+ * Removing a segment's expired rows costs a disk read. It therefore waits until this share of the live rows has
+ * expired, or until `sweepDelayMs` after the first one expired.
+ */
 const SWEPT_SHARE = 1 / 8;
 const sweepDelayMs = new Threshold('sessions.segmentSweepDelayMs', 3_600_000, [0, 500]);
-/** At most this many sorted runs of similar size pile up before a merge. It is low because lookups search each run. */
+/** An upper limit on `mergeWidth`, the number of similar-sized runs that starts a merge. Low, since lookups try each run. */
 const MERGE_WIDTH_MAX = 4;
 /** The memory of a segment's objects, and of each block in its index. */
 const overheadBytes = { segment: 1_536, block: 10 } as const;
@@ -25,14 +28,14 @@ type Expiries = readonly [firstMs: number, shareMs: number];
 export interface SparseOptions {
   /** The usual size of a value. */
   readonly valueBytes: number;
-  /** The size of the session cache, from which the budget derives. */
+  /** The size of the session cache, which scales the memory budget of the indexes (see `indexBytesMax`). */
   readonly cacheBytes: number;
 }
 
 /**
- * Runs of one partition, for a table that may have far more rows than memory could index. They are stored like any others,
- * but their directories stay on disk, and a `SparseIndex` for each segment replaces the hash index. Expired rows may
- * outlast a checkpoint.
+ * A `RunSet` for an unpartitioned table with too many rows to index in memory. The disk format is the same, but segment
+ * directories are not kept in memory, and a `SparseIndex` for each segment replaces the hash index. A checkpoint may
+ * leave expired rows in place (see `SWEPT_SHARE`).
  */
 export class SparseRunSet extends RunSet {
   readonly #options: SparseOptions;
@@ -50,7 +53,7 @@ export class SparseRunSet extends RunSet {
     return Math.min(MERGE_WIDTH_MAX, super.mergeWidth);
   }
 
-  /** An estimate: the indexes, and the few KiB that each segment takes outside their budget. */
+  /** Estimated memory use: the indexes, plus a few KiB per segment that do not count against `indexBytesMax`. */
   get memoryBytes(): number {
     const fixedBytesOf = ({ live, firstBlock, lastBlock }: Segment): number =>
       overheadBytes.segment + live.length + overheadBytes.block * (lastBlock - firstBlock);
@@ -135,7 +138,7 @@ export class SparseRunSet extends RunSet {
       return { indexes, sizeBytes: indexes.reduce((sum, index) => sum + index.sizeBytes, 0) };
     });
     const { indexes, sizeBytes } = runs.reduce((largest, run) => (run.sizeBytes > largest.sizeBytes ? run : largest));
-    // Free only an eighth, so that the call is short and memory use stays close to the budget.
+    // Free only an eighth of that run's index memory, so that the call is short and the budget stays nearly used up.
     const targetBytes = this.#indexBytes - sizeBytes / 8;
     for (const index of indexes.sort((left, right) => right.sizeBytes - left.sizeBytes)) {
       this.#indexBytes -= index.sizeBytes;

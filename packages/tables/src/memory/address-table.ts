@@ -1,6 +1,6 @@
 import type { Address } from './heap.ts';
 
-/** The top bits of a hash select a segment. Segments grow independently, so that no rehash takes long. */
+/** The top bits of a hash select a sub-table, called a segment. Each grows on its own, so that no rehash takes long. */
 const SEGMENT_BITS = 8;
 const SEGMENT_SHIFT = 32 - SEGMENT_BITS;
 const SLOTS_MIN = 8;
@@ -96,7 +96,7 @@ export class AddressTable {
     slots[hole + 1] = 0;
   }
 
-  /** Visits up to `steps` slots in a cycle, and stops early if `visit` returns false. @returns the next call's `from` */
+  /** Visits up to `steps` slots, wrapping around at the end, until `visit` returns false. @returns the next call's `from` */
   walk(from: number, steps: number, visit: (address: Address) => boolean): number {
     let segment = from >>> SEGMENT_SHIFT;
     let at = from & ((1 << SEGMENT_SHIFT) - 1);
@@ -137,7 +137,7 @@ export class AddressTable {
   }
 }
 
-/** The first slot to probe. The hash is mixed again, because keys often arrive by shard and then share their low bits. */
+/** The first slot to probe. The hash is remixed, because keys often arrive shard by shard, with equal low hash bits. */
 function homeOf(hash: number): number {
   return (Math.imul(hash, 0x9e3779b1) >>> 12) << 1;
 }

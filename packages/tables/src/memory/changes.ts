@@ -16,7 +16,7 @@ class ChangeList extends AddressList {
   readonly bounds = new ExpiryBounds();
 }
 
-/** By partition. A list is created by its first change. */
+/** Indexed by partition. A partition has no list until one of its entries changes. */
 type ChangeLists = (ChangeList | undefined)[];
 
 /**
@@ -114,7 +114,7 @@ export class Changes {
     return frozen;
   }
 
-  /** Marks the written entries as unchanged, which allows their eviction. */
+  /** Ends a checkpoint: the written entries become evictable, and written deletion markers are removed. */
   async end({ view }: ChangesView, pacer: Pacer): Promise<void> {
     const { entries } = this;
     entries.closeView(view);

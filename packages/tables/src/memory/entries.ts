@@ -32,7 +32,7 @@ export const marks = {
   stored: 16,
   /** The older row on disk also has an overflow row, which holds the end of a large value. */
   storedOverflow: 32,
-  /** The stored overflow is still current and need not be written. */
+  /** The overflow row on disk still matches the end of this value, so the checkpoint does not rewrite it. */
   sameOverflow: 64,
 } as const;
 
@@ -45,7 +45,7 @@ export interface View {
   readonly at: Epoch;
 }
 
-/** The work of one `freeMemory` call: a fixed amount, plus some steps for each new entry. */
+/** Each `freeMemory` call may free this many entries and take this many CLOCK steps, plus extra for each new entry. */
 const FREED_PER_TURN = 2_048;
 const CLOCK_STEPS_PER_TURN = 256;
 const STEPS_PER_ENTRY = 8;

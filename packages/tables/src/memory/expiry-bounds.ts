@@ -1,12 +1,12 @@
 export const NEVER = Number.POSITIVE_INFINITY;
-/** Yielded by a scan after each group, so that the caller can pace itself. */
+/** `ExpiryBounds.scan` yields this after each group of 32 positions that it examines, so that the caller can pause. */
 export const END_OF_GROUP = -1;
 const GROUP_BITS = 5;
 
-/** Lower bounds of the expiry times in a sequence, one for every 32 positions. Scans skip groups with nothing due. */
+/** For a list of rows, keeps a lower bound on the expiry times of each group of 32. Scans skip groups with nothing due. */
 export class ExpiryBounds {
   readonly #groups: number[] = [];
-  /** Nothing in the sequence expires before this time. */
+  /** No row in the list expires before this time. */
   earliestMs = NEVER;
 
   note(position: number, expiresAt: number): void {
@@ -18,8 +18,8 @@ export class ExpiryBounds {
   }
 
   /**
-   * Yields the positions that are due, and tightens the bounds. The sequence may change while the scan is suspended.
-   * @param expiryAt `NEVER` for a position that is empty or past the end
+   * Yields the positions of expired rows, and tightens the bounds. The list may change while the scan is suspended.
+   * @param expiryAt must return `NEVER` for a position that is empty or past the end
    */
   *scan(nowMs: () => number, expiryAt: (position: number) => number): Generator<number> {
     if (this.earliestMs > nowMs()) return;

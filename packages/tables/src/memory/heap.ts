@@ -143,7 +143,7 @@ export class Heap {
     open.push(number);
   }
 
-  /** Fills a slot with a byte that is valid in neither MessagePack nor UTF-8. */
+  /** Fills a slot with a byte that is valid in neither MessagePack nor UTF-8, to expose any use after free. */
   overwrite(address: Address): void {
     const { bytes, slotBytes } = this.slabOf(address);
     bytes.fill(0xc1, this.offsetOf(address), this.offsetOf(address) + slotBytes);

@@ -2,10 +2,10 @@ import type { Entries } from './entries.ts';
 
 /** The most entries to sort at once, which takes a few milliseconds. */
 export const SORT_LENGTH_MAX = 8_192;
-/** Keys with a longer common prefix are compared directly. */
+/** For keys that share a prefix of this many bytes, `sortByKey` stops recursing and compares whole keys. */
 const DEPTH_MAX = 128;
 
-/** Sorts by four key bytes at a time: numbers are sorted natively, without a call for each comparison. */
+/** Sorts by four key bytes at a time, packed into numbers, because a typed array sorts fastest without a comparator. */
 export function sortByKey(entries: Entries, addresses: Uint32Array, depth = 0): void {
   if (addresses.length < 4 || depth >= DEPTH_MAX) {
     addresses.sort((left, right) => entries.compareKey(left, entries.keyOf(right)));

@@ -4,7 +4,7 @@ export const SLAB_BYTES_MAX = 262_144;
  * system late or never. A block's pages cost nothing until they are written.
  */
 const BLOCK_BYTES = 64 * 1_048_576;
-/** Slabs are allocated individually up to this total, because many heaps stay small. */
+/** Until a heap's slabs total this size, each gets its own buffer, so that small heaps never allocate a block. */
 const SINGLE_BYTES_MAX = 8 * 1_048_576;
 
 /** Where slabs get their memory. */
