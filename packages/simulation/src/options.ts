@@ -50,7 +50,7 @@ export interface Search {
   readonly profile: ProfileOptions;
   readonly seeds: SeedRange;
   readonly processes: number;
-  /** No seed begins after this time, which may be infinite. */
+  /** How long the search keeps starting new seeds. May be infinite. */
   readonly durationMs: number;
   readonly seedTimeoutMs: number;
 }

@@ -7,7 +7,7 @@ import { newCounts } from './world/counts.ts';
 
 /** GC gets one thread, as the other cores run seeds too, and a large young generation, as most objects die young. */
 const workerFlags = ['--single-threaded-gc', '--min-semi-space-size=16', '--max-semi-space-size=32'];
-/** A worker is replaced after this many seeds. Each leaks a few MiB in promises that simulated crashes leave pending. */
+/** A worker is replaced after this many seeds, because each seed leaks a few MiB in the promises of crashed nodes. */
 const SEEDS_PER_PROCESS = 200;
 
 /** Runs seeds in several processes, until none is left or the time is up. `onReport` gets them in the order in which they end. */

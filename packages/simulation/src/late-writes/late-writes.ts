@@ -15,7 +15,10 @@ import type { World } from '../world/world.ts';
 import { abandonNatively } from './native-logouts.ts';
 import { Overwrites } from './overwrites.ts';
 
-/** How long after its connection closes a write may be logged: the documented 6 s, an undetected pause, and clock error. */
+/**
+ * The longest allowed time from a disconnect to its write's log entry: the manual's 6 s, plus margins for an undetected
+ * pause and for clock error.
+ */
 const BOUND_MS = 6_000 + 400 + 1_000;
 /** The shortest client timeout for which the manual promises that no logout is undone. */
 const TIMEOUT_MS = 1_000;
@@ -35,9 +38,9 @@ interface Sent {
 /**
  * Redis and HTTP clients save one session each while nodes pause, and close their connections if that takes too long.
  *
- * In most rounds, nodes pause for 0.5 to 5 s. The clients then fail over, save again and log out, and the session must not
- * return. In the other rounds, nodes freeze for longer than the bound on late writes, and clients with any timeout go away.
- * A session's creation time then shows when its write entered the log.
+ * In most rounds, nodes pause for 0.5 to 5 s. The clients then fail over, save again and log out, and the session must
+ * not return. In the other rounds, nodes pause for longer than `BOUND_MS`, and clients time out without retrying. A
+ * session's creation time then shows when its write entered the log.
  *
  * Some clients use a proxy. In some rounds a proxy pauses instead, or loses its nodes and gets them back one by one.
  */
@@ -94,7 +97,7 @@ export class LateWrites implements Scenario {
       const atMs = await createdAtMs(id);
       if (atMs !== undefined) throw new Violation('no late write', `${id} returned at ${atMs} ms after: ${history}`);
     }
-    // Skip this check after clock jumps, which make creation times drift from true time.
+    // Check that no abandoned write was logged too late. Clock jumps distort creation times, so skip runs with them.
     for (const [id, closedAtMs] of profile.faults.has('clock-jump') ? [] : this.#closedAtMs) {
       const lateMs = ((await createdAtMs(id)) ?? 0) - closedAtMs;
       if (lateMs > BOUND_MS)
@@ -124,8 +127,8 @@ export class LateWrites implements Scenario {
     const isCutOff = leader !== target && random.chance(isLong ? 0.5 : 0.2);
     if (isCutOff) network.setLink(leader.name, target.name, 'lossy');
     await write(isCutOff ? 12 : 1, 500);
-    // Pause just as a request is forwarded. After resuming, the peer soon drops its connections, and may read only the
-    // first waiting frame.
+    // Time the pause so that a forwarded request is first in the peer's socket. After resuming, the peer may read only
+    // one frame before it drops its connections.
     const isForwarded = isCutOff && new Promise((resolve) => triggers.wait('forward', 50, resolve));
     await Promise.all([isCutOff ? write(1, 0) : write(4, 1), isForwarded]);
     const some = running.filter((other) => random.chance(isCutOff && other !== target ? 0.8 : 0.5));
@@ -214,8 +217,8 @@ export class LateWrites implements Scenario {
     const steps: string[] = [];
     let machine = first;
     /**
-     * The proxy processes at which the client abandoned a save. Only that process can keep the save from undoing the
-     * logout, so the check is skipped if it dies.
+     * The proxy processes at which the client abandoned a save. Only they can keep those saves from undoing the logout,
+     * so this logout is not checked if one of them has died.
      */
     const fencers: (Incarnation | undefined)[] = [];
     for (const action of ['save', 'logout'] as const) {

@@ -49,7 +49,7 @@ function drawPair(id: string, random: Random): { save: ClientCommand; logout: Cl
     { type: 'delete-by-user', user: id },
     { type: 'revoke-sessions', user: id, prefix: '' },
   ]);
-  // A logout by user needs a store, because an increment would create a session without a user.
+  // A logout by user is always paired with a `store`, because an increment would create a session without a user.
   const write = 'user' in logout || random.chance(0.6) ? storeOf(id) : incrementCommand(id, 'visits', { create: true });
   return { save: random.chance(0.6) ? write : { type: 'txn', guards: [], thenDo: [write], elseDo: [] }, logout };
 }

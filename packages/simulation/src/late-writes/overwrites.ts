@@ -12,7 +12,7 @@ const PATIENT_TIMEOUT_MS = 5_000;
 const HEALTHY_MS = 300;
 /** The wait between giving up a write and overwriting it. The manual allows writes that are closer together to race. */
 const RACE_MS = 200;
-/** The manual allows this longer race for a write that has queued in its proxy, as happens with lowered thresholds. */
+/** Like `RACE_MS`, for a write that has queued in its proxy, which happens when thresholds are lowered. */
 const DELAYED_MS = 1_000;
 
 /**

@@ -11,7 +11,7 @@ import type { Inputs } from './inputs.ts';
 
 const LIST_ITEMS = 8;
 
-/** Creates sessions, most of which have a user and outlast the run. Lists add paged collections, some of several pages. */
+/** Requests that create sessions, mostly with a user and no TTL. A few create lists, to cover paged collections. */
 export function population(inputs: Inputs): Request[] {
   const { random, state } = inputs;
   const ids = [0, 1].flatMap((database) => inputs.keys.map((key) => idOf(database, Buffer.from(key))));

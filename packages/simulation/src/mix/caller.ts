@@ -15,7 +15,7 @@ export interface CallerPorts {
   /** The root secret, or the text of the principal's token. */
   readonly token: string;
   readonly name: string;
-  /** The cluster has recovered and runs the newest version, so it has few reasons to refuse a request. */
+  /** The cluster has recovered and runs the newest version, so an unjustified refusal is a violation. */
   readonly isCalm: boolean;
   readonly hasQuota: boolean;
 }
@@ -29,7 +29,7 @@ export interface Caller {
   abandon?(): boolean;
 }
 
-/** Call when a request is sent, and call the result on its reply to get the range of states that it may have seen. */
+/** Call when sending a request. On the reply, the returned function gives the states that it may reflect. */
 export function beginWindow(world: World): () => Window {
   const { leader, model } = world;
   const from = model.history.position;

@@ -146,7 +146,7 @@ export class Mix implements Scenario {
     return new SessionCaller(this.#portsOf(machines, root, 'auditor'), 'http');
   }
 
-  /** Uses the recovered cluster, and lists all sessions through every node. */
+  /** Runs the final checks on the recovered cluster, which include listing all sessions through every node. */
   async readAll(): Promise<void> {
     this.#isCalm = true;
     await this.#useCalmly();

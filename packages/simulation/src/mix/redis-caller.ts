@@ -38,7 +38,7 @@ interface Session {
   database: number;
   /** The history position of the last completed command or transaction. Later ones must not take effect before it. */
   position: Position;
-  /** Commands and transactions with an unknown outcome. None may take effect after a later one. */
+  /** Commands and transactions with an unknown outcome. None may take effect after a later, acknowledged write. */
   readonly unknown: Account[];
 }
 

@@ -1,4 +1,4 @@
-/** Draws every Redis command on keys, with all its options. */
+/** Generates random Redis commands on keys, covering their options. */
 import { decodeStreamRow, formatStreamId } from '@holdfast/protocol';
 import { commandGroups } from '@holdfast/redis/simulated';
 import { idOf, typeOf } from '@holdfast/redis/values';

@@ -53,7 +53,7 @@ export class SessionCaller implements Caller {
   readonly #ports: CallerPorts;
   readonly #isHttp: boolean;
   readonly #choosesIds: boolean;
-  /** Null stands for the default, which grows with the election timeout. */
+  /** The request timeouts to pick from. Null selects the default, which grows with the election timeout. */
   readonly #timeoutsMs: readonly (number | null)[];
   /** Writes whose outcome is unknown. */
   readonly #abandoned: Call[] = [];
@@ -96,7 +96,8 @@ export class SessionCaller implements Caller {
   /** Sends and checks the requests. Resolves to true if fewer than half ended in a retryable failure. */
   async run(requests: readonly Request[], requestId?: string): Promise<boolean> {
     const calls = await Promise.all(requests.filter(isValid).map((request) => this.#call(request, requestId)));
-    // The position of each session's last write. A native client's later requests must take effect after it.
+    // The history position of each session's last write. A native client's later requests for that session must follow
+    // it.
     const written = new Map<string, Position>();
     for (const call of calls) {
       if (call === undefined) continue;

@@ -1,4 +1,4 @@
-/** Draws every operation on sessions, with all its options. */
+/** Generates random requests for the session operations, covering their options. */
 import {
   type CollectionMember,
   collectionKinds,

@@ -24,7 +24,7 @@ function isShortened(id: unknown, given: unknown): boolean {
   return given === `${id.slice(0, legacyLimits.idBytesMax).toWellFormed()}…`;
 }
 
-/** Decoded byte arrays inherit the input's class, so copy it to make Buffers and Uint8Arrays compare equal. */
+/** Decodes from a plain Uint8Array, so that nested bytes have the same class whether or not `data` is a Buffer. */
 function decode(data: Uint8Array): unknown {
   return decodeStored(new Uint8Array(data));
 }

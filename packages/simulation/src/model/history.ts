@@ -72,7 +72,7 @@ export class History {
     };
   }
 
-  /** Whether a session was written, or has expired, after one position and up to another. */
+  /** Whether the session was written, or expired, at a position in the range (`after`, `upTo`]. */
   hasChanged(id: string, after: Position, upTo: Position): boolean {
     const last = this.#versions.get(id)?.findLast(({ position }) => position <= upTo);
     return after < upTo && ((last?.position ?? 0) > after || this.at(after).get(id) !== this.at(upTo).get(id));

@@ -1,4 +1,4 @@
-/** Matches the calls of clients with what the log has applied for them. It relies on no request ID. */
+/** Matches clients' calls to their executions in the log by content, without trusting request IDs. */
 import {
   affectedUsers,
   type Command,
@@ -21,8 +21,8 @@ import type { Expected } from './session-writes.ts';
 /** One execution of a request in the log. */
 export interface Application {
   /**
-   * The history position after the request. Redis requests that are logged together share one position, so they get
-   * ascending fractional values up to it, which preserve their order.
+   * The history position after the request. Redis requests that are logged together share one position, so fractions
+   * preserve their order: two requests at position 8 get 7.5 and 8.
    */
   readonly order: number;
   readonly hasWritten: boolean;
@@ -82,7 +82,7 @@ export class Account {
     throw new Violation(this.#calls === 0 ? 'errors are true' : 'commands once', problem);
   }
 
-  /** Forbids writes after `position`, provided that the request has only one call. @throws {Violation} */
+  /** Forbids this request to write after `position`, if exactly one of its calls may write. @throws {Violation} */
   fence(position: Position): void {
     if (this.#calls !== 1) return;
     this.#fence = Math.min(this.#fence, position);

@@ -74,7 +74,7 @@ export class Model {
   /** The model has stopped checking, because a test restored a backup whose contents it does not know. */
   #isLost = false;
 
-  /** @param hasExactConflicts false if the state machine forgets the revisions of fields, and so finds more conflicts */
+  /** @param hasExactConflicts false if the state machine keeps so few field revisions that it reports false conflicts */
   constructor(hasExactConflicts: boolean, fail: (error: unknown) => void) {
     this.#hasExactConflicts = hasExactConflicts;
     this.#fail = fail;
@@ -241,7 +241,7 @@ export class Model {
       ?.apply({ order, hasWritten: write.changes.size > 0, expected, isPartial: left > 0 });
   }
 
-  /** Drops the last `left` keys, which a partial deletion did not reach. The Redis listener deletes them separately. */
+  /** Drops the last `left` keys from a deletion that stopped before reaching them. */
   #withoutLast(command: ClientCommand | RefreshCommand, left: number): ClientCommand | RefreshCommand {
     if (command.type === 'delete-unchanged') return { ...command, sessions: command.sessions.slice(0, -left) };
     if (command.type !== 'delete') return command;

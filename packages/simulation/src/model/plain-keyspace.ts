@@ -15,7 +15,7 @@ import type { Session, State } from './history.ts';
 import { changeMembers } from './trees.ts';
 
 type Hash = Map<string, Uint8Array>;
-/** A string is kept as MessagePack, because an increment preserves a native number. */
+/** Strings stay in MessagePack form, because a number stored by a native client must remain a number after INCR. */
 type Value =
   | { readonly type: 'string'; readonly content: Uint8Array }
   | { readonly type: 'hash'; readonly content: Hash }

@@ -31,7 +31,7 @@ export interface Window {
 /** Maps each watched key to the latest position at which its WATCH may have taken effect. */
 export type Watched = ReadonlyMap<string, Position>;
 
-/** The first position in the window whose state satisfies `fits`, even after expiring sessions up to `earliestMs`. */
+/** The first position in the window whose state satisfies `fits`, both at its own log time and at `earliestMs`. */
 function firstFit({ history }: Model, { from, to, earliestMs }: Window, fits: (state: State, at: Position) => boolean) {
   for (let position = Math.ceil(from); position <= to; position += 1) {
     const state = history.at(position);
@@ -49,7 +49,10 @@ function unexplained(request: unknown, actual: unknown, expected: unknown, { fro
   );
 }
 
-/** Checks the response to a write or single-session read. Ends the call, and returns its position. @throws {Violation} */
+/**
+ * Checks the response to a write or single-session read, and ends the call in `account`. Returns the history position
+ * at which it took effect. @throws {Violation}
+ */
 export function checkResponse(
   model: Model,
   request: Request,
@@ -88,7 +91,7 @@ function expectedRead(request: Request, state: State): Expected {
   return { ok: true, answer: { revision, ...(tree && { kind: tree.kind, size: tree.members.length }), ...items } };
 }
 
-/** Checks a Redis reply. Ends the call, and returns its position. @throws {Violation} */
+/** Like `checkResponse`, for a Redis reply. @throws {Violation} */
 export function checkReply(
   model: Model,
   unit: Unit,

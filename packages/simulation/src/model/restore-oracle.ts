@@ -15,7 +15,7 @@ import { show } from './compare.ts';
 import { covers, type Deletion } from './deletions.ts';
 import { type History, isLive, type Position, type Session } from './history.ts';
 
-/** A key without a user or TTL counts as new for this long. Expiring a new key may leave no tombstone: see `written`. */
+/** Before version 6, a key younger than this with no user or TTL may leave no tombstone if EXPIRE deletes it. */
 const CREATION_MS = 1_000;
 
 /** One run of the restore command. */
@@ -49,7 +49,7 @@ interface Logged {
 
 export class RestoreOracle {
   readonly restores = new Map<string, Restore>();
-  /** Sessions of backups that came back, and those that had to stay deleted although only the backup held them. */
+  /** Counts restored sessions, and sessions that a client deleted while they existed only in the backup. */
   readonly counts = { restoredSessions: 0, logoutsOfMissingSessions: 0 };
   readonly #history: History;
   /** Every write in the log that has or may have deleted something. */
@@ -85,7 +85,7 @@ export class RestoreOracle {
     }
   }
 
-  /** Call it when a client sends flushes, and the function that it returns once their outcome is known. */
+  /** Marks flushes as in flight. Call the returned function once their outcome is known. */
   beginFlushes(flushes: readonly Deletion[]): () => void {
     for (const flush of flushes) this.#flushes.add(flush);
     return () => {

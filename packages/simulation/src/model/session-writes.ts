@@ -163,7 +163,10 @@ export class Write {
     return this.#put(id, kept === undefined ? this.#restarted(session) : session);
   }
 
-  /** Stores the collection `source` with `changes` applied. Reads the old state, as the command may have renamed it. */
+  /**
+   * Stores the collection `source` with `changes` applied. Reads `source` from the state before this command, which may
+   * already have renamed that key.
+   */
   #storeTree(store: RequestOf<'store'>, kind: CollectionKind, source: string | null, changes: Iterable<MemberChange>) {
     const members = source === null ? [] : (this.#state.get(source)?.tree?.members ?? []);
     return this.#store(store, changeTree(kind, members, changes));

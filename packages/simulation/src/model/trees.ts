@@ -55,7 +55,7 @@ function entriesOf(rows: readonly CollectionMember[]): CollectionMember[] {
   });
 }
 
-/** As MessagePack: a map, an array, or an array of pairs of member and score. */
+/** Encodes a collection as MessagePack: a map for a hash, [member, score] pairs for a sorted set, otherwise an array. */
 function nativeData(kind: CollectionKind, members: readonly CollectionMember[]): Uint8Array {
   const header = Buffer.alloc(5, kind === 'hash' ? 0xdf : 0xdd);
   header.writeUInt32BE(members.length, 1);

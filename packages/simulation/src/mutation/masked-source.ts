@@ -27,7 +27,7 @@ function endOfText(source: string, from: number): number {
   return Math.min(at + 1, source.length);
 }
 
-/** Where the `${…}` of a template ends, whose inside begins at `from`. */
+/** The offset after the `}` that closes a template's `${…}` expression, which starts at `from`. */
 function endOfHole(source: string, from: number): number {
   let depth = 1;
   let at = from;

@@ -1,6 +1,6 @@
 /**
- * Runs the product with a few places changed, without a switch in the product: a process that starts with
- * {@link patchedEnvironment} changes the source files while it loads them.
+ * Runs a modified product without editing its files or adding test flags to it. A process that starts with {@link
+ * patchedEnvironment} patches the sources in memory as it loads them.
  */
 
 /** One change. Applied as plain text; `find` must occur exactly once, else loading the file fails. */

@@ -138,7 +138,8 @@ export const replicationBugs: readonly PlantedBug[] = [
         find: 'if (index < this.offset || this.term(index) !== term) return;',
         replace: 'if (index < this.offset || this.term(index) === undefined || term === 0) return;',
       },
-      // Only a later term replaces entries, so the term check on storage responses would mask the bug.
+      // Also accept storage responses from older terms. Dropping them masks the bug, as only a new term replaces
+      // entries.
       {
         file: 'packages/raft/src/step.ts',
         find: 'if (message.term !== 0 && message.term < core.term) {',

@@ -8,7 +8,7 @@ const authenticator = 'packages/frontend/src/authenticator.ts';
 const failsOverSoon = ['node.localAttemptMs'];
 const endedToken = ['ended tokens are refused'];
 
-/** Bugs in client retries, forwarding and token revocation. */
+/** Bugs in client retries, forwarding and token checks. */
 export const requestBugs: readonly PlantedBug[] = [
   {
     name: 'timeout counts as a refusal',

@@ -1,7 +1,7 @@
 import type { PlantedBug } from './planted-bug.ts';
 import { aimedAt, only, wrongReplies } from './settings.ts';
 
-/** Bugs in request deduplication, expiry, and commands that affect several sessions. */
+/** Bugs in request deduplication, read counts, expiry, and commands that remove sessions. */
 export const sessionBugs: readonly PlantedBug[] = [
   {
     name: 'dedupe table missing from the snapshot',

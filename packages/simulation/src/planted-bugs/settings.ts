@@ -55,7 +55,7 @@ export function only(shape: string): SourcePatch {
   };
 }
 
-/** Sessions with very long or very many field names are stored, and then changed with these operations. */
+/** Makes the workload store sessions with very long or very many field names, and change them with `operation`. */
 export function wideSessions(operation: string): SourcePatch[] {
   return [
     only(`callers: ['http'], operations: ['store', '${operation}'], burstMax: 2`),

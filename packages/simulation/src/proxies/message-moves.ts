@@ -12,7 +12,7 @@ const MOVES = 3;
 const FAILURES = 2;
 const DELIVERY_MS = 5_000;
 const POLL_MS = 20;
-/** A new subscriber may validly get messages from up to a round trip earlier. `subscribeLate` waits this long first. */
+/** How long `subscribeLate` waits before subscribing, because messages up to a round trip old may validly arrive. */
 const EARLIER_MS = 1_500;
 /**
  * A proxy delays a PUBLISH until a pending SUBSCRIBE is in effect, but for a second at most. If a PUBLISH takes longer
@@ -50,7 +50,7 @@ export async function moveMessages(target: Target): Promise<void> {
       await until(world, () => cluster.leader !== undefined && machines.every(({ serving }) => serving !== undefined));
     }
   };
-  // A lowered backlog may drop messages while a proxy changes nodes, so allow losses then.
+  // Allow losses if the backlog limit is lowered, because nodes may then drop messages before a moving proxy gets them.
   const hasShortBacklog = 'redis.messageBacklogBytes' in world.profile.thresholds;
   traffic.mayLose = hasShortBacklog;
   await traffic.during(rounds(MOVES, 100, move));

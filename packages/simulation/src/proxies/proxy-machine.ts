@@ -70,7 +70,7 @@ export class ProxyMachine implements ProxyServer {
     );
   }
 
-  /** After a power cut, the nodes may not notice that its connections are gone. */
+  /** Kills the proxy. After a power cut, the nodes may not notice that the proxy's connections are gone. */
   crash(isPowerCut: boolean): void {
     const { incarnation } = this;
     if (incarnation === undefined) return;
@@ -103,7 +103,7 @@ export class ProxyMachine implements ProxyServer {
     this.start();
   }
 
-  /** Ends the process without telling anybody. */
+  /** Ends the process without closing its connections or running the `onDeath` callbacks. */
   end(): void {
     const { counts } = this.#world;
     counts.abandonedProxyWrites += this.#proxy?.counters.abandonedWrites ?? 0;

@@ -15,7 +15,7 @@ const WRITERS = 2;
 const GENERATION_MS = 400;
 const KEYS_PER_GENERATION = 4;
 const AUDIT_INTERVAL_MS = 200;
-/** The documented bound on staleness is the sum of these two times. */
+/** A cache may be stale for the replica's allowed lag, plus the time for which a node may delay an invalidation. */
 const LAG_MS = 2_750;
 const HOLD_MS = 250;
 

@@ -30,8 +30,8 @@ interface Pushes {
 }
 
 /**
- * Hands elements to blocked clients. Each handover has a list of its own, where no later push can hide a missed wake-up or
- * a lost element.
+ * Pushes elements to clients that wait in blocking pops. Each round uses a new list or sorted set, so that no later
+ * push can hide a missed wake-up or a lost element.
  */
 export class QueueWorkload implements Scenario {
   readonly #world: World;
@@ -127,7 +127,7 @@ export class QueueWorkload implements Scenario {
     const redis = new ReconnectingClient(this.#world, this.#target);
     let left: Resp;
     for (; !Array.isArray(left); await this.#target.sleep(50)) {
-      // A stop before the faults end means that a quorum loss has destroyed data, so skip the check.
+      // Skip the check if the workload was stopped during the faults, which means that a quorum loss destroyed data.
       if (this.#isOver && !this.#world.hasHealed) return;
       const outcome = await redis.send([range, key, '0', '-1']);
       if (typeof outcome !== 'string') left = outcome.reply;

@@ -2,7 +2,7 @@ import type { World } from '../world/world.ts';
 import { isRefusal, isUnknownOutcome, type Resp, type RespClient } from './resp-client.ts';
 import type { RedisTarget } from './simulated-target.ts';
 
-/** `fail`: nothing was written. `info`: the outcome is unknown. Other errors are replies. */
+/** `fail`: nothing was written. `info`: the outcome is unknown. Any other error is returned in `reply`. */
 export type RedisOutcome = { readonly reply: Resp } | 'fail' | 'info';
 
 /** One request at a time, on a connection that is opened again when necessary. */

@@ -16,7 +16,7 @@ export interface RedisServer {
   onDeath(run: () => void): unknown;
 }
 
-/** A connection to the Redis listener of a machine, from the machine itself. It is closed if no listener runs. */
+/** Opens a loopback connection to a machine's Redis listener. Returns a closed client if no listener is running. */
 export function connectRedis(machine: RedisServer): RespClient {
   const { incarnation, redisPort } = machine;
   let inbound = '';

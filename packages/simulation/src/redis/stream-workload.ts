@@ -20,8 +20,8 @@ type Entry = string;
 type Delivery = readonly Entry[] | undefined;
 
 /**
- * Hands the entries of streams to blocked readers and consumer groups. Each round has a stream of its own, where no later
- * entry can hide a missed wake-up. The checks use neither the model's keys nor the product's commands to compute a result.
+ * Adds stream entries for blocked readers and consumer groups. Each round uses a new stream, so that no later entry can
+ * hide a missed wake-up. Deliveries are checked without the model, which shares the product's command code.
  */
 export class StreamWorkload implements Scenario {
   readonly #world: World;
@@ -55,7 +55,7 @@ export class StreamWorkload implements Scenario {
 
   stop(): void {
     this.#stoppedAtMs = this.#target.nowMs();
-    // A stop before the faults end means that a quorum loss has destroyed data.
+    // The workload is stopped during the faults only if a quorum loss has destroyed data.
     this.#isDataLost = !this.#world.hasHealed;
   }
 
@@ -108,7 +108,7 @@ export class StreamWorkload implements Scenario {
     }
   }
 
-  /** Reads from the beginning, and after each reply or failure continues behind its last entry. */
+  /** Reads at least `count` entries from the start of the stream. Each XREAD continues after the last entry received. */
   async #follow(redis: ReconnectingClient, key: string, limit: number, count: number): Promise<Entry[]> {
     const entries: Entry[] = [];
     while (entries.length < count) {

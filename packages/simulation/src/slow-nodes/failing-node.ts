@@ -23,12 +23,12 @@ type Failure = (target: Target, machine: Machine) => () => void;
 const starve: Failure = ({ world }, machine) => {
   const { nemesis } = world.random;
   const periodMs = nemesis.between(250, nemesis.pick([500, 500, 1_000]));
-  // Only followers get the tiny time slice. A leader would keep sending heartbeats, but need seconds for each write.
+  // Only followers are limited to `TURN_MS`. Such a leader would avoid an election, yet need seconds for each write.
   const isSingleTurn = machine.node?.replica.raft.isLeader === false && nemesis.chance(0.7);
   const share = isSingleTurn ? 1 - nemesis.between(0.1, TURN_MS) / periodMs : nemesis.between(0.5, 0.97);
   return slowDown(world, machine, shortOfCpu(world, share, 'starved', periodMs));
 };
-/** Delays a node's packets more and more, so that clients leave while it still serves. Freezes it just as one leaves. */
+/** Delays a node's packets more and more, so that its clients move away. Pauses the node just as a client does so. */
 const degrade: Failure = ({ world }, machine) => {
   const { scheduler, random, triggers } = world;
   const [sinceMs, delayMsMax] = [scheduler.nowMs, random.nemesis.between(130, 250)];

@@ -21,7 +21,7 @@ export interface Timing {
   readonly tookMs: number;
 }
 
-/** A native client and a proxy, which send on schedule, whether or not their earlier requests have ended. None may fail. */
+/** Sends requests through a native client and a proxy, without waiting for earlier replies. No request may fail. */
 export class TimedClients {
   readonly #world: World;
   readonly #native: ClientProcess;
@@ -58,7 +58,7 @@ export class TimedClients {
     return Promise.all(timings);
   }
 
-  /** Opens a blocked, a subscribed and a watching connection. The function that it resolves to checks that they still work. */
+  /** Opens connections that wait in BLPOP, SUBSCRIBE and WATCH. Returns a function that checks that they still work. */
   async startWaiters(): Promise<() => Promise<void>> {
     const { scheduler } = this.#world;
     const key = `awaited:${scheduler.nowMs}`;

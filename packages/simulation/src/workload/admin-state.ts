@@ -9,7 +9,10 @@ import { ClientProcess } from './native-client.ts';
 const scope = { prefix: 'lasting/', db: 1 };
 const quota = { ...scope, sessionsMax: 7, sizeBytesMax: 70_000, evictAfterMs: 700 };
 
-/** Creates two tokens, revokes one, and sets a quota. Resolves to the check for the end of the run, unless a write fails. */
+/**
+ * Creates two tokens, revokes one, and sets a quota. Returns a function that checks them at the end of the run, or
+ * undefined if a write fails.
+ */
 export async function writeAdminState(world: World, cluster: Cluster): Promise<(() => Promise<void>) | undefined> {
   const random = world.random.clients.stream('lasting state');
   const send = async (request: Request, requestId?: string): Promise<boolean> => {

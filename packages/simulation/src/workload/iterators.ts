@@ -19,7 +19,7 @@ const KEYS = 12;
 const DELIVERY_MS = 20_000;
 const INVARIANT = 'iterations omit nothing';
 
-/** Calls that span many requests, so that faults and other writes come between their steps: watches, scans and bulk deletions. */
+/** Tests watches, scans and bulk deletions, which span many requests and so interleave with faults and writes. */
 export class Iterators implements Scenario {
   readonly #world: World;
   readonly #machines: readonly Machine[];
@@ -55,7 +55,7 @@ export class Iterators implements Scenario {
 
   stop(): void {
     this.#isOver = true;
-    // A stop before the faults end means that a quorum loss has destroyed data, so end the watches.
+    // End the watches if the workload is stopped during the faults, which means that a quorum loss destroyed data.
     if (!this.#world.hasHealed) for (const watch of this.#watches) void watch.return();
   }
 
@@ -153,7 +153,7 @@ export class Iterators implements Scenario {
     this.#checkNoneOmitted(isKeys ? 'KEYS' : 'SCAN', found, endWindow());
   }
 
-  /** Every session that existed throughout a call must be among those that it has found. */
+  /** Checks that `found` includes every session under `PREFIX` that existed throughout the call. */
   #checkNoneOmitted(call: string, found: readonly unknown[], { from, to }: Window): void {
     const { model, counts } = this.#world;
     const [before, after] = [model.history.at(from), model.history.at(to)];

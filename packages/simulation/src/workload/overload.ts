@@ -35,7 +35,7 @@ export class Overload implements Scenario {
   /** The reason for each refused write, by session ID. */
   readonly #refused = new Map<string, string>();
   readonly #counters: Counter[] = [];
-  /** Keeps its keys apart from those of an earlier workload in the same run. */
+  /** Separates this workload's keys from those of an earlier one in the same run. */
   readonly #prefix: string;
   #writes = 0;
   #isOver = false;
@@ -133,7 +133,7 @@ export class Overload implements Scenario {
     client.close();
   }
 
-  /** Replies come in order, so each value must be the number of increments so far that were not refused. */
+  /** Pipelines increments of a new counter. Successful replies must be 1, 2, 3 and so on, despite refusals between them. */
   async #redisWave(target: RedisTarget): Promise<void> {
     const counter = { key: `${this.#prefix}counter:${this.#counters.length}`, acknowledged: 0, unknown: 0 };
     this.#counters.push(counter);

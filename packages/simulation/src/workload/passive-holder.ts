@@ -6,8 +6,9 @@ import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 
 /**
- * Opens a connection that only waits: for messages, notifications, invalidations or an element. It must hear of nothing outside
- * its token's scope. It sends no command that could be refused, so its token counts as accepted for as long as it stays open.
+ * Opens a connection that only waits for messages, notifications, invalidations or a BLPOP, and checks that no push is
+ * outside the token's scope. The returned function reports the token as accepted (`served`) while the connection is
+ * open and the server is running.
  */
 export function holdPassively(
   world: World,

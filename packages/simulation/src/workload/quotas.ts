@@ -25,8 +25,8 @@ const EVICTION_MS_MAX = 30_000;
 
 /**
  * Sets quotas on two key prefixes while clients write. Under one, clients change a few keys with many kinds of write.
- * Under the other, unused sessions ("bots") force evictions, which must spare sessions that were read, have a user or
- * have no TTL ("visitors").
+ * Under the other, unread sessions ("bots") force evictions, which must spare "visitors": sessions that were read, have
+ * a user or have no TTL.
  */
 export class QuotaWorkload implements Scenario {
   readonly #world: World;

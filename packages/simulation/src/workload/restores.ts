@@ -20,7 +20,7 @@ const FLUSH_CHANCE = 0.015;
 const LOGOUT_CHANCE = 0.5;
 const CHAINS_KEPT = 3;
 const PAUSE_MS_MAX = 150;
-/** A backup or restore that still runs this long after the faults is killed. An abandoned restore may be blocking it. */
+/** A backup or restore is killed this long after the faults end, because an abandoned restore may be blocking it. */
 const FINISH_MS = 10_000;
 /** If these thresholds are lowered, the cluster may abandon a backup or restore that is merely slow. */
 const impatient = ['sessions.restoreIdleMs', 'sessions.restoreAbandonedMs', 'replica.backupIdleMs'];
@@ -64,7 +64,7 @@ export class RestoreWorkload implements Scenario {
 
   stop(): void {
     this.#isOver = true;
-    // A stop before the faults end means that a quorum loss has destroyed data, so kill the command at once.
+    // Kill the command at once if the workload is stopped during the faults: a quorum loss has then destroyed data.
     this.#world.scheduler.after(this.#world.hasHealed ? FINISH_MS : 0, () => this.#command?.kill());
   }
 
@@ -189,7 +189,7 @@ export class RestoreWorkload implements Scenario {
     return command;
   }
 
-  /** @throws {Violation} if the command fails without a reason */
+  /** Awaits the command's result, and ends its process. @throws {Violation} for an error that `#mayFailWith` rejects */
   async #finish<T>(command: BackupCommand, run: Promise<T>): Promise<T | RequestError | 'killed'> {
     try {
       return await Promise.race([run, command.killed]);

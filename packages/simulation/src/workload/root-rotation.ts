@@ -7,7 +7,7 @@ import { withRequester } from '../redis/simulated-target.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 
-/** The documented time within which a node closes the connections of a secret that it no longer has. */
+/** The documented deadline for a node to close connections that authenticated with a withdrawn secret. */
 const CLOSED_WITHIN_MS = 1_000;
 const PAUSE_MS_MAX = 2_000;
 

@@ -24,7 +24,10 @@ import { rotateRootSecret } from './root-rotation.ts';
 import type { Scenario } from './scenario.ts';
 import { WorkloadClient } from './workload-client.ts';
 
-/** A node must refuse a token within `KNOWN_MS` of learning that it has ended, and within `LAGGING_MS` of its revocation. */
+/**
+ * A node must refuse a token within `KNOWN_MS` of learning of its expiry or revocation. Even an uninformed node must
+ * refuse it within `LAGGING_MS` of the revocation.
+ */
 const KNOWN_MS = 1_000;
 const LAGGING_MS = 10_250;
 /** How long a proxy accepts a token that it cannot recheck. With a responsive cluster, `PROXY_KNOWN_MS` applies instead. */
@@ -53,9 +56,9 @@ type Response = 'served' | 'refused' | 'unavailable' | 'closed';
 type Use = (id: string, isWrite: boolean) => Promise<Response>;
 
 /**
- * Administrators create scoped tokens, and revoke them or let them expire. Each token is used on native and Redis
- * connections and over HTTP, also afterwards, and also on a node that is cut off from its peers or from the leader.
- * Proxies get the tokens too, and wrong passwords.
+ * Administrators create scoped tokens, and revoke them or let them expire. Clients use each token before and after
+ * that, over the native protocol, Redis and HTTP, sometimes on a partitioned node. They also try the tokens and wrong
+ * passwords on proxies. Meanwhile, nodes gain and lose a second root secret.
  */
 export class TokenWorkload implements Scenario {
   readonly #world: World;
@@ -99,7 +102,7 @@ export class TokenWorkload implements Scenario {
     this.#isOver = true;
   }
 
-  /** Checks that no node or proxy of the recovered cluster accepts a revoked token. */
+  /** Checks that no node or proxy of the recovered cluster accepts the last two revoked tokens. */
   async readAll(): Promise<void> {
     const { proxies, scheduler } = this.#world;
     if (proxies.machines.length > 0) await scheduler.sleep(PROXY_KNOWN_MS);
@@ -111,7 +114,7 @@ export class TokenWorkload implements Scenario {
     }
   }
 
-  /** Resolves to whether the token was revoked. */
+  /** Creates a token, starts its clients, and revokes it unless it has an expiry. Returns whether it was revoked. */
   async #issue(admin: WorkloadClient, name: string): Promise<boolean> {
     const { scheduler, counts } = this.#world;
     const random = this.#random;
@@ -256,7 +259,7 @@ export class TokenWorkload implements Scenario {
     }
   }
 
-  /** Tries wrong secrets for a token that the proxy may have accepted, racing with its first check of that token. */
+  /** Checks that a proxy refuses a valid token name with a wrong secret, even while it is verifying the right secret. */
   async #tryWrongPasswords(name: string, proxy: ProxyServer): Promise<void> {
     const attempt = async (): Promise<void> => {
       const client = connectRedis(proxy);

@@ -13,12 +13,12 @@ import type { World } from '../world/world.ts';
 import { ClientProcess, type Outcome } from './native-client.ts';
 
 const timeoutsMs = [10, 100, 300, 1_000, 1_000, 3_000];
-/** How often a write with an unknown outcome is repeated by its request ID. */
+/** The most retries, under the same request ID, of a write with an unknown outcome. */
 const REPEATS_MAX = 2;
 const PAUSE_MS_MAX = 150;
 /** The chance of restarting the client before a call. Without restarts, it would stay with one healthy node. */
 const RESTART_CHANCE = 0.25;
-/** Refusals that are results of the state machine. */
+/** Errors that the state machine returns when it applies a write, so the outcome is known. */
 const verdicts = ['CONFLICT', 'NOT_FOUND', 'USER_LIMIT', 'QUOTA_EXCEEDED'];
 
 /** A write's outcome: a response, `fail` (certainly not applied) or `info` (unknown). */
@@ -60,7 +60,7 @@ export class WorkloadClient {
     }
   }
 
-  /** Writes, and may repeat an unknown write by its request ID. */
+  /** Sends a write. If the outcome is unknown, it may retry with the same request ID. */
   async submit(command: ClientCommand): Promise<Submitted> {
     const { scheduler, random, counts } = this.#world;
     let requestId: string | undefined;

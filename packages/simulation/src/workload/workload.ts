@@ -71,7 +71,7 @@ export class Workload {
     return this.#running === 0;
   }
 
-  /** Writes through these machines and reads it back. False while that does not succeed. */
+  /** Stores a session through these machines and reads it back. Returns whether both requests succeeded. */
   async canWrite(machines: readonly Machine[]): Promise<boolean> {
     const client = new WorkloadClient(this.#world, machines, 1_000);
     const id = `written through ${machines.map(({ name }) => name)}`;
@@ -84,7 +84,7 @@ export class Workload {
     throw new Violation('a new client can write', `the idle cluster answers ${JSON.stringify(client.lastFailure)}`);
   }
 
-  /** The final checks, through one machine. */
+  /** Runs every workload's final checks, and then checks expiry sweeps and orphan pages on `machine`. */
   async readAll(machine: Machine): Promise<void> {
     for (const scenario of this.#scenarios) await scenario.readAll();
     this.#world.model.closeAccounts();

@@ -3,7 +3,7 @@ export function newCounts() {
   return {
     /** Requests of all clients. Retries do not count. */
     operations: 0,
-    /** Client processes and HTTP callers. */
+    /** Native client processes started. */
     clients: 0,
     /** Connections of native clients after their first. */
     clientReconnections: 0,
@@ -14,7 +14,7 @@ export function newCounts() {
     /** Idle periods that were long enough to expire the clients' deduplication state. */
     longIdlePeriods: 0,
     repeatedRequests: 0,
-    /** Requests that were refused as not executed, because of overload. */
+    /** Native writes of the `overload` workload that load shedding refused. */
     shedNative: 0,
     /** How often a node began to forward HTTP and Redis requests to a peer. `forwardedFrames` counts that traffic. */
     failovers: 0,
@@ -42,7 +42,7 @@ export function newCounts() {
     secondFaults: 0,
     /** Failures of one node during which no request of a proxy or native client failed. */
     hiddenFailures: 0,
-    /** Events of native watches, and scans and bulk deletions that ran to their end. */
+    /** Events that native watches delivered. `iterations` counts completed scans and bulk deletions. */
     watchedEvents: 0,
     iterations: 0,
     entries: 0,
@@ -55,11 +55,14 @@ export function newCounts() {
     /** Snapshots that a running node installed. */
     statesSent: 0,
     resumedSnapshots: 0,
-    /** Starts that asked their peers for the state, and those that asked for a new node ID. */
+    /**
+     * Node starts that requested a snapshot after losing their state, or (`lostLogs`) a new node ID after losing the
+     * log.
+     */
     lostStates: 0,
     lostLogs: 0,
     engineRepairs: 0,
-    /** Nodes that began with the cluster, and those that were added to it. */
+    /** Nodes that bootstrapped the cluster, and nodes that joined it later. */
     bootstraps: 0,
     joins: 0,
     /** Disks that were wiped after their node had agreed to bootstrap the cluster. */
@@ -77,14 +80,14 @@ export function newCounts() {
     /** Nodes on a copied disk that refused to start, and connections from those nodes that a member refused. */
     copiesRefused: 0,
     copiesRefusedByPeers: 0,
-    /** Streams of the join protocol that broke, and other streams. */
+    /** Injected resets of network streams: of the join protocol, and (`streamResets`) of other protocols. */
     joinResets: 0,
     streamResets: 0,
     /** These three count frames of Raft messages. */
     lostFrames: 0,
     duplicatedFrames: 0,
     reorderedFrames: 0,
-    /** Writes and reads whose replies were checked, and writes that were refused. */
+    /** Writes that got a definite result, which includes errors such as CONFLICT. */
     acknowledged: 0,
     refusedWrites: 0,
     redisAcknowledged: 0,
@@ -107,7 +110,7 @@ export function newCounts() {
     latencyRecoveries: 0,
     membershipChanges: 0,
     concurrentRemovals: 0,
-    /** Recoveries from a survivor with every committed entry, and from one without. */
+    /** Recoveries from quorum loss in which the surviving node had every committed entry, or (`lossyRecoveries`) did not. */
     losslessRecoveries: 0,
     lossyRecoveries: 0,
     salvages: 0,

@@ -1,7 +1,7 @@
 /** Something that happens at a moment of virtual time. */
 export interface QueuedEvent {
   readonly atMs: number;
-  /** Breaks ties: what was planned first happens first. */
+  /** Breaks ties: events with equal times run in the order in which they were scheduled. */
   readonly order: number;
 }
 

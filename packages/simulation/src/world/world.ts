@@ -43,7 +43,7 @@ export class World {
       Random
     >
   >;
-  /** The machines that the current event has reached. */
+  /** The machines that ran code during the current event. Their invariants are checked when it ends. */
   readonly touched = new Set<{ readonly node: { check(): void } | undefined }>();
   /** The names of the machines that a fault is currently slowing down. */
   readonly slowMachines = new Set<string>();
@@ -88,7 +88,7 @@ export class World {
     return `10.0.${this.#ips >> 8}.${this.#ips & 0xff}`;
   }
 
-  /** A transport host for a client on the named machine. It fails only if `incarnation` ends. */
+  /** A transport host for a client on the named machine. It lives as long as the process `incarnation`. */
   clientHost(name = 'client', incarnation = new Incarnation(this.scheduler)): Host {
     const ip = this.unusedIp();
     const endpoint = { name, incarnation };
