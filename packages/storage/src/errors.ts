@@ -41,7 +41,7 @@ export type StorageFailure =
     }
   /** The engine's data is corrupt or missing. Discard it, and rebuild it from the snapshot and log. */
   | { readonly code: 'ENGINE_DAMAGED'; readonly directory: string; readonly problem: string }
-  /** An engine operation failed, or came after one that failed: open the engine again, or build it again. */
+  /** This or an earlier engine operation failed. Reopen or rebuild the engine. */
   | { readonly code: 'ENGINE_FAILED'; readonly directory: string; readonly problem: string }
   /** The engine ran out of disk space or file descriptors, but is undamaged. Reopen it when they are available. */
   | { readonly code: 'ENGINE_FULL'; readonly directory: string; readonly problem: string; readonly errno: string }
@@ -68,7 +68,7 @@ export type StorageFailure =
   | { readonly code: 'NOT_SEALED'; readonly file: string }
   /** A backup file is corrupt or missing. */
   | { readonly code: 'BACKUP_DAMAGED'; readonly file: string; readonly problem: string }
-  /** The file system refused an operation outside the log. */
+  /** The file system refused an operation. Failed writes and syncs of log records are `LOG_FAILED` instead. */
   | { readonly code: 'IO'; readonly file: string; readonly operation: string; readonly errno: string };
 
 export type StorageFailureCode = StorageFailure['code'];

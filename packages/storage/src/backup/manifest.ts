@@ -12,7 +12,7 @@ export const MANIFEST_BYTES_MAX = 65_536;
 
 const backupKinds = ['full', 'incremental'] as const;
 
-/** One part of a backup: the full state, or the log entries from the previous part up to `index`. */
+/** One part of a backup: the full state, or the log entries after the previous part, up to `index`. */
 export interface BackupPart {
   /** Consecutive, starting at 1. */
   readonly number: number;
@@ -40,7 +40,7 @@ export interface BackupPart {
   readonly keyId: string | null;
   /** The hexadecimal salt for the manifest's authentication tag, or null without a key. */
   readonly salt: string | null;
-  /** Checksum of the manifest before; null for the first. */
+  /** The checksum of the previous part's manifest, or null in the first part. */
   readonly previous: string | null;
 }
 
@@ -144,7 +144,8 @@ function parse(json: string): BackupPart | undefined {
 
 /**
  * The wall clock time up to which `part` contains the cluster's changes.
- * @param last the backup's newest part. Its `wallOffsetMs` is the most reliable, as clocks are usually set to fix them.
+ * @param last the backup's newest part. Its `wallOffsetMs` is used for all parts, because a change of the offset
+ *   usually means that a wrong clock was corrected.
  */
 export function wallTimeOf(part: BackupPart, last: BackupPart = part): number {
   return part.logTimeMs + (last.wallOffsetMs ?? 0);

@@ -7,7 +7,7 @@ export { viewOf };
 const TWO_32 = 2 ** 32;
 const SAFE_HIGH_MAX = 2 ** 21;
 
-/** Views a Buffer as a plain Uint8Array, whose `slice` copies. */
+/** Views a Buffer as a plain Uint8Array, so that `slice` copies. A Buffer's `slice` shares memory. */
 export function plainView(bytes: Buffer): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
 }
@@ -17,7 +17,7 @@ export function setCounter(view: DataView, offset: number, value: number): void 
   view.setUint32(offset + 4, Math.floor(value / TWO_32), true);
 }
 
-/** @throws {RangeError} when it is not a safe integer. */
+/** @throws {RangeError} if the stored number is not a safe integer */
 export function getCounter(view: DataView, offset: number): number {
   const high = view.getUint32(offset + 4, true);
   if (high >= SAFE_HIGH_MAX) throw new RangeError('a counter is out of range');

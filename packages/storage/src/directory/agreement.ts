@@ -12,11 +12,11 @@ export interface Agreement {
   readonly clusterId: string;
   readonly shards: number;
   readonly founders: readonly InitialMember[];
-  /** This node has backed out. It enters no new agreement until it knows that no peer still supports this one. */
+  /** This node has withdrawn from the agreement. It enters no other until it knows that no peer still supports it. */
   readonly isWithdrawn: boolean;
 }
 
-/** Null when there is none. @throws {StorageError} `DIRECTORY_UNUSABLE`, `NEWER_VERSION` */
+/** Null if no agreement is stored. @throws {StorageError} `DIRECTORY_UNUSABLE`, `NEWER_VERSION` */
 export async function readAgreement(disk: Disk, directory: string): Promise<Agreement | null> {
   const value = (await readJsonFile(disk, directory, FILE, START_OVER_HINT)) as Partial<Agreement> | undefined;
   if (value === undefined) return null;
@@ -27,7 +27,7 @@ export async function readAgreement(disk: Disk, directory: string): Promise<Agre
   throw unusable(`${directory}/${FILE}`, 'missing or invalid fields', START_OVER_HINT);
 }
 
-/** Durable when it resolves; null removes it. @throws {StorageError} `NO_SPACE`, `IO` */
+/** Durably stores the agreement, or removes the file if given null. @throws {StorageError} `NO_SPACE`, `IO` */
 export async function writeAgreement(disk: Disk, directory: string, agreement: Agreement | null): Promise<void> {
   if (agreement !== null) return replaceJsonFile(disk, directory, FILE, agreement);
   await disk.remove(`${directory}/${FILE}`);

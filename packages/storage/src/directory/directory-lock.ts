@@ -22,8 +22,8 @@ export interface DirectoryLock {
   check(): Promise<void>;
   release(): Promise<void>;
   /**
-   * Releases the lock and deletes its files, for directories that users copy and compare. Two processes that try to
-   * lock at that moment may both succeed, so do not use it where that could lose data.
+   * Releases the lock and deletes its files, so that they do not clutter a backup directory. Two processes that try to
+   * lock during the deletion may both succeed, so use `release` wherever two holders could lose data.
    */
   remove(): Promise<void>;
 }
@@ -86,7 +86,7 @@ class HeldDirectory implements DirectoryLock {
 
   async remove(): Promise<void> {
     const aside = `${this.#path}-${process.pid}`;
-    // Rename before deleting, so that no process sees a partly removed lock.
+    // If the lock is still ours, rename its directory before deleting it, so that no process sees it partly removed.
     const isMine = await this.check().then(
       () => true,
       () => false,

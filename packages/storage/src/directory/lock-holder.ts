@@ -6,7 +6,7 @@ export interface LockHolder {
   readonly since: string;
 }
 
-/** Parses a lock's `holder` file. Undefined if it is incomplete, since it is written after the lock is taken. */
+/** Parses a lock's `holder` file. Undefined if it is incomplete, as when a new holder is still writing it. */
 export function decodeHolder(text: string): LockHolder | undefined {
   let value: unknown;
   try {

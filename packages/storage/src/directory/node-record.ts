@@ -47,8 +47,8 @@ export interface NodeRecord {
   /** Raised at every start. */
   readonly bootCounter: number;
   /**
-   * At startup, a node checks that no running peer is older than 0.6.0, and then copies `bootCounter` here. Older
-   * releases do not update this field, so the check is repeated if the two differ.
+   * The `bootCounter` of the last start by a release that refuses peers older than 0.6.0. If it differs from
+   * `bootCounter`, an older release ran here last, so the node checks its peers' versions before it opens its data.
    */
   readonly peersCheckedBoot?: number;
   /** False until the Raft log has been created. After that, a missing log means data loss, and must not be recreated. */
@@ -56,15 +56,15 @@ export interface NodeRecord {
   /** The last known members, as of log index `configurationIndex`. The node contacts them if its data is lost. */
   readonly members: readonly KnownMember[];
   readonly configurationIndex: number;
-  /** Other addresses at which members were found, newest last. They may become valid again. */
+  /** Other addresses at which members were found, newest last. Kept because a member may return to one. */
   readonly addresses?: readonly string[];
-  /** The node has run with the root secret. A restart without it logs a warning that only local connections work. */
+  /** The node has run with the root secret. If restarted without the secret, it warns that only local connections work. */
   readonly hasToken?: boolean;
   /** The initial members, including this node. Stored here only until the Raft log has been created with them. */
   readonly founders?: readonly InitialMember[];
 }
 
-/** Undefined for a directory that no node has used yet. @throws {StorageError} `DIRECTORY_UNUSABLE`, `NEWER_VERSION` */
+/** Undefined if `node.json` is missing. @throws {StorageError} `DIRECTORY_UNUSABLE`, `NEWER_VERSION` */
 export async function readNodeRecord(disk: Disk, directory: string): Promise<NodeRecord | undefined> {
   const record = (await readJsonFile(disk, directory, NODE_FILE, RESTORE_RECORD_HINT)) as
     | Partial<NodeRecord>

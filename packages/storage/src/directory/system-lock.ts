@@ -15,10 +15,10 @@ const ATTEMPTS = 3;
  * empty LevelDB database. LevelDB locks its directory before reading it (with `fcntl`, or an unshared file on Windows),
  * and tracks its locks across all threads of the process.
  *
- * A refused attempt by the holding process releases the lock for other processes: the attempt opens and closes the
- * file, and closing any descriptor drops the process's locks on that file (`fcntl(2)`).
+ * If the holding process calls this again, the call is refused, but other processes can then take the lock: the call
+ * opens and closes the file, and closing any descriptor drops the process's locks on that file (`fcntl(2)`).
  *
- * @returns a database that holds the lock until closed, or undefined if the lock is taken
+ * @returns a database that holds the lock until closed, or undefined if the lock is already held
  * @throws {StorageError} `NO_SPACE`, `DIRECTORY_UNUSABLE`, `NOT_SUPPORTED`
  */
 export async function lockBySystem(directory: string): Promise<ClassicLevel | undefined> {

@@ -1,9 +1,9 @@
 /**
- * The file system as the log and the snapshots see it. Everything that touches a disk goes through here, so that a
- * simulated disk can lose, tear and delay what was not yet synced.
+ * The file system interface of the log, the snapshots and the node's small files. It lets the simulator substitute a
+ * disk that delays operations, and loses or tears unsynced writes.
  */
 export interface Disk {
-  /** Opens a file for reading and writing, creating it if `create` is set. `readOnly` also works without write access. */
+  /** Opens a file for reading and writing, or with `readOnly` for reading alone. `create` creates a missing file. */
   open(path: string, options: OpenOptions): Promise<DiskFile>;
   /** Names in a directory, in no order; empty when the directory does not exist. */
   list(directory: string): Promise<string[]>;

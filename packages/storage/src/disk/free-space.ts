@@ -28,8 +28,8 @@ const system: SpacePorts = {
 };
 
 /**
- * Blocks are counted in `frsize`, whereas `bsize` is the preferred I/O size. They are usually equal, but on FUSE
- * `bsize` may be 256 times larger. There, a missing `frsize` is derived from `df`, once per directory.
+ * `statfs` counts blocks in units of `frsize`, but Node.js may report only `bsize`, the preferred I/O size. The two are
+ * usually equal. On FUSE, `bsize` may be 256 times larger, so the unit is derived from `df`, once per directory.
  */
 export class FreeSpace {
   readonly #ports: SpacePorts;

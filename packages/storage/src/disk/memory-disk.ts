@@ -40,9 +40,9 @@ interface DirectoryChange {
 }
 
 /**
- * A disk in memory that knows what would survive a power cut. Deterministic: no timers, no randomness of its own.
- * Files lose unsynced sectors one by one; a directory loses a suffix of its unsynced changes, as journalling file
- * systems do; directories themselves are durable at once.
+ * A deterministic in-memory disk that simulates power cuts. In a cut, each unsynced sector of a file may be lost
+ * independently, and each directory may lose its newest unsynced changes, as on a journaling file system. Creating or
+ * removing an empty directory is durable at once.
  */
 export class MemoryDisk implements Disk {
   #files = new Map<string, Inode>();

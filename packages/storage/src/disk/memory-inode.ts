@@ -9,7 +9,7 @@ type Undo = Map<number, Uint8Array>;
 export interface Inode {
   bytes: Uint8Array;
   size: number;
-  /** The size a crash may bring back; undefined while the size is durable. */
+  /** The earlier size to which a crash may revert the file. Undefined while `size` is durable. */
   undoSize: number | undefined;
   /** Sectors written since the last sync began. */
   undo: Undo;

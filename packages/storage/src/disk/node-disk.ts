@@ -7,8 +7,8 @@ import { FreeSpace } from './free-space.ts';
 import { makeDirectories } from './make-directories.ts';
 
 /**
- * The parts of a write up to this size are copied into one buffer. For 130 parts of 300 B, the write then takes 8 µs,
- * compared with 19 µs for `writev`. Above about three parts of 38 KiB, `writev` is faster.
+ * If a write totals at most this many bytes, its parts are first copied into one buffer. For 130 parts of 300 B, that
+ * takes 8 µs, compared with 19 µs for `writev`. For large writes (from about 3 × 38 KiB), `writev` is faster.
  */
 const COPY_SIZE_BYTES_MAX = 65_536;
 /** The unit of preallocation, small enough not to delay a concurrent fsync of the log. */
@@ -23,7 +23,7 @@ const DESCRIPTOR_PAUSE_MS = 50;
 /** How long to wait for a free file descriptor. After that the error is thrown, and callers treat it like a full disk. */
 const DESCRIPTOR_WAIT_MS = 60_000;
 
-/** Repeats a call while no descriptor is free, which an embedding application or another program can cause. */
+/** Retries a call while file descriptors are exhausted, for example by an embedding application or another program. */
 export async function withDescriptor<T>(call: () => Promise<T>, waitMs = DESCRIPTOR_WAIT_MS): Promise<T> {
   for (let waitedMs = 0; ; waitedMs += DESCRIPTOR_PAUSE_MS) {
     try {

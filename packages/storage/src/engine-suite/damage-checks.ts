@@ -10,8 +10,8 @@ const BATCHES = 12;
 const FLIPS = 60;
 
 /**
- * Checks an engine whose files were corrupted. It may silently lose the last batches, as in a power cut, because the
- * Raft log has them. It must never return any other contents.
+ * Checks an engine whose files were corrupted. It must either report damage or return a state that it once held.
+ * Silently losing the last batches, as in a power cut, is allowed because the Raft log has them.
  */
 export function damageChecks(under: EngineUnderTest): readonly EngineCheck[] {
   return [

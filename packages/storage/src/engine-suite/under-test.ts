@@ -41,7 +41,7 @@ export function del(key: string): EngineWrite {
   return { type: 'del', key: bytes(key) };
 }
 
-/** Runs `work` with an engine at `location`, which is closed afterwards. */
+/** Opens an engine at `location`, runs `work`, and closes the engine. */
 export async function withEngine<T>(
   { backend, options }: EngineUnderTest,
   location: string,

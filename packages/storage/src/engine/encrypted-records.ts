@@ -13,8 +13,9 @@ const HIDDEN_BYTES = 16;
 const KEY_LENGTH_BYTES = 2;
 
 /**
- * Stores encrypted values under keys whose secret parts are hashed. The original key is encrypted with the value, so
- * that a scan can return it. The stored key is the associated data, so a record cannot be moved.
+ * Stores encrypted values under record keys whose secret parts are hashed. The original record key is stored inside the
+ * ciphertext, so that a scan can return it. The hashed key is the cipher's associated data, so a value that is moved to
+ * another record fails to decrypt.
  */
 export class EncryptedRecords implements RecordFormat {
   readonly keyTable: KeyTable;

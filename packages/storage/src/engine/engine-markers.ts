@@ -11,8 +11,8 @@ import { type LevelDatabase, views } from './level-port.ts';
 /** Keys at or above this one are reserved for the engine's own bookkeeping. */
 export const reservedFrom = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
 /**
- * LevelDB has no flush call. But before it compacts a range, it writes its memtable to table files and syncs them, the
- * manifest and the directory. Compacting the empty range at this key does only that.
+ * A key used to force a flush, for which LevelDB has no call. Before any compaction, LevelDB writes its memtable to
+ * table files and syncs them, the manifest and the directory. Compacting the empty range at this key does only that.
  */
 export const beyondAllKeys = new Uint8Array(64).fill(0xff);
 const checkpointKey = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 1);

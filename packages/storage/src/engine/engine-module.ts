@@ -6,9 +6,9 @@ import { errnoOf, StorageError } from '../errors.ts';
 import type { LevelDatabase } from './level-port.ts';
 
 /**
- * What a module named by `--backend MODULE` exports: `createEngine`, or the same function as its default export. It
- * is called once for each start and after each `clear`, while nothing else uses the location. It returns an
- * abstract-level database, open or not yet, or a promise of one.
+ * A module named by `--backend MODULE` exports a factory, as `createEngine` or as its default export. The factory is
+ * called at each start and each `clear`, while nothing else uses the location. It returns an abstract-level database,
+ * or a promise of one. The database need not be open yet.
  */
 export interface EngineModule {
   readonly createEngine?: CreateEngine;
@@ -41,8 +41,8 @@ export function engineModuleName(backend: string): string {
 }
 
 /**
- * Imports an engine module: a path, or a package installed beside the working directory or beside Holdfast.
- * @throws {StorageError} `NOT_SUPPORTED` when it cannot be loaded or does not export the function
+ * Imports an engine module: a path, or a package resolved from the working directory or else from Holdfast's own.
+ * @throws {StorageError} `NOT_SUPPORTED` if the module cannot be loaded or exports no factory function
  */
 export async function loadEngineModule(backend: string): Promise<(location: string) => Promise<LevelDatabase>> {
   let module: Readonly<Record<string, unknown>>;

@@ -31,8 +31,8 @@ export interface Engine {
    */
   write(batch: Iterable<EngineWrite>): Promise<void>;
   /**
-   * A point-in-time view. Release it before overwriting much: LevelDB may otherwise return stale values later
-   * (https://github.com/google/leveldb/issues/320).
+   * A point-in-time view. Release it before many keys are overwritten, or a LevelDB compaction bug may make later reads
+   * of the engine return old values (https://github.com/google/leveldb/issues/320).
    */
   snapshot(): EngineSnapshot;
   /**
@@ -42,13 +42,13 @@ export interface Engine {
   checkpoint(): Promise<boolean>;
   /** Verifies the engine's files, awaiting `pause` about every 512 KiB. */
   scrub?(pause: () => Promise<void>): Promise<void>;
-  /** Removes every key, and ends all snapshots. */
+  /** Removes every key, and invalidates all open snapshots. */
   clear(): Promise<void>;
-  /** The IDs of the keys that records may be encrypted with. Empty without encryption. */
+  /** The IDs of the master keys that may be needed to decrypt the records. Empty without encryption. */
   readonly keyIds: readonly string[];
   /**
-   * Re-encrypts all records with the newest key, in slices between other writes. Until `forgetOlderKeys`, a power cut
-   * may restore records under older keys.
+   * Re-encrypts all records with the newest encryption key, in slices between other writes. A power cut may undo this
+   * work, so the older encryption keys remain required until `forgetOlderKeys`.
    * @param report called after each slice with the number of records so far. Throwing aborts the work.
    */
   renewKey(report: (records: number) => void): Promise<void>;

@@ -12,7 +12,7 @@ const NAME_KEY_BYTES = 32;
 const NAME_KEY_PURPOSE = 'engine names';
 const nothing = new Uint8Array(0);
 
-/** The period from one start or key rotation to the next. Its records are encrypted with their own derived key. */
+/** The period from one engine start or key rotation to the next. Each epoch derives its own key to encrypt records. */
 export interface Epoch {
   /** Starts at 1, and is stored in every record. */
   readonly number: number;
@@ -32,9 +32,9 @@ interface Contents {
 }
 
 /**
- * An encrypted engine's table of keys: the epochs, and the name key, which hides session IDs and user names in record
- * keys. The name key is random and created with the engine. It is wrapped by the newest master key, so that a key
- * rotation does not change the record keys.
+ * Stores an engine's encryption epochs and its `nameKey`, the HMAC secret that hides session IDs and user names in
+ * record keys. `nameKey` is generated randomly with the engine, and stored encrypted under the newest master key. A key
+ * rotation only re-encrypts `nameKey`, so the record keys do not change.
  */
 export class KeyTable {
   readonly #database: LevelDatabase;
@@ -110,12 +110,12 @@ export class KeyTable {
     return this.#epochs.get(number);
   }
 
-  /** The IDs of the keys that stored records may be encrypted with. */
+  /** The IDs of the master keys that may be needed to decrypt the stored records. */
   get keyIds(): string[] {
     return [...new Set(this.#stored.map(({ keyId }) => keyId))];
   }
 
-  /** Durably starts an epoch, whose key derives from the newest master key. Even a failed call may have stored it. */
+  /** Durably starts an epoch under the newest master key. The epoch may have been stored even if the call fails. */
   async renew(): Promise<void> {
     const begun = nextEpoch(this.#stored, this.#keyring);
     const epoch = this.#withCipher(begun);

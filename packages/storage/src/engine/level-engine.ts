@@ -14,7 +14,7 @@ import { ValuePacker } from './value-packer.ts';
 
 /** Pairs per iterator call. The database returns fewer once it reaches `highWaterMarkBytes`. */
 const PAIRS_PER_READ = 1_000;
-/** Building a batch yields to the event loop after this many operations. Each takes about 2 µs, or 20 µs with encryption. */
+/** Building a batch yields to the event loop after this many operations, which take about 2 µs each (20 µs encrypted). */
 const OPERATIONS_PER_TURN = 1_024;
 const ENCRYPTED_OPERATIONS_PER_TURN = 96;
 /** Limits the value bytes that this thread encodes in one event loop turn. */
@@ -31,7 +31,7 @@ export class LevelEngine implements Engine {
   readonly #packer: ValuePacker;
   /** Whether each batch writes a numbered marker, so that a gap reveals a lost batch. False for in-memory databases. */
   readonly #hasMarkers: boolean;
-  /** The number of the last batch written. */
+  /** The number of the last batch written. Batches that `#write` exempts from the marker are not numbered. */
   #sequence = 0;
   #checkpoint = 0;
   /** Set once `renewKey` has re-encrypted all records. `forgetOlderKeys` may then drop the key epochs before `number`. */
@@ -204,9 +204,9 @@ export class LevelEngine implements Engine {
       const records = this.#records;
       const perTurn = records.keyTable !== undefined ? ENCRYPTED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
       const { copiesValues = false, ordersBlocks = false } = this.#database.supports;
-      // Batches end with a numbered marker record, so that a gap reveals a lost batch. If the database has
-      // `ordersBlocks`, a batch of only data blocks omits the marker. The marker's key sorts after all blocks, so it
-      // would make the batch's table file overlap all later ones, which causes compactions.
+      // Batches end with a numbered marker record, so that a gap reveals a lost batch. With `ordersBlocks`, data blocks
+      // are durable before any later marker, so a batch of only blocks omits its own. Marker keys sort after all block
+      // keys, so a marker would make the batch's table file overlap all later ones, which causes compactions.
       let needsMarker = !ordersBlocks;
       const packer = this.#packer;
       const put = (key: Uint8Array, packed: readonly Uint8Array[]): void => {

@@ -13,7 +13,10 @@ export interface LevelEngineOptions {
   readonly open: () => Promise<LevelDatabase>;
   /** Whether the directory already held a database. If so, an empty database means data loss. */
   readonly existed: boolean;
-  /** The encoding to pass on each call. Undefined if the default is `view`, because passing it doubles a batch's cost. */
+  /**
+   * The encoding to pass on each call. Undefined if the database already defaults to `view`, because an explicit
+   * encoding doubles a batch's cost.
+   */
   readonly encoding: LevelEncoding | undefined;
   /** Removes a closed database's files, durably and atomically. Without it, `clear` deletes key by key. */
   readonly discard: (() => Promise<void>) | undefined;
@@ -34,7 +37,7 @@ export async function openDatabase({ kind, directory, existed, open }: LevelEngi
     if (errnoOf(cause) === 'LEVEL_LOCKED') {
       throw new StorageError({ code: 'ENGINE_LOCKED', directory }, { cause: error });
     }
-    // After a system error the data may be intact. Any other failure to open counts as damage.
+    // A system error such as a missing permission does not imply damaged data, unless `isDamage` recognizes it.
     const isRefused = /^(LEVEL_IO_ERROR|E[A-Z]+)$/.test(errnoOf(cause)) && !isDamage(cause);
     if (isRefused) throw failed({ directory }, problem, error);
     if (kind !== 'external' || existed) throw damaged({ directory }, problem, error);

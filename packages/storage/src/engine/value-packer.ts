@@ -15,7 +15,7 @@ const GROUP_VALUES = 96;
 /** A smaller group is compressed on this thread, so that a nearly idle node needs no worker. */
 const THREAD_BYTES_MIN = 32_768;
 
-/** Receives a packed value, which is valid during the call. */
+/** Receives a value with its compression header. `packed` is valid only until the callback returns. */
 type Put = (key: Uint8Array, packed: readonly Uint8Array[]) => void;
 
 /** Compresses an engine's values and adds their headers. With `offThread`, a worker compresses them in groups. */

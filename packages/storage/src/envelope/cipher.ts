@@ -9,7 +9,7 @@ const nothing = new Uint8Array(0);
 
 /**
  * Encrypts and decrypts with one key. The nonce is a counter (48 bits suffice for any file), which the caller must
- * never reuse under the same key. Every file and every start therefore derives its own key.
+ * never reuse under the same key. A new key is therefore derived for every file and every start of the storage engine.
  */
 export class Cipher {
   readonly #key: KeyObject;

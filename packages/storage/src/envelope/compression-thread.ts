@@ -1,6 +1,6 @@
 /**
- * A worker thread that compresses many payloads per request. The thread pool cannot do this: starting one of its jobs
- * costs the event loop as much as compressing a block of 8 KiB.
+ * A worker thread that compresses many payloads per request. Asynchronous zlib calls would gain nothing: each payload
+ * needs its own thread pool job, and starting one costs the event loop as much as compressing 8 KiB.
  */
 import { Worker } from 'node:worker_threads';
 

@@ -36,7 +36,7 @@ const plainHead = Uint8Array.of(FORMAT);
 const COMPRESSED_HEAD_BYTES = 5;
 /** Larger payloads are stored as they are: reading them would block the event loop for too long. */
 export const COMPRESSIBLE_BYTES_MAX = 2 * 1_048_576;
-/** No release compresses larger payloads, so a larger size in a header means damage. */
+/** The largest payload that any release, including older ones, compresses. A larger size in a header means damage. */
 const PAYLOAD_BYTES_MAX = 16 * 1_048_576;
 const OFF_THREAD_BYTES_MIN = 65_536;
 /** Extra space in zlib's output buffer, because a buffer that fills up costs another thread pool job and a copy. */

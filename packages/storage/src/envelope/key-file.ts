@@ -15,7 +15,7 @@ export { checkSecretFile } from './secret-file.ts';
 
 const keyLinePattern = new RegExp(`^[0-9a-fA-F]{${2 * MASTER_KEY_BYTES}}$`);
 const COMMENT = '# Holdfast keys, 64 hexadecimal digits per line. The last key encrypts; all keys decrypt.\n';
-/** A larger file would hold over a thousand keys, so it is probably the wrong file. */
+/** About a thousand keys fit in this size, so a larger file is probably not a key file. */
 const FILE_BYTES_MAX = 65_536;
 
 /** Receives problems that do not prevent using the file. */
@@ -103,7 +103,7 @@ async function readPrivate(file: string, warn: Warn): Promise<string> {
   }
 }
 
-/** Detects the byte-order mark. Windows writes such files, and a key appended to one would be unreadable. */
+/** Detects a UTF-16 byte-order mark, as some Windows tools write. A key appended to such a file would be unreadable. */
 function isUtf16([first, second]: Uint8Array): boolean {
   return (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff);
 }

@@ -33,7 +33,8 @@ export class FloorSchedule {
 
   /**
    * Call periodically. If `floor` has advanced, the next sync writes it to the header.
-   * @returns true if the log is idle and an earlier update still waits. The caller must then sync an empty record.
+   * @returns true if the log is idle and the header update that an earlier call scheduled is still unwritten. The
+   *   caller must then append and sync an empty record, which also writes the header.
    */
   poll(floor: number, isIdle: boolean): boolean {
     const isOverdue = this.#isDue && isIdle;

@@ -30,7 +30,7 @@ export class EntryIndex {
     this.#base = base;
   }
 
-  /** The position before the first entry: a snapshot's, or the last one trimmed. */
+  /** The position before the first entry: that of the installed snapshot, or of the last compacted entry. */
   get base(): { readonly index: LogIndex; readonly term: Term } {
     return this.#base;
   }
@@ -75,8 +75,8 @@ export class EntryIndex {
   }
 
   /**
-   * Notes where an entry was written. Nothing happens when the log holds another entry there by now: it was
-   * superseded while it waited to be written. Index and term name an entry uniquely (log matching, thesis §3.5).
+   * Records an entry's file location, unless the entry was removed or replaced while it waited to be written. Comparing
+   * terms detects a replacement, because index and term identify an entry (log matching, Raft thesis §3.5).
    */
   locate(index: LogIndex, term: Term, segment: number, offset: number): void {
     if (!this.#has(index) || this.#termAt(index) !== term) return;
@@ -98,7 +98,7 @@ export class EntryIndex {
     this.#base = { index, term };
   }
 
-  /** Forgets everything; the log goes on after `base`. */
+  /** Drops all entries. The next entry will follow `base`. */
   reset(base: { readonly index: LogIndex; readonly term: Term }): void {
     this.#base = base;
     this.#count = 0;

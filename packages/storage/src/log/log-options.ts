@@ -32,7 +32,7 @@ export interface LogOptions {
   readonly keepSizeBytes?: number | undefined;
   /** Default a quarter of `keepSizeBytes`, between 1 and 16 MiB. At most 1 GiB. */
   readonly segmentSizeBytes?: number | undefined;
-  /** Newest entries kept in memory; older ones are read from their files. Default 1 MiB. */
+  /** The size of the cache of the newest entries. Older entries are read from their files. Default 1 MiB. */
   readonly cacheBytes?: number | undefined;
   /** Limit on the bytes waiting to be written. Default 256 MiB. */
   readonly queueSizeBytesMax?: number | undefined;
@@ -42,7 +42,7 @@ export interface LogOptions {
   readonly onTornTail?: ((tail: TornTail) => void) | undefined;
   /** Notified when each sync starts and ends. Syncs never overlap. */
   readonly syncs?: { readonly start: () => void; readonly stop: () => void } | undefined;
-  /** Called once, when a write or sync has failed for good. */
+  /** Called once, when the log fails permanently, as after a failed write or sync. */
   readonly onFailure?: ((error: StorageError) => void) | undefined;
 }
 

@@ -38,7 +38,8 @@ export class LogReader {
   }
 
   /**
-   * Entries from `low` to before `high`, all of which exist; at least one, and no more than `sizeBytesMax` of data.
+   * Returns the entries in [`low`, `high`), which must all exist. It stops before their data exceeds `sizeBytesMax`,
+   * but always returns the first entry.
    * @throws {StorageError} `LOG_DAMAGED`, `IO`
    */
   entries(low: LogIndex, high: LogIndex, sizeBytesMax: number): Entry[] {

@@ -109,15 +109,15 @@ async function openSegment(file: DiskFile, path: string, keyring: Keyring | unde
 }
 
 /**
- * The part of an error message that says why a missing record should exist. It names the next segment, because that
- * file may be a stray from another log.
+ * The part of an error message that says why a missing record should exist. If the only evidence is the next segment,
+ * the message names that file, because it may have been copied from another log.
  */
 function gapBefore(sequence: number, floor: number, nextSequence: number | undefined): string {
   if (nextSequence === undefined || sequence <= floor) return `but record ${sequence} had been synced to disk`;
   return `and records ${sequence} to ${nextSequence - 1} are missing before ${segmentName(nextSequence)}`;
 }
 
-/** Reads one segment; `nextSequence` is where the segment after it begins, undefined for the last. */
+/** Reads one segment. `nextSequence` is the next segment's first record number, or undefined if there is none. */
 async function readSegment(
   { disk, identity, keyring, replay, truncatesDamage }: RecoveryParts,
   path: string,

@@ -105,8 +105,8 @@ function entriesProblem(meta: Uint8Array, data: Uint8Array): string | undefined 
 }
 
 /**
- * Lists an append record's entries, or none if its metadata is malformed. The metadata has passed its checksum, so this
- * is not a torn write. Recovery reports it as damage when it replays the record.
+ * Lists an append record's entries, or none if its metadata is malformed. Rejecting the record here could make it look
+ * like a torn write, although its checksum is valid. Instead, recovery reports it as damage when it replays the record.
  */
 function entryHeads(meta: Uint8Array): readonly EntryHead[] {
   try {

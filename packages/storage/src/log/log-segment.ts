@@ -20,7 +20,7 @@ const CLUSTER_ID_OFFSET = 36;
 const KEY_ID_OFFSET = 296;
 const SALT_OFFSET = 304;
 
-/** One file of the log, open. */
+/** An open file of the log. */
 export interface Segment {
   /** The segment's number in memory, from 1 each time the log is opened. It is not stored. */
   readonly ordinal: number;

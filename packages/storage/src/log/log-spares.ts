@@ -110,8 +110,8 @@ export class SpareSegments {
   }
 
   /**
-   * Durably turns a trimmed segment into a spare, or removes it. The caller must stop using the file. After a failure,
-   * repeating the call resumes the work.
+   * Durably turns a compacted segment into a spare, or removes it if it is too small or the pool is closed. The caller
+   * must stop using the file. After a failure, repeating the call resumes the work.
    */
   async recycle(path: string, file: DiskFile, capacityBytes: number): Promise<void> {
     const { to } = await this.#move(path, file, capacityBytes);

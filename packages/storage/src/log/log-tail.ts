@@ -11,7 +11,7 @@ const LARGE_ENTRY_BYTES = 2 * 1_048_576;
 const COMPACT_AFTER = 4_096;
 
 /**
- * Caches the newest entries, so that applying them and sending them to current followers reads no file. The cache is
+ * Caches the newest entries, so that applying them and sending them to up-to-date followers reads no file. The cache is
  * bounded in bytes, but never evicts an unwritten entry.
  */
 export class LogTail {

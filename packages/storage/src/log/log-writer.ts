@@ -114,7 +114,7 @@ export class LogWriter {
     return !this.#isBusy && this.#queue.length === 0;
   }
 
-  /** Takes over `work`; its `done` is called later, in order, once it is durable or the log has failed. */
+  /** Queues `work`. Its `done` is called asynchronously, in queue order, once the work is durable or the log has failed. */
   enqueue(work: LogWork): void {
     const failure = this.#failure;
     if (failure !== undefined) {
@@ -155,7 +155,10 @@ export class LogWriter {
     this.#fail(error);
   }
 
-  /** Whether the header's record of the last durable write is overdue. The caller must then sync an empty record. */
+  /**
+   * Returns true if the log is idle and the segment header's copy of the last durable sequence is overdue for an
+   * update. The caller must then append and sync an empty record, which also writes the header.
+   */
   pollFloor(): boolean {
     return this.#floors.poll(this.#floor, this.isIdle);
   }

@@ -23,18 +23,18 @@ const options = {
   writeBufferSize: 4 * 1_048_576,
   maxFileSize: 4 * 1_048_576,
   maxOpenFiles: 4_096,
-  // Smaller than the values that Holdfast stores, so that reading one value does not also fetch its neighbors.
+  // Smaller than a typical stored value, so that reading one value does not also fetch its neighbors.
   blockSize: 4_096,
   compression: false,
 } as const;
 
 /**
- * This file's size counts the starts since the last clean stop or full verification (`scrub`). A damaged table can
+ * This file holds one byte per start since the last clean stop or full verification (`scrub`). A damaged table can
  * crash LevelDB before `scrub` finds it, so after `UNVERIFIED_STARTS_MAX` starts, `open` verifies all tables first.
  */
 const STARTS_FILE = 'STARTS';
 const UNVERIFIED_STARTS_MAX = 3;
-/** LevelDB describes every flush and compaction here, and begins a new file only at startup. */
+/** LevelDB's diagnostic log. It grows with every flush and compaction, and LevelDB rotates it only at startup. */
 const DIAGNOSTICS_FILE = 'LOG';
 const DIAGNOSTICS_BYTES_MAX = 8 * 1_048_576;
 

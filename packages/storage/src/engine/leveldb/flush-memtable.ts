@@ -7,8 +7,9 @@ import { beyondAllKeys } from '../engine-markers.ts';
 const DESCRIPTOR_WAIT_MS = 2_000;
 
 /**
- * Writes LevelDB's memtable to a table file. `compactRange` does that but reports no errors. A failure to write the table
- * fails the next write, whereas a failure to create the next log file leaves no trace and is detected here.
+ * Writes LevelDB's memtable to a table file, using `compactRange`, which reports no errors. If the table cannot be
+ * written, LevelDB fails the next write. But if LevelDB cannot create its next log file, it silently skips the flush,
+ * so this function checks that a new log file has appeared.
  */
 export function flushMemtable(leveldb: ClassicLevel<Uint8Array, Uint8Array>): Promise<void> {
   return withDescriptor(async () => {

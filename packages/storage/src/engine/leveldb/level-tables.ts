@@ -14,7 +14,7 @@ import { FieldReader, maskedChecksum } from './level-fields.ts';
 const FOOTER_BYTES = 48;
 /** Each block is followed by its compression type (u8) and checksum (u32). */
 const TRAILER_BYTES = 5;
-/** Every 16th entry of a block is a restart point. */
+/** Every 16th entry of a block is a restart point, which stores its key without prefix compression. */
 const RESTART_INTERVAL = 16;
 /** Verification pauses after this many bytes, which take less than a millisecond. */
 const BYTES_PER_TURN = 524_288;
@@ -84,13 +84,13 @@ function handlesIn(table: Uint8Array, block: BlockHandle): BlockHandle[] {
   return handles;
 }
 
-/** The entries of a block are followed by the offsets of its restart points (u32), and by their number. */
+/** Where a block's entries end. They are followed by one u32 offset per restart point, and a u32 count of the offsets. */
 function entriesEndOf(table: Uint8Array, { offset, sizeBytes }: BlockHandle): number {
   const end = offset + sizeBytes;
   return end - 4 - 4 * viewOf(table).getUint32(end - 4, true);
 }
 
-/** A key is stored as the length of the prefix that it shares with the previous key, and the rest. */
+/** Reads one entry. Its key is the first `shared` bytes of the previous key, followed by `suffix`. */
 function entryAt(reader: FieldReader, table: Uint8Array): { shared: number; suffix: Uint8Array; value: Uint8Array } {
   const [shared, suffixBytes, valueBytes] = [reader.number(), reader.number(), reader.number()];
   const valueAt = reader.at + suffixBytes;

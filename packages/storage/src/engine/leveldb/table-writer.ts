@@ -9,13 +9,13 @@ import type { LevelBatch } from '../level-port.ts';
 import { flushMemtable } from './flush-memtable.ts';
 import { saveMetadataCopy } from './metadata-copy.ts';
 
-/** Limits the deleted blocks per compaction, because LevelDB blocks reads while it removes their files. */
+/** Limits the deleted blocks per compaction, because reads stall while LevelDB removes the obsolete table files. */
 const RANGE_BLOCKS_MAX = 1_024;
 /** Deleted blocks this far apart are compacted separately, to avoid rewriting the live blocks between them. */
 const RANGE_GAP_MAX = 128;
 const RECLAIM_PAUSE_MS = 50;
 
-/** classic-level's internal batch methods, which allow reuse. Otherwise each batch would hold native memory until a GC. */
+/** classic-level's internal methods, which let a batch be reused. Each new batch would hold native memory until a GC. */
 interface NativeBatch {
   _put(key: Uint8Array, value: Uint8Array): void;
   _del(key: Uint8Array): void;
