@@ -3,7 +3,7 @@
 import { viewOf } from '@holdfast/base';
 import { setText, textAt } from '@holdfast/protocol';
 
-/** Longer text is copied by native calls, which cost more than a loop to start. */
+/** Text up to this length is copied in a loop, which avoids the fixed cost of a native call. */
 export const SHORT_TEXT_MAX = 512;
 
 /**

@@ -8,7 +8,7 @@ import type { ReplayPosition } from './replay-position.ts';
 
 /** Applying may block the event loop for this long, and then continues in a later turn. */
 const sliceMs = new Threshold('replica.applySliceMs', 4, [0, 1]);
-/** How often to check whether the engine has caught up. */
+/** While `isBehind` pauses applying, it is polled at this interval. */
 const BEHIND_RETRY_MS = 10;
 
 export interface ApplierPorts {
@@ -107,7 +107,7 @@ export class Applier {
             this.#applyEntry(entry);
             replay?.leave(entry.index);
           }
-          // If the entry took long to apply, heartbeats are due again.
+          // A large entry may have blocked the event loop, so a leader sends any heartbeats that are now due.
           void heartbeats?.pauseFor(sizeBytes);
           this.#position += 1;
           if (sliceMs.isReachedBy(nowMs() - beganMs) || machine().restores.isMoving) {

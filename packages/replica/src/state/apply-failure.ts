@@ -2,7 +2,7 @@ import { isRequestError, problemOf, RequestError } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
 import { StorageError } from '@holdfast/storage';
 
-/** Applying an entry threw, for a reason that another attempt with the same state is likely to meet again. */
+/** An error from applying a log entry. Retrying the entry on the same state will probably fail again. */
 export class ApplyFailure extends RequestError {
   readonly index: LogIndex;
 

@@ -6,7 +6,7 @@ import type { StorageBootPorts } from './storage-boot-ports.ts';
 
 /**
  * Saves the initial state as an ordinary snapshot, so that later starts need no special case. Each initial member
- * computes the same one. All of them vote from the first entry on, so a majority of them has every write.
+ * computes the same snapshot. It lists them all as voters, so even the first write needs a majority of them.
  */
 export async function saveBootstrapState(
   { disk, directory, compression, keyring, randomBytes, hashBytes, yieldTurn }: StorageBootPorts,

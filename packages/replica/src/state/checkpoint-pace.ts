@@ -3,7 +3,10 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
 
 const MEBIBYTE = 1_048_576;
-/** This many changed bytes (190,000 sessions of 512 bytes) trigger a checkpoint. More saves writes, but slows recovery. */
+/**
+ * This many changed bytes (190,000 sessions of 512 bytes) trigger a checkpoint. A higher value means fewer disk writes,
+ * but a longer replay after a crash.
+ */
 const CHECKPOINT_BYTES = 128 * MEBIBYTE;
 /**
  * A small session cache lowers the checkpoint trigger, but not below this size. Unwritten changes can reach `STOP`
@@ -23,7 +26,7 @@ const ACCESS_WEIGHT = 4;
 /** The fixed cost of replaying a command, expressed in log bytes. */
 const COMMAND_BYTES = 256;
 const INTERVAL_MS = 60_000;
-/** Checkpoints by size start up to this much earlier, at random, so that the nodes do not all slow down together. */
+/** The checkpoint trigger is lowered at random by up to this fraction, so that nodes do not all slow down together. */
 const SPREAD = 0.15;
 /** The pause after each slice (about 0.5 ms) of background work, which leaves nine tenths of the time to requests. */
 const REST_MS = 4;
@@ -119,7 +122,7 @@ export class CheckpointPace {
     this.#resting?.resume();
   }
 
-  /** Runs a flush. Entries that are applied meanwhile count towards the next. */
+  /** Runs a checkpoint's flush. Entries that are applied meanwhile count toward the next checkpoint. */
   async during(flush: () => Promise<void>): Promise<void> {
     const coveredBytes = this.#replayBytes;
     const isPeriodic = this.isOverdue;
@@ -138,7 +141,7 @@ export class CheckpointPace {
     return rank < 0 ? 0 : (INTERVAL_MS * rank) / voters.length;
   }
 
-  /** The work that no checkpoint covers yet, in multiples of the checkpoint size. */
+  /** The work that no checkpoint covers yet, as a multiple of the amount that triggers a checkpoint. */
   #backlog(): number {
     const { machine, checkpointBytes = CHECKPOINT_BYTES } = this.#ports;
     const { dirtyBytes, memory } = machine();

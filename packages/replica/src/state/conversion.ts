@@ -54,7 +54,7 @@ export async function convertEngine(
     try {
       const machine = await SessionMachine.install(target, chunks, options, await readEventRows(source));
       await machine.close();
-      // Ignore the result. An engine without checkpoints is rebuilt from the unchanged snapshot files and log.
+      // False (not durable) is acceptable: the engine can be rebuilt from the unchanged snapshot files and log.
       await target.checkpoint();
     } finally {
       await target.close();

@@ -4,7 +4,7 @@ import type { Ballast, Disk, Log } from '@holdfast/storage';
 import type { Clock, Timer } from '../time/clock.ts';
 
 const POLL_EVERY_MS = 500;
-/** Hysteresis: a low disk recovers only at this multiple of the reserve, so that its state does not flap per log segment. */
+/** A low disk recovers only once this multiple of the reserve is free, so it does not flap with each log segment. */
 const ENOUGH_FACTOR = 1.25;
 
 export interface DiskSpaceOptions {

@@ -4,13 +4,16 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { Log } from '@holdfast/storage';
 import type { Clock } from '../time/clock.ts';
 
-/** Compaction is due once the log is this multiple of `logKeepBytes`. After `LATER_MS`, `DUE_FACTOR_LATER` suffices. */
+/**
+ * Compaction is due once the log reaches this multiple of `logKeepBytes`, or `DUE_FACTOR_LATER` if the last attempt was
+ * at least `LATER_MS` ago.
+ */
 const DUE_FACTOR = 5;
 const DUE_FACTOR_LATER = 1.25;
 const LATER_MS = 600_000;
 /**
- * A lagging follower may retain this multiple of `logKeepBytes` in the log, or half the data size if that is more.
- * Beyond that, sending it a snapshot is cheaper.
+ * The log kept for a lagging follower is limited to this multiple of `logKeepBytes`, or to half the data size (at most
+ * `FOLLOWER_BYTES_MAX`) if that is more. Beyond that, sending a snapshot is cheaper.
  */
 const FOLLOWER_FACTOR = 3;
 const FOLLOWER_BYTES_MAX = 2_048 * 1_048_576;

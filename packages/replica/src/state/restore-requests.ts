@@ -56,7 +56,7 @@ export class RestoreRequests {
         throw new RequestError({ code: 'NOT_READY', problem: 'the uploaded sessions of a restore are being checked' });
     };
     const refuse = (error: unknown): void => {
-      // This may be the retry of a command that was applied.
+      // A retry can fail validation because its first attempt was applied, so prefer any cached reply.
       const applied = machine().replyTo(identity);
       if (applied?.ok === true) target.reply(number, applied.operation as Operation, applied.answer);
       else target.fail(number, applied?.failure ?? failureOf(error));
@@ -76,7 +76,7 @@ export class RestoreRequests {
     }
   }
 
-  /** Finishes checking the uploaded sessions against recent deletions, so that any client's commit can succeed. */
+  /** Checks the remaining uploaded sessions against recent deletions. A commit requires that, but a client may skip it. */
   async #finishRecheck(restoreId: string, deadlineMs: number): Promise<void> {
     const { proposals, machine, nowMs } = this.#ports;
     const body = encodeCommandBody({ type: 'restore-copy', restoreId });

@@ -18,8 +18,8 @@ export interface SessionCachePorts {
 }
 
 /**
- * Lets the memory budget size the session cache. A lower limit alone returns nothing to the system, because the
- * remaining sessions are spread over all blocks. So the cache is emptied, and fills again in new blocks.
+ * Lets the memory budget size the session cache. Lowering the limit alone frees no memory, because the remaining
+ * sessions are spread over all of the allocator's slabs. So the cache is emptied, and then refills in new slabs.
  */
 export class SessionCache implements Cache {
   readonly #ports: SessionCachePorts;

@@ -40,8 +40,9 @@ export interface SnapshotReceiverPorts {
 }
 
 /**
- * Fetches and installs a snapshot when this member lags too far for the log. The leader only announces that one is
- * needed. It may come from any member that is far enough, and is kept if the leader changes meanwhile.
+ * Fetches and installs a snapshot when the leader has compacted entries that this member needs. The leader only
+ * announces that need. The snapshot may come from any member that has applied the announced index, and is kept if the
+ * leader changes meanwhile.
  */
 export class SnapshotReceiver {
   readonly #ports: SnapshotReceiverPorts;
@@ -104,7 +105,7 @@ export class SnapshotReceiver {
     this.#isFetching = true;
     try {
       const { meta, chunks } = await fetchState({ indexMin, lead, signal });
-      // The file is not compressed, because a later checkpoint removes it.
+      // Compression is not worth its cost here: the file is short-lived, as a later checkpoint removes it.
       if (machine().appliedIndex > 0) await files.keep(meta, chunks, noCompression);
       // A new member has no state to preserve, so it fills its engine while it receives.
       else this.#completeHeld = await keeper.exclusively(() => this.#stage(files.tee(meta, chunks, noCompression)));

@@ -38,7 +38,7 @@ export class SnapshotSender {
     return this.#served.size > 0;
   }
 
-  /** Call when this leader has sent a peer `MsgSnap`. Schedules a failure report, which makes Raft send it again. */
+  /** Call after sending a peer `MsgSnap`. A timer reports the snapshot as failed, so that Raft resends it if needed. */
   announcedTo(to: NodeId): void {
     const { clock, reportSnapshot } = this.#ports;
     this.#announcements.get(to)?.cancel();

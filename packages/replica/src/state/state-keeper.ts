@@ -29,8 +29,8 @@ export interface StateKeeperPorts extends CheckpointPacePorts, LogRetentionPorts
 }
 
 /**
- * An engine that is not durable can checkpoint only by writing a snapshot file, which `routine` skips as too expensive.
- * A `forced` checkpoint also discards the log that backups and followers need.
+ * An engine that is not durable must write a snapshot file to checkpoint: `routine` skips that as too expensive, and
+ * `required` does it. `forced` does it too, and also discards log entries that backups and followers still need.
  */
 type Urgency = 'routine' | 'required' | 'forced';
 
@@ -99,12 +99,12 @@ export class StateKeeper {
     return this.#isBusy;
   }
 
-  /** Writes the changes, so that they can leave memory. */
+  /** Starts a background checkpoint if possible, so that changed sessions can be evicted from memory. */
   flushSoon(): void {
     this.#checkpointInBackground();
   }
 
-  /** Forces a checkpoint. Resolves to false if a restore or a snapshot prevents it. */
+  /** Forces a checkpoint. Resolves to false if nothing is applied yet, or a restore or snapshot is replacing the state. */
   checkpoint(): Promise<boolean> {
     return this.exclusively(() => this.#checkpoint('forced'));
   }
@@ -120,9 +120,9 @@ export class StateKeeper {
     return result;
   }
 
-  /** Writes a last checkpoint, so that the next start replays nothing. */
+  /** Stops background work and attempts a last checkpoint, so that the next start need not replay the log. */
   async stop(): Promise<void> {
-    // Interrupts a running compaction. The checkpoint below reports any failure.
+    // This flush only interrupts a running compaction. Its errors are left to the checkpoint below to report.
     if (this.#isBusy)
       this.#ports
         .machine()

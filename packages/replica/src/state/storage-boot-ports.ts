@@ -23,7 +23,7 @@ export interface StorageBootPorts {
   readonly machineOptions?: Partial<SessionMachineOptions>;
   /** Replaces the storage engine, for simulation. */
   readonly openEngine?: (options: EngineOptions) => Promise<Engine>;
-  /** Aborts the conversion of an old directory. */
+  /** Aborts the conversion of an engine from the format of version 0.1.0. */
   readonly signal?: AbortSignal | undefined;
   /** Offline commands convert an engine in the row layout of 0.1.0 into this directory, leaving the original unchanged. */
   readonly convertInto?: string;

@@ -48,7 +48,7 @@ export interface Stored {
   readonly peerMemory: PeerMemoryFile;
   /** The engine was found in the row layout of version 0.1.0. */
   readonly isConverted?: boolean;
-  /** The number of this start of the node. */
+  /** A counter that increases each time the node starts. */
   readonly bootCounter: number;
 }
 
@@ -219,7 +219,7 @@ async function fetchedState(
   return kept.complete();
 }
 
-/** Restarts the log after a snapshot. A snapshot holds committed entries, so conflicting ones were never committed. */
+/** Resets the log to start after a snapshot. That is safe: entries that conflict with a snapshot were never committed. */
 function restartLogAfter(log: Log, snapshot: SnapshotMeta): Promise<void> {
   const { term, vote } = log.initialState().hardState;
   const promised = snapshot.term > term ? { term: snapshot.term, vote: 0 } : { term, vote };

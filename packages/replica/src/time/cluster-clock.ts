@@ -12,7 +12,7 @@ const SLEW_SPAN_MAX_MS = 10_000;
 const FRAME_LATE_MAX_MS = 30_000;
 /** A reading of a peer's wall clock expires after this long. */
 const PEER_CLOCK_MS = 10_000;
-/** Correct clocks, log time among them, differ by no more than this. */
+/** Two clocks (wall clocks or log time) count as agreeing if they differ by no more than this. */
 const AGREEMENT_MS = 1_000;
 /** If the known clocks disagree at startup, a node waits this long for the clocks of the other voters. */
 const startWaitMs = new Threshold('replica.clockStartWaitMs', 5_000, [200, 2_000]);
@@ -35,14 +35,14 @@ export interface ClusterStart {
 
 /**
  * Log time: the one clock that decides when sessions expire. The leader stamps it into entries, and the other nodes
- * take it from frames.
+ * take it from the leader's frames.
  *
- * Wall clocks make log time jump only in `lead`, and only if no node has told this one the time since it started. The
- * whole cluster was stopped then, and only wall clocks can tell for how long. Afterwards, log time advances with
- * monotonic time, and slews by at most 10 % toward a majority of the voters' wall clocks. If those clocks jump (a
- * step), the leader records the difference in `wallOffsetMs`, which is subtracted from every wall clock reading.
+ * A new leader sets log time from wall clocks only if no peer has sent it the log time since it started. That means the
+ * whole cluster was stopped, and only wall clocks can tell for how long. Afterwards, log time advances with monotonic
+ * time, and slews by at most 10 % toward a majority of the voters' wall clocks. If those clocks jump (a step), the
+ * leader records the difference in `wallOffsetMs`, which is subtracted from every wall clock reading.
  *
- * A host may falsely report a suspension (a sleep), so that time counts only as far as a quorum of clocks confirms.
+ * A host may falsely report a suspension (a sleep). Its length counts only as far as a quorum of wall clocks confirms.
  */
 export class ClusterClock {
   readonly #clock: Clock;
@@ -73,12 +73,12 @@ export class ClusterClock {
     this.#entryMs = lastLogTimeMs;
   }
 
-  /** The term of the leader whose time this node has, or 0 if it has only wall clocks to go by. */
+  /** The term of the leader from which this node's log time comes, or 0 if it is only estimated from wall clocks. */
   get term(): Term {
     return this.#term;
   }
 
-  /** Log time now in whole ms; never goes back while this node leads, and never behind an entry. */
+  /** The log time in whole ms. It never decreases while this node leads, and is never before an applied entry's time. */
   nowMs(): number {
     const monotonicMs = this.#monotonicMs();
     if (this.#term === 0) return Math.max(this.#lastMs, this.#start(monotonicMs).startedAtMs);
@@ -92,7 +92,10 @@ export class ClusterClock {
     return this.#members.steps.wallOffsetMs() ?? 0;
   }
 
-  /** Whether the wall clocks were recently set back, so a restart would take a forward gap as their fix, not downtime. */
+  /**
+   * Whether the wall clocks were recently set back and are still behind. A cluster restart would then treat apparent
+   * downtime as the clocks being set forward again.
+   */
   awaitsCorrection(): boolean {
     return this.#members.steps.uncorrectedMs() > AGREEMENT_MS;
   }
@@ -154,7 +157,7 @@ export class ClusterClock {
   /**
    * Takes the log time from a leader's frame. Frames can be delayed, so that time is only a lower bound: this clock
    * jumps forward to it, but slews back. It jumps back only if it is further ahead than any delay explains, or ahead of
-   * a new leader, which may have restarted the cluster with another time.
+   * a new leader, which may have chosen an earlier log time after a full cluster restart.
    */
   observeLeader(logTimeMs: number, term: Term): void {
     const monotonicMs = this.#monotonicMs();
@@ -263,13 +266,13 @@ export class ClusterClock {
     return Math.abs(driftMs) > AGREEMENT_MS && this.#members.steps.wallOffsetMs() !== undefined;
   }
 
-  /** The least amount by which a majority of the voters' clocks is ahead of log time, or behind it if negative. */
+  /** How far a majority of the voters' wall clocks is at least ahead of log time (negative: behind). Otherwise 0. */
   #driftMs(monotonicMs: number): number {
     const [leastMs, mostMs] = this.#quorumRangeMs(monotonicMs);
     return Math.min(Math.max(this.#offsetMs, leastMs), mostMs) - this.#offsetMs;
   }
 
-  /** A quorum of clocks reads `leastMs` or more, and a quorum `mostMs` or less. With too few, both are `#offsetMs`. */
+  /** A quorum of `#readingsMs` is >= `leastMs`, and a quorum is <= `mostMs`. Without a quorum, both are `#offsetMs`. */
   #quorumRangeMs(monotonicMs: number): [leastMs: number, mostMs: number] {
     const readings = this.#readingsMs(monotonicMs);
     return [readings.at(-this.#quorum) ?? this.#offsetMs, readings[this.#quorum - 1] ?? this.#offsetMs];

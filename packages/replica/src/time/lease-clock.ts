@@ -1,6 +1,6 @@
 import type { Clock } from './clock.ts';
 
-/** The wall clock counts whole milliseconds, so a smaller jump relative to the monotonic clock is ignored as rounding. */
+/** Wall clock jumps below this size are ignored as rounding, because the wall clock counts whole milliseconds. */
 const STEP_MS_MIN = 2;
 
 /**

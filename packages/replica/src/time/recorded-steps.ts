@@ -43,14 +43,14 @@ export class RecordedSteps {
     return this.#stoppedAtMs;
   }
 
-  /** Wall clock time minus log time. Undefined if the cluster's version cannot record one. */
+  /** Wall clock time minus log time. Undefined if the state machine version is too old to record this offset. */
   wallOffsetMs(): number | undefined {
     const machine = this.#machine();
     if (machine.appliedIndex < this.#loggedIndex) return this.#known.wallOffsetMs;
     return machine.version >= sinceVersion.wallOffset ? machine.wallOffsetMs : undefined;
   }
 
-  /** How far the clocks have recently gone back without being corrected, as of the last entry. */
+  /** How far the wall clocks were recently set back, less how far they were set forward since, as of the last entry. */
   uncorrectedMs(): number {
     const { logTimeMs, stepBack } = this.#machine();
     const version = Math.max(this.#machine().version, this.#loggedVersion);

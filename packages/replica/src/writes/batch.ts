@@ -40,9 +40,9 @@ export interface Postponed {
 }
 
 /**
- * Checks whether each command's client still waits, and fails the expired and abandoned commands. Returns when a
- * proposal of the rest expires. A command that cannot be judged yet moves to `postponed`, unless the batch was proposed
- * before: then the whole batch waits, and the result is `later`.
+ * Checks whether each command's client still waits, and fails the expired and abandoned commands. If that is not known
+ * yet, the command moves to `postponed`, or, if the batch was proposed before, the whole batch must wait.
+ * @returns the time at which a proposal of the remaining commands expires, or `later` if the batch must wait
  */
 export function consultSenders(
   batch: Batch,

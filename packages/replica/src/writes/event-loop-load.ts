@@ -1,7 +1,7 @@
 import { Threshold } from '@holdfast/base';
 import type { Clock } from '../time/clock.ts';
 
-/** The event loop counts as busy from this utilization. At 0 it always does. */
+/** The event loop counts as busy at or above this utilization. A threshold of 0 makes it always busy. */
 const busyPercent = new Threshold('replica.busyPercent', 40, [0, 1]);
 /** Below this write rate the node does not count as busy, as a batch would wait for milliseconds to gain a single write. */
 const WRITES_PER_SECOND_MIN = 500;
@@ -37,7 +37,7 @@ export class EventLoopLoad {
     const nowMs = this.#clock.monotonicMs();
     const elapsedMs = nowMs - this.#sampledAtMs;
     if (elapsedMs <= 0) return;
-    // Ignore samples without writes, or the next burst would begin with many small batches.
+    // Ignore samples without writes. They would lower the averages, so the next burst would start with small batches.
     const weight = writes === this.#writes ? 0 : Math.min(1, elapsedMs / WINDOW_MS);
     this.#percent += weight * (100 * Math.max(0, 1 - (idleMs - this.#idleMs) / elapsedMs) - this.#percent);
     this.#writesPerSecond += weight * ((1_000 * (writes - this.#writes)) / elapsedMs - this.#writesPerSecond);

@@ -77,8 +77,8 @@ export class ExecutionRound {
   /** Callbacks that raise sessions' read counts. A pipelined round runs them only if the batch ends without a conflict. */
   #counts: (() => void)[] = [];
   /**
-   * The sessions that this batch reads for the first time, which a quota could otherwise evict as never read. Each
-   * `access` is logged with the batch. If it does not fit, `count` records the read in the background instead.
+   * The previously unread sessions that this batch reads, which a quota could otherwise evict as never read. Each
+   * `access` is logged with the batch. If the entry has no space for it, `count` records the read in the background.
    */
   #firstReads: { readonly access: Access; readonly count: () => void }[] = [];
   #sizeBytes = 0;
@@ -161,7 +161,7 @@ export class ExecutionRound {
     let freeBytes = limits.entryBytesMax - (commands.length + 1) * COMMAND_OVERHEAD_BYTES;
     for (const { identity, body: request } of commands) {
       let body = deferral;
-      // Skip a duplicate: the state machine returns its cached response, whatever the body.
+      // Do not execute a request that was already applied: the state machine will return its cached reply.
       if (!this.#mustDefer && identity !== undefined && this.#machine.replyTo(identity) === undefined) {
         const { input } = decodeCommandBody(operationCodes.execute, request) as ExecuteCommand;
         this.#applyLastEffects();

@@ -1,7 +1,7 @@
 import { decodeBatchHeader } from '@holdfast/protocol';
 import { decodeConfChange, type Entry } from '@holdfast/raft';
 
-/** Whether every node could apply a forwarded entry. A newer member may know batches or changes that this one does not. */
+/** Whether a forwarded entry has a format that all nodes can apply. A member on a newer release may send other formats. */
 export function isKnownEntry({ type, data }: Entry, activeVersion: number): boolean {
   try {
     if (type !== 'EntryNormal') decodeConfChange(data);

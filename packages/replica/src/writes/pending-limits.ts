@@ -1,4 +1,4 @@
-/** How many writes may wait for their outcome on one node. More are refused, since they would only wait. */
+/** Limits the writes that wait for their outcome on one node. A longer queue would add latency, but no throughput. */
 import { Threshold } from '@holdfast/base';
 import {
   type BatchCommand,

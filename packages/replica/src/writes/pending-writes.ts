@@ -16,8 +16,9 @@ interface PendingEntry {
 }
 
 /**
- * The keys that the leader's unapplied entries may change. An entry whose keys are unknown is a barrier. That includes every
- * entry that was not passed to `add`, such as membership changes and those of earlier terms.
+ * The keys that the leader's unapplied entries may change. An entry whose keys are unknown is a barrier: no Redis
+ * request is executed until it is applied. Entries not passed to `add`, such as membership changes and those of earlier
+ * terms, are barriers.
  *
  * Entries are decoded only when a request is about to be executed, so other traffic does not pay for it.
  */

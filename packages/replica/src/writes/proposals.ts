@@ -55,7 +55,7 @@ export interface ProposalsPorts {
   /** The active state machine version, and the version that a command needs. */
   readonly activeVersion: () => number;
   readonly versionOf: (operationCode: number, body: Uint8Array) => number;
-  /** The names of the members that keep the cluster from its next version. */
+  /** The names of the members that do not support the next state machine version yet. */
   readonly awaitedMembers?: (() => readonly string[]) | undefined;
   /** Refuses a command that the active version would apply wrongly. */
   readonly legacyRefusal?: (operationCode: number, body: Uint8Array) => Failure | undefined;
@@ -215,7 +215,7 @@ export class Proposals {
   }
 
   /**
-   * Commands that exceeded the entry's work budget are proposed again, in their order and under their identities. They go to
+   * Requeues the commands that exceeded the entry's work budget, keeping their order and request identities. They go to
    * the end of the queue, so that one client's large writes do not hold up everybody else's.
    */
   #requeueDeferred(batch: Batch, replies: readonly (Reply | undefined)[]): void {
@@ -245,7 +245,7 @@ export class Proposals {
     this.#ports.wake();
   }
 
-  /** Ends the commands that are past their deadline, and resends the batches that seem lost. */
+  /** Requeues postponed commands, times out those past their deadline, and resends the batches that seem lost. */
   onTick(): void {
     const nowMs = this.#ports.nowMs();
     this.#enqueuePostponed();

@@ -19,7 +19,7 @@ const heldBytesMax = new Threshold('replica.heldBytesMax', 64 * 1_048_576, [256,
 
 interface HeldBatch {
   payload: Uint8Array;
-  /** The log time after which the batch is dropped: its callers have given up, and may have written since. */
+  /** The batch is dropped after this log time. Its callers have then given up, and it could overwrite their later writes. */
   expiresAtMs: number;
 }
 
@@ -37,12 +37,12 @@ export interface SequencerPorts extends RoundPorts, Pick<Environment, 'report'> 
 
 /**
  * On the leader, executes `execute` requests (Redis commands) and logs their effects instead. The effects must directly
- * follow the last entry that the execution took into account, so other proposals are held until they are appended.
+ * follow the last entry that the execution took into account, so other proposals wait until the effects are appended.
  *
- * A batch of requests is executed at once, in a pipelined round, unless it reads a key that an unapplied entry may
- * change. It then waits for that entry, while other proposals pass. After a second conflict, behind a barrier (an entry
- * whose keys are unknown), or if it needs the whole state, all proposals are held until the log is applied to its end,
- * and an exclusive round follows.
+ * A batch of requests is executed at once (a pipelined round), unless it reads a key that an unapplied entry may
+ * change. It then waits for that entry, while other proposals pass. If the batch conflicts again or needs the whole
+ * state, or if an unapplied entry has unknown keys, all proposals are held until the log is fully applied. The batch is
+ * executed then (an exclusive round).
  */
 export class Sequencer {
   forwardedCount = 0;
@@ -75,7 +75,7 @@ export class Sequencer {
     return outcome;
   }
 
-  /** Takes the batches of a follower's proposal; false if it has none, and should go to Raft directly. */
+  /** Takes over the batches in a follower's proposal. Returns false if it has none: the caller then passes it to Raft. */
   holdsForwarded({ entries }: Message): boolean {
     const { raft, clusterClock } = this.#ports;
     const batches = entries.filter(({ type, data }) => type === 'EntryNormal' && data.length > 0);
@@ -108,7 +108,7 @@ export class Sequencer {
     else if (step !== 'hold') this.#pauseOrRun(step === 'pipelined' ? this.#pending : undefined).catch(onFatal);
   }
 
-  /** Chooses how to execute the waiting requests. If they cannot run yet, other proposals wait too (`hold`) or `pass`. */
+  /** Chooses how to execute the waiting requests. If they cannot run yet, `hold` blocks other proposals; `pass` does not. */
   #nextStep(): 'exclusive' | 'pipelined' | 'hold' | 'pass' {
     const { appliedIndex, version } = this.#ports.machine();
     if (appliedIndex === this.#ports.raft.lastIndex) return 'exclusive';

@@ -31,8 +31,8 @@ export interface StoreGatePorts {
  * leader without space transfers leadership. The leader reports its decision in every frame, so that each node refuses
  * writes before proposing them. Writes in flight still complete, using the disk reserve.
  *
- * Memory is stricter: one reachable member without it stops all growth. A follower with a full disk only falls behind,
- * but one without memory would go on applying entries until it is killed.
+ * Such writes are also refused if even one reachable member is out of memory. That rule is stricter, because a follower
+ * with a full disk only falls behind, but one without memory would go on applying entries until it is killed.
  */
 export class StoreGate {
   readonly #ports: StoreGatePorts;

@@ -21,8 +21,8 @@ export class SystemCommands {
   /**
    * Resolves when the command is applied here.
    * @param identity for commands that must not be applied twice; the others are harmless when repeated
-   * @param onApplied called in the turn that applies it, before anything is read from the new state
-   * @throws {RequestError} what the proposal failed with; `OUTCOME_UNKNOWN` after `timeoutMs`
+   * @param onApplied called synchronously when the command is applied, before anything reads the new state
+   * @throws {RequestError} the proposal's failure; after `timeoutMs`, OUTCOME_UNKNOWN, or NO_QUORUM if never proposed
    */
   run<C extends SystemCommand>(
     command: C,

@@ -11,7 +11,7 @@ const SPARE_BYTES_BETWEEN_FLUSHES = 262_144;
 
 /** When memory is short, replies above this size lose their bodies first. */
 export const largeReplyBytes = new Threshold('sessions.largeReplyBytes', 1_024, [32, 256]);
-/** Shorter reply bodies are never dropped, since that saves little. An `effects` command's `retry` is this short. */
+/** Shorter reply bodies, such as the `retry` reply to an `effects` command, are never dropped, since that saves little. */
 const DROPPED_BODY_BYTES_MIN = 16;
 
 const reader = new PackReader();

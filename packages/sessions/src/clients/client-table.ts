@@ -1,11 +1,11 @@
 /**
  * The deduplication table: which writes of which client were applied, and their replies (Raft thesis §6.3).
  *
- * Two things are remembered of a write. That it was applied is a matter of safety. This takes a few bytes, and is kept
+ * The record that a write was applied is needed for safety, as it prevents duplicates. It takes a few bytes, and is kept
  * until the client acknowledges the reply or has been idle for `FORGOTTEN_AFTER_MS`. The reply's body only helps a retry,
  * may take megabytes, and can be dropped: the retry then fails with RESULT_DROPPED instead of being applied again.
  *
- * From version 4 the table is therefore never full, and no write is refused because of another client:
+ * From state machine version 4 the table is therefore never full, and no write is refused because of another client:
  * - Recently used clients are in memory, up to `memoryBytes`. At that limit, the oldest large bodies are dropped while
  *   they take over half of it, so that they cannot displace ordinary replies. Then the least recently used clients are
  *   spilled to a table on disk, where they expire without being read. A client returns to memory with its next write.
@@ -15,12 +15,12 @@
  *
  * Invariants:
  * 1. A client is in memory or spilled, never both.
- * 2. It has one reply or marker for each applied write within `limits.clientWindow` of its lowest pending one, and
+ * 2. A client has one reply or marker for each applied write within `limits.clientWindow` of its lowest pending one, and
  *    no other. Writes outside that window are refused.
- * 3. It is forgotten only when its creation time is too old for a new client, so it is never mistaken for one.
+ * 3. A client is forgotten only once its creation time is so old that its retries fail with CLIENT_EXPIRED.
  * 4. Every decision depends on the log alone. A restart loses the order among clients last used in the same
  *    millisecond, so those are always treated together.
- * 5. Whether a write is applied depends neither on where its client is nor on which bodies were dropped.
+ * 5. Whether a write is applied depends neither on whether its client is spilled nor on which bodies were dropped.
  */
 import { invariant, Threshold } from '@holdfast/base';
 import { createdInFuture, type Failure, limits, type RequestIdentity, sinceVersion } from '@holdfast/protocol';
@@ -163,7 +163,7 @@ export class ClientTable {
     client.replies.forgetBelow(lowestUnanswered);
     this.#longOutputs.acknowledge(name, lowestUnanswered);
     this.#count(client, 1);
-    // State machine version 3 refuses only here, after the replies that the request acknowledges have been freed.
+    // State machine version 3 checks its limits later than newer versions: after the acknowledged replies are freed.
     if (isVersion3) problem ??= refuseReply(client, sequence, this.#totals);
     if (problem !== undefined) return overloaded(problem);
 
@@ -176,7 +176,7 @@ export class ClientTable {
     return reply;
   }
 
-  /** The reply to a request that was applied, as long as that is remembered. */
+  /** The cached reply to a request; undefined if it was not applied, or has been forgotten. */
   replyTo({ clientId, sequence }: RequestIdentity): Reply | undefined {
     const name = nameOf(clientId);
     const client = this.#clients.get(name) ?? this.#spilled.get(clientId, this.#state.logTimeMs);
@@ -290,7 +290,7 @@ export class ClientTable {
     }
   }
 
-  /** Saves a copy of a client that is about to change, if the running checkpoint has yet to write it. */
+  /** Encodes a client that is about to change, if the running checkpoint must write its state from before the change. */
   #keepForWrite(name: string, client: Client): void {
     const write = this.#write;
     if (write?.changed.has(name) && !write.early.has(name)) write.early.set(name, encodeClient(client));

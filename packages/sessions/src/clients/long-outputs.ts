@@ -35,7 +35,7 @@ export class LongOutputs {
   add(client: string, sequence: number, reply: Reply, timeMs: number): void {
     const output = appliedEffects(reply)?.output;
     if (!output || output.length <= CACHED_OUTPUT_BYTES_MAX || output.length > OUTPUT_BYTES_MAX) return;
-    // A view would keep the whole log entry in memory.
+    // Copy the output, because a view of it would keep the whole log entry in memory.
     const cached = { client, sequence, timeMs, bytes: new Uint8Array(output) };
     this.#all.add(cached);
     this.#byClient.set(client, (this.#byClient.get(client) ?? new Map<number, LongOutput>()).set(sequence, cached));

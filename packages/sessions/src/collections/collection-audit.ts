@@ -12,7 +12,7 @@ const float = new DataView(new ArrayBuffer(8));
 
 /**
  * Checks that every page has exactly one reference, with the right first key, count and size. It compares a sum of
- * hashes over the references with one over the pages, so it takes records in any order and needs no memory.
+ * hashes over the references with one over the pages, so it takes records in any order and uses constant memory.
  */
 export class CollectionAudit {
   /** The first decoding error, if any. Errors are expected, because records may come from an unverified backup. */

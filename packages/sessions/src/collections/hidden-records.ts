@@ -16,7 +16,7 @@ export interface PageStore {
   readonly counters: { nextId: number };
 }
 
-/** Internal records, for use during apply. Changes affect the state hashes, but cause no event, tombstone or revision. */
+/** Stores collections' pages and cleanup jobs. Changes affect state hashes, but cause no event, tombstone or revision. */
 export class HiddenRecords implements PageStore {
   readonly #state: Counters;
   readonly #records: RecordStore;

@@ -20,7 +20,7 @@ const RADIX = 1_024;
 /** The work budget charges a stream entry as this many collection members, because its ID must be formatted. */
 const STREAM_ROW_WEIGHT = 8;
 
-/** The data of any session. Null for a collection that exceeds the limits of one value. */
+/** A session's data, with a collection encoded as one value. Null if the collection is too large for that. */
 export function nativeData({ data, collectionBytes }: Stored, read: ReadPage): Uint8Array | null {
   if (collectionBytes === 0) return data;
   const collection = openCollection(data, read);
@@ -121,7 +121,10 @@ function reordered(data: Uint8Array, starts: Uint32Array, order: Uint32Array): U
   return result;
 }
 
-/** Radix-sorts integers below `bound`. A comparison sort would slow the deletion of a set, whose event lists its members. */
+/**
+ * Returns the indices of `numbers` (integers below `bound`), ordered by value. It uses a radix sort, because a
+ * comparison sort would slow the deletion of a set, whose event lists its members.
+ */
 function sortedIndices(numbers: Float64Array, bound: number): Uint32Array {
   let order: Uint32Array = new Uint32Array(numbers.length).map((_, index) => index);
   for (let unit = 1; unit < bound; unit *= RADIX) order = sortedByDigit(numbers, order, unit);

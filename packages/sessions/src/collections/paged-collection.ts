@@ -1,8 +1,8 @@
 /**
- * The kinds of collection on top of `Tree`. Hashes and sets are sorted by a hash of the name, which doubles as the
- * scan cursor. A sorted set has a tree by score and an index by name. After a long range is removed, the index keeps
- * stale entries until the discarded leaves are reclaimed, so its entries count only if the tree by score has them too.
- * A stream is sorted by name, under a score that derives from the name.
+ * Implements Redis collections on `Tree`. Hashes and sets are sorted by a hash of the member's name, which doubles as
+ * the scan cursor. Lists are ordered by position, and streams by row name. A sorted set has a tree by score and an
+ * index by name. After a long range is removed, that index keeps stale entries until the discarded leaves are
+ * reclaimed, so an index entry counts only if the tree by score has it too.
  */
 import {
   type Collection,
@@ -110,7 +110,7 @@ export class PagedCollection implements Collection {
     this.#byName.discardAll();
   }
 
-  /** Frees discarded pages until about `budget` pages have been touched. Returns that number. */
+  /** Frees discarded pages until about `budget` pages have been touched. Returns how much of the budget was used. */
   reclaim(budget: number): number {
     const { head } = this.pager;
     let cost = 0;

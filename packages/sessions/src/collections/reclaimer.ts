@@ -31,7 +31,7 @@ export class Reclaimer {
     return firstJob < nextJob;
   }
 
-  /** Must be called for every change of a session, and be followed by `settle`. */
+  /** Call for every change of a session, and call `settle` at the end of the command. */
   replaced(before: SessionRecord | undefined, after: SessionRecord | undefined): void {
     const old = before !== undefined && before.collectionBytes > 0 ? before : undefined;
     const current = after !== undefined && after.collectionBytes > 0 ? after : undefined;

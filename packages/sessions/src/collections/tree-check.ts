@@ -12,7 +12,7 @@ import { restoreProblemOf } from '../restore/restore-check.ts';
 import { isMoving } from '../restore/restore-state.ts';
 import { CollectionAudit } from './collection-audit.ts';
 
-/** On request, audits all collections and decodes every record as a restore does, over a point-in-time view. */
+/** On request, scans a point-in-time view to check that collections are consistent and every record can be restored. */
 export class TreeCheck {
   /** The problem that the last completed audit found, if any. */
   problem: string | undefined;

@@ -144,7 +144,7 @@ export class Tree {
     this.bytes = 0;
   }
 
-  /** Compares by key, then by name. Branches omit names, which may be huge, so a tie descends to the first leaf entry. */
+  /** Compares by key, then by name. Branches omit names, which may be huge, so those are read from the first leaf below. */
   #compare(page: Page, at: number, key: number | undefined, name: Uint8Array | undefined): number {
     const own = page.keyAt(at);
     if (key !== undefined && own !== key) return own < key ? -1 : 1;

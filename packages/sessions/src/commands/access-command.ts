@@ -18,7 +18,10 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
   return done('access', { counted });
 }
 
-/** Counts reads without loading sessions. Nodes may not know which exist, so the result and work include all rows. */
+/**
+ * Counts reads without loading sessions. Not every node can then tell which sessions exist, so to stay deterministic,
+ * the result and the charged work include every row.
+ */
 function countInTable({ state, records, work }: Context, table: AccessTable, accesses: AccessRows): number {
   work.charge(LOOKUP_BYTES * accesses.length);
   for (let row = 0; row < accesses.end; ) {

@@ -100,7 +100,7 @@ function runCommand(context: Context, command: Exclude<Command, RequestOf<'mark'
   return (runs[command.type] as Run<CommandType>)(context, command);
 }
 
-/** Runs a write under a quota on a `Draft`, so that any sessions it removes are kept if the quota then refuses it. */
+/** If a quota applies, buffers the write in a `Draft`, so that a refusal also cancels any removals that the write made. */
 function withinQuotas<C extends { readonly id: string; readonly newId?: string }>(
   run: (context: Context, command: C) => Reply,
 ): (context: Context, command: C) => Reply {

@@ -11,8 +11,8 @@ import { writtenBytesOf } from './work-meter.ts';
 const noData = new Uint8Array(0);
 
 /**
- * Changes that are seen by later operations of a transaction, and by nobody else until `commit`. Only the last version of
- * each session keeps its data.
+ * Buffers a transaction's changes, which only its later operations see until `commit`. If a session changes several
+ * times, large data of its intermediate versions may be dropped.
  */
 export class Draft implements SessionChanges {
   readonly #context: Context;

@@ -44,8 +44,8 @@ export function runEffects(context: Context, command: RequestOf<'effects'>): Rep
 }
 
 /**
- * Whether all earlier effects of the leader's batch were applied, and the keys that it read are unchanged. The leader
- * may have overlooked a pending write, and must then execute the request again.
+ * Whether all earlier effects of the leader's execution round were applied, and the keys that this request read are
+ * unchanged. A changed key means that the leader overlooked a pending write, and must execute the request again.
  */
 function holds({ state, changes, times, recent }: Context, { round, position, reads }: EffectsDependencies): boolean {
   if (position > 0 && (state.lastRound?.round !== round || state.lastRound.applied !== position)) return false;

@@ -143,7 +143,7 @@ function differing({ data, spans }: Fields, wanted: FieldChanges): FieldChanges 
   return changes;
 }
 
-/** A copy of the record that was accessed now, with the changes applied. */
+/** Copies the record, applies the field changes, and sets its last access time to now. */
 function withFields(
   { state, times, hashBytes }: Context,
   record: SessionRecord,

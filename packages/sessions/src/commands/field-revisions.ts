@@ -39,8 +39,9 @@ export function withChanged(
 }
 
 /**
- * Whether a field's name is short enough to appear in a command. A longer field needs no revision: a `last-write` save
- * can remove it, but only `store` brings it back, which resets all revisions. Omitting it keeps metadata below 140 KB.
+ * Whether a field's name is short enough to appear in a command. A field with a longer name needs no revision: a
+ * `last-write` save can remove it, but only `store` brings it back, which resets all revisions. Omitting such names
+ * keeps a session's metadata below 140 KB.
  */
 function isNameable({ field }: FieldRevision): boolean {
   return field.length * 3 <= limits.fieldBytesMax || utf8Bytes(field) <= limits.fieldBytesMax;

@@ -1,4 +1,4 @@
-/** Commands that take a session away from its ID: `regenerate` and `take`. */
+/** `regenerate`, which moves a session to a new ID, and `take`, which returns and deletes it. */
 
 import { copyOf } from '@holdfast/base';
 import { limits, type RequestOf, type Session, tooLarge } from '@holdfast/protocol';
@@ -10,7 +10,7 @@ import { type Context, conflict, done, notFound } from './context.ts';
 import { allChanged } from './field-revisions.ts';
 import { PARSE_BYTES } from './work-meter.ts';
 
-/** Moves a session to a new ID. It counts as newly created, so an older save cannot reach it even if IDs are reused. */
+/** Moves a session to a new ID. Its new `createdRevision` blocks saves based on an earlier session with that ID. */
 export function runRegenerate({ state, changes, times }: Context, { id, newId }: RequestOf<'regenerate'>): Reply {
   const { timeMs } = times;
   const record = changes.get(id, hashId(id));

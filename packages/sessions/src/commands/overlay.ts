@@ -10,7 +10,10 @@ import type { Context } from './context.ts';
 import { applyEffects, checkEffects } from './effects-command.ts';
 import type { SessionChanges } from './session-changes.ts';
 
-/** The applied state plus effects that are not committed yet. It changes nothing, and is valid until a command is applied. */
+/**
+ * A view of the applied state plus uncommitted effects. It leaves the state unchanged, and is valid until the next
+ * apply.
+ */
 export class Overlay implements SessionChanges {
   /** The state's revision once the effects so far are applied. */
   revision: number;
@@ -52,7 +55,7 @@ export class Overlay implements SessionChanges {
     }
   }
 
-  /** @throws {RequestError} VALIDATION, TOO_LARGE or QUOTA_EXCEEDED, with nothing changed, the revision included */
+  /** @throws {RequestError} VALIDATION, TOO_LARGE or QUOTA_EXCEEDED, leaving the overlay and its revision unchanged */
   apply(operations: readonly Effect[]): void {
     applyEffects(this.#context, operations);
     if (this.#hasChanged) this.revision += 1;

@@ -8,8 +8,8 @@ import { entryWorkBytes } from './entry-budget.ts';
 const endedBytesMax = new Threshold('sessions.endedBytes', limits.endedBytesPerCommandMax, [1, 4_096]);
 
 /**
- * Removes sessions in order until their data reaches the threshold, so that one command cannot fill the event log that
- * watchers read. It also stops after a whole log entry's work budget. An atomic command never stops early.
+ * Removes sessions in order until their data reaches `endedBytesMax`, so that one command cannot fill the event log
+ * that watchers read. It also stops once its work reaches `entryWorkBytes`. An atomic command never stops early.
  * @param end removes the session of one item, if it exists, and returns the size of its data
  * @returns the number of items left unprocessed
  */
@@ -29,7 +29,7 @@ export function removeWithinBudget<T>(
   return 0;
 }
 
-/** Removes sessions by ID, within the same bounds. Expired sessions are removed too, but not counted as deleted. */
+/** Removes sessions by ID through `removeWithinBudget`. Expired sessions are removed too, but not counted as deleted. */
 export function removeByIds(
   context: Context,
   ids: readonly string[],

@@ -204,7 +204,7 @@ export class AppliedChanges implements SessionChanges {
     const sizeBytes = logicalBytes(record);
     if (eventDataBytes.isExceededBy(this.#eventBytes + sizeBytes)) return null;
     if (this.#assembledBytes + collectionBytes > limits.valueBytesMax) return null;
-    // Events omit the data of streams, which hold no session data and are slow to assemble.
+    // Events omit a stream's contents: streams are slow to assemble, and are not used to store login sessions.
     if (isStream(record)) return null;
     const data = nativeData(record, this.#ports.pages.read);
     // A transaction's draft may have dropped the data.

@@ -6,7 +6,7 @@ import { parseFields } from './parse-fields.ts';
 
 type RunOne = (context: Context, operation: RequestOf<'txn'>['thenDo'][number]) => Reply;
 
-/** Runs a branch on a draft, which takes effect only when every operation succeeded. */
+/** Runs `thenDo` or `elseDo`, as the guards decide. The changes take effect only if every operation succeeds. */
 export function runTxn(context: Context, command: RequestOf<'txn'>, runOne: RunOne): Reply {
   const draft = new Draft(context);
   const reply = context.work.bounded(() => runBranch({ ...context, changes: draft, isAtomic: true }, command, runOne));

@@ -54,7 +54,7 @@ export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by
   return done('delete-by-user', { deleted, left: untracked + left });
 }
 
-/** Deletes a user's sessions atomically. If it took two commands, a session could be moved or copied in between. */
+/** Deletes a user's indexed sessions with this ID prefix. It is atomic, so that none escapes by being moved or copied. */
 export function runRevokeSessions(context: Context, { user, prefix }: RequestOf<'revoke-sessions'>): Reply {
   const { ids, untracked } = sessionsOf(context, user);
   const matching = ids.filter((id) => id.startsWith(prefix));
@@ -81,7 +81,7 @@ export function runDeleteUnchanged(context: Context, { sessions }: RequestOf<'de
 
 /**
  * The user's sessions within the token's scope. The per-user index is bounded, and may be full of sessions from other
- * scopes. If it is incomplete, the IDs in `scope.users` are added.
+ * scopes. If the index is incomplete, the session IDs that the command carries in `scope.users` are added.
  */
 function sessionsOf({ changes, scope }: Context, user: string): UserIndex {
   const userIndex = changes.userIndexOf(user);
