@@ -21,7 +21,7 @@ import type { Restores } from './restore/restores.ts';
 import type { Applied, ApplyObserver, LogEntry, Reply } from './types.ts';
 import { refuseAbove } from './versions.ts';
 
-/** After this much work, memory is freed before the next command. It changes no result. */
+/** After this much work within a log entry, memory is freed before the next command. No reply depends on this value. */
 const freeAfterBytes = new Threshold('sessions.tidyAfterBytes', 4 * 1_048_576, [1, 8_192]);
 
 /** Lets the recovery of damaged data skip or replace a logged command. @param workBytes the entry's work so far */
@@ -118,8 +118,8 @@ export class EntryApplier {
     let run = (): Reply => runner.run(command, index);
     if ('type' in command && budget.defers(command, identity)) {
       if (command.type !== 'effects' || command.revision === null) return refused(deferral);
-      // Deferred effects would be stale, so reply `retry` to have the request executed again under a new ID. This reply
-      // must be cached, or a duplicate with the old ID could still be applied.
+      // Effects were computed from an earlier state, and would be stale if deferred. Reply `retry`, so that the request
+      // is executed again under a new ID. Cache that reply, or a duplicate with the old ID could still be applied.
       run = retryExecution;
     }
     return identity === undefined ? run() : clients.once(identity, context.times.timeMs, run);

@@ -33,7 +33,7 @@ export function shardOf(id: string, shards: number): number {
   return hashId(id) % shards;
 }
 
-/** Hash of user and tags. It includes their lengths, so that `a,b` and `ab` differ. */
+/** Hashes a user and tags. Their lengths are included, so that the tags `['a', 'b']` and `['ab']` differ. */
 export function hashLabels(user: string | null, tags: readonly string[]): number {
   if (user === null && tags.length === 0) return 0;
   let hash = user === null ? 1 : mixText(2, user);

@@ -24,7 +24,7 @@ export interface Loaded {
 }
 
 export interface LoaderOptions extends SessionMachineOptions {
-  /** Gives `LossyReplay` access to the loaded tables, for their per-user indexes. */
+  /** Called once a checkpoint's tables are loaded. `LossyReplay` uses it to reach the index of each user's sessions. */
   readonly onLoaded?: (store: TableStore) => void;
 }
 

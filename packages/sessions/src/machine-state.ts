@@ -31,7 +31,7 @@ export interface MachineState extends WallOffset {
   logTimeMs: number;
   /** Incremented by every command that changes a session. */
   revision: number;
-  /** The number of sessions that sweeps have removed: in total, and as of the last cleanup. */
+  /** The number of expired sessions removed: so far, and as of the last `expire` command with `endsCleanup`. */
   expiredTotal: number;
   expiredAtCleanup: number;
   /** The total number of fields that saves overwrote although they had changed since the save's base revision. */
@@ -48,7 +48,7 @@ export interface MachineState extends WallOffset {
   tokens: TokenTable;
   /** Not encoded before version 3. */
   collections: CollectionCounters;
-  /** Not encoded while it is empty, as it is before version 4. */
+  /** Always empty before version 4. Not encoded if it is empty and `lastRound` is null. */
   quotas: QuotaTable;
   /**
    * The leader's last pipelined batch of Redis commands, and how many of its `effects` commands were applied. Until
@@ -58,9 +58,9 @@ export interface MachineState extends WallOffset {
 }
 
 /**
- * The state machine version of a new cluster, on which all initial members must agree. It is `FIRST_VERSION` if a
- * member runs release 0.2.0, which always starts there, or if a node bootstraps alone and so stores no initial state.
- * The first log entries then raise it.
+ * The state machine version of a new cluster: the newest that all initial members support. It is `FIRST_VERSION`
+ * instead if a member runs release 0.2.0, which always starts at that version, or if a node bootstraps alone and so
+ * stores no initial state. The first log entries then raise the version.
  */
 function bootstrapVersion(members: NonNullable<Bootstrap['members']>): number {
   const common = Math.min(...members.map(({ machineVersion }) => machineVersion));

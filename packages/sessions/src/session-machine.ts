@@ -166,7 +166,7 @@ export class SessionMachine {
     return this.#state.stepBack;
   }
 
-  /** Number of commands that changed a session, ever. */
+  /** Incremented by every command that changes a session. Restores and recoveries can raise it by more. */
   get revision(): number {
     return this.#state.revision;
   }
@@ -243,10 +243,10 @@ export class SessionMachine {
   }
 
   /**
-   * Applies one committed entry. Entries come in order, each once; an empty payload only moves the index.
+   * Applies one committed entry. Entries come in order, each once; an empty payload only advances the applied index.
    * @throws {RequestError} UPGRADE_REQUIRED for a version or command this code does not know, CORRUPT for a damaged
-   * batch. The entry is not applied then, and the node must stop.
-   * @param revisionMax at this revision it stops, even within the entry: nothing may be applied after that
+   *   batch. The entry is not applied then, and the node must stop.
+   * @param revisionMax skips the entry's remaining commands at this revision. No further entry may then be applied.
    */
   apply(entry: LogEntry, revisionMax = Number.POSITIVE_INFINITY, filter?: CommandFilter): Applied {
     return this.#applier.apply(entry, revisionMax, filter);
@@ -299,8 +299,8 @@ export class SessionMachine {
 
   /**
    * One page of sessions, ordered by shard and ID, as of one moment at or after the call. Expired ones are left out.
-   * @param nowMs time for expiry, default log time
-   * @throws {RequestError} VALIDATION for a cursor that is not ours or of another filter
+   * @param nowMs the time at which expiry is judged
+   * @throws {RequestError} VALIDATION for a cursor that is malformed, or from another cluster or filter
    */
   async list(page: ListPage, nowMs = this.#state.logTimeMs): Promise<Answers['list']> {
     this.#refuseScans();
@@ -327,12 +327,12 @@ export class SessionMachine {
     return this.#state.counters.digest();
   }
 
-  /** A hash of the version, configuration, members, log time and session hashes. It omits cached replies. */
+  /** A hash of the encoded `MachineState`, which includes the shard hashes but not the clients' cached replies. */
   stateHash(): string {
     return (this.#context.hashBytes(encodeState(this.#state), 0) >>> 0).toString(16).padStart(8, '0');
   }
 
-  /** The shard hashes at the `mark` command at `index`. Undefined unless it is among the last eight applied here. */
+  /** The shard hashes recorded by the `mark` command at `index`. A node remembers only its last eight marks. */
   markAt(index: LogIndex): readonly string[] | undefined {
     return this.#runner.markAt(index);
   }

@@ -45,7 +45,7 @@ export class WorkMeter {
     if (this.#chargedUsers.size > 0) this.#chargedUsers.clear();
   }
 
-  /** Charges an update of a user's session index: in full for the first in a log entry, and less once it is loaded. */
+  /** Charges an update of a user's session index: twice its size the first time in a log entry, then a fraction. */
   chargeUserIndex(user: string | null, { table }: UserIndexes): void {
     if (user === null) return;
     const sizeBytes = table.get(utf8(user))?.length ?? 0;

@@ -13,7 +13,7 @@ export interface FlusherPorts {
   readonly events: EventLog;
   readonly staging: RestoreStaging;
   readonly clients: ClientTable;
-  /** True during an entry and after one that failed: memory then corresponds to no applied index. */
+  /** True while a log entry is being applied, or after that failed. The state in memory is then inconsistent. */
   readonly isApplying: () => boolean;
 }
 
@@ -51,7 +51,7 @@ export class Flusher {
 
   /**
    * Writes everything applied before the call. If that fails, the changes stay readable and the log still has them.
-   * @throws what the engine threw; {RequestError} NOT_READY once closed, NO_SPACE if nothing was attempted
+   * @throws what the engine threw; {RequestError} NOT_READY once closed, NO_SPACE if the disk is too full to begin
    */
   flush(compacts: boolean, rest?: Rest): Promise<void> {
     const job = async (): Promise<void> => {
@@ -132,7 +132,10 @@ export class Flusher {
   }
 }
 
-/** A fingerprint of the fields that restores and damage recovery change without a log entry. A change needs a checkpoint. */
+/**
+ * A fingerprint of the fields that restores and damage recovery change without a log entry. If it has changed, a
+ * checkpoint is needed even at the same applied index.
+ */
 function progressOf({ restore, misses }: MachineState): string {
   return [restore?.phase, restore?.moved, misses.salvageRevision, misses.doubtedRevision, misses.doubtedIndex].join();
 }

@@ -27,7 +27,7 @@ import { TIMED_TOMBSTONE_BYTES, tombstoneFormat } from '../restore/tombstones.ts
 const DEFAULT_MEMORY_BYTES = 256 * 1_048_576;
 /** Bytes that compaction may move for each byte that a checkpoint wrote. */
 const COMPACTION_FACTOR = 2;
-/** Multiplies the tombstone table's compaction budget. It needs more merges, and each unmerged run slows lookups. */
+/** Multiplies the compaction budget of the tombstone table, which needs more merges to keep its lookups fast. */
 const TOMBSTONE_WEIGHT = 3;
 
 /** In the order of the root record. `system` holds clients, events and the chunks of a restore. */
@@ -105,8 +105,8 @@ export class TableStore {
       tombstones: [tombstoneFormat, 0],
       system: [plain, 0],
       spilledClients: [spilledClientFormat, 0],
-      // Read counts may take half of the session cache, because their cache misses cost more. Every node updates a
-      // session's count, whereas only one node reads the session.
+      // Read counts may take half of the session cache's memory, because their misses cost more: one node serves a
+      // read, but every node updates its count.
       accesses: [{ partitions: shards }, 1 / 2],
       misses: [plain, 0],
     };
@@ -146,12 +146,12 @@ export class TableStore {
     return this.#compactions(isIdle).reduce((sum, { budgetBytes }) => sum + budgetBytes, 0);
   }
 
-  /** Whether blocks that were kept for a view can be deleted now. */
+  /** Whether there are obsolete blocks that no open view needs any more, and that can therefore be deleted. */
   get hasGarbage(): boolean {
     return this.#manifest.hasGarbage;
   }
 
-  /** Frees and evicts entries. No heap address or value may be held across this call. */
+  /** Frees and evicts cache entries. This invalidates all addresses and values that the tables have returned. */
   freeMemory(): void {
     for (const name of tableNames) this.tables[name].entries.freeMemory();
   }

@@ -1,4 +1,4 @@
-/** One event as bytes: `[revision, order, type, id, timeMs, [metadata…], last data or null]`. */
+/** Encodes one event as `[revision, order, type, id, timeMs, [metadata…], a removed session's data or null]`. */
 import {
   type EventCursor,
   type EventFilter,

@@ -25,7 +25,7 @@ export class EventRing {
   #pages: EventPage[] = [];
   #count = 0;
   #dataBytes = 0;
-  /** The value of `keptFrom` when the last whole page was dropped. */
+  /** The position after the last page that was dropped entirely. The getter also accounts for a partly dropped page. */
   #keptFrom: EventCursor;
   /** Keys of pages of which every event was dropped. */
   #emptied: Uint8Array[] = [];

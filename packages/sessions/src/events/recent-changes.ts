@@ -3,17 +3,20 @@ import type { ChangeCause, Effects, SessionChange } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import type { SessionRecord } from '../types.ts';
 
-/** At this size (twice the event log's length), a map below replaces its `…Before` map, and a new one begins. */
+/**
+ * When `#removed` or `#causes` reaches this size (twice the event log's length), it replaces `#removedBefore` or
+ * `#causesBefore`, and an empty map takes its place.
+ */
 const GENERATION_SIZE = 65_536;
 const removalsMax = new Threshold('sessions.recentRemovals', GENERATION_SIZE, [1, 16]);
 
 /** Details of recent changes that the state does not hold. They are local to a node: no command may depend on them. */
 export class RecentChanges {
-  /** Collects every change, if an observer has set it. */
+  /** An observer of changes sets this to an array, to which every session change is then appended. */
   journal: SessionChange[] | undefined;
   /** The revision of the last restore that this machine has applied. */
   restoredRevision = 0;
-  /** Effects that were refused because a session had changed since it was read. A correct leader proposes none. */
+  /** Counts `effects` commands refused because a session changed after the leader read it. Nonzero indicates a bug. */
   staleEffects = 0;
   /** The last revisions of removed sessions, by the hashes of their ids. */
   #removed = new Map<number, number>();

@@ -20,7 +20,7 @@ const secretKinds: readonly unknown[] = [kinds.session, kinds.data, kinds.userIn
 export const PREFIX_BYTES = 3;
 export const stateKey = startOf(kinds.state);
 
-/** The expiry, user and tag indexes are derived data, and are not read. */
+/** The key ranges to read. The secondary indexes for scans by expiry, user and tag are derived data, and are skipped. */
 export const rowRanges = {
   sessions: { from: Uint8Array.of(0, 0), to: Uint8Array.of(0x80, 0) },
   clients: rangeOf(kinds.client),

@@ -6,8 +6,8 @@ import { isLive } from '../records/session-record.ts';
 import { type Charged, QuotaCharge } from './quota-charge.ts';
 
 /**
- * Computes how effects would change quota usage. They cannot be tried on a `Draft`, which has no collection pages.
- * @param drafts the collections as the effects would leave them, in order
+ * Computes how effects would change quota usage. A trial run on a `Draft` cannot tell, as it lacks collection pages.
+ * @param drafts for each `collection` effect in order, the collection that it would produce
  */
 export function chargeOfEffects(
   { state: { quotas }, changes, times }: Context,

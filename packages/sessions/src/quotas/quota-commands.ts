@@ -20,7 +20,7 @@ export function runQuotaBaseline({ state }: Context, command: RequestOf<'quota-b
   return done('quota-baseline', { isApplied });
 }
 
-/** The leader chose the sessions from an earlier state, so every condition is checked again. */
+/** Evicts sessions for a quota. The leader chose them from an earlier state, so each must still qualify now. */
 export function runEvict(context: Context, command: RequestOf<'evict'>): Reply {
   const { state, changes, applied, times } = context;
   const quota = state.quotas.get(command);

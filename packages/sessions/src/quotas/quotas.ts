@@ -33,8 +33,8 @@ export class Quotas {
   }
 
   /**
-   * Computes the usage that predates a quota: the scanned total minus the changes counted so far. Both are taken at one
-   * instant, so the result is the same on any node at any time.
+   * Computes the usage that predates a quota: the scanned total minus the changes that the quota has counted. Both come
+   * from the same state, so later writes cancel out, and it does not matter when or on which node this runs.
    * @param index the quota's `countingSince`
    */
   async findBaseline(quota: Readonly<Quota>, index: number): Promise<RequestOf<'quota-baseline'>> {

@@ -58,8 +58,9 @@ export class AccessTable {
     let address: Address;
     if (known !== undefined) address = table.edit(found);
     else {
-      // If the existing row has another `createdRevision`, the key was recreated, so load the session to see which
-      // revision is current. Without a row, check only the cache and the hash index, which avoids a disk read.
+      // Ignore reads of a session that is gone. A row with another `createdRevision` means that the key was recreated,
+      // so load the session to see which is current. Without a row, avoid the disk: check only the cache and hash
+      // index.
       const session =
         found === 0
           ? sessions.entries.find(idHash, accesses.view, to - from, from)

@@ -52,8 +52,9 @@ export function readFieldRevisions(source: ViewedBytes, range: FieldRange): Fiel
 }
 
 /**
- * Reproduces a bug of state machine versions 1 to 3, on which the state hashes depend: if a name's length overflowed,
- * the rest of the name is misread as further fields. Undefined where those releases failed or read beyond the record.
+ * Reproduces a bug of state machine versions 1 to 3, because the state hashes depend on it: if a name's length
+ * overflowed, the rest of the name is misread as further fields. Undefined if that gives invalid text or overruns
+ * `bytes`.
  * @param bytes the record from its first field revision to the end of its data
  */
 export function readLegacyFieldRevisions(bytes: Uint8Array, count: number): FieldRevision[] | undefined {
@@ -75,8 +76,8 @@ function storedLengths(view: DataView, { from, to, count }: FieldRange): number[
 }
 
 /**
- * Recovers lengths that were truncated to 16 bits, by adding 65,536 until a plausible revision follows the name. Text
- * resembles a revision only if it contains NUL bytes.
+ * Recovers lengths that were truncated to 16 bits, by adding 65,536 until a plausible revision follows the name. Part
+ * of a name can be mistaken for a revision only if it contains NUL bytes.
  */
 function overflowedLengths(view: DataView, range: FieldRange): number[] | undefined {
   const lengths: number[] = [];

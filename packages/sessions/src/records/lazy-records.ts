@@ -49,7 +49,7 @@ export class LazyRecords {
   /** Charges the work budget for the lookup and the session's metadata, but not for its data. */
   get(id: string, idHash: number): SessionRecord | undefined {
     const record = this.#find(id, idHash)?.including(this.#records.accesses?.readsOf);
-    // Load the read counts now: replacing the record deletes them, and the command may use it afterwards.
+    // Load the read counts now. Replacing the session deletes them, but the command may still read the old record.
     record?.laterReads();
     return record;
   }
@@ -96,7 +96,7 @@ export class LazyRecords {
     this.#lastRead = undefined;
   }
 
-  /** Reads a session's data from disk. Stored rows do not change during a log entry, so this works even after a write. */
+  /** Reads a record's data from disk. The disk is unchanged during a log entry, so this works for replaced records too. */
   readonly #read = (record: ColdRecord): Uint8Array => {
     if (this.#lastRead?.record === record) return this.#lastRead.data;
     const { table } = this.#records;

@@ -65,7 +65,7 @@ export class RecordStore {
     return address === 0 ? undefined : this.recordAt(address, id, idHash).including(this.accesses?.readsOf);
   }
 
-  /** Like `get`, for an encoded ID. The `id` of the result is empty, and it ignores the access table. */
+  /** Like `get`, for an encoded ID. The result has an empty `id`, and omits the reads counted in `accesses`. */
   getByBytes({ bytes, view }: ViewedBytes, from: number, to: number, idHash: number): StoredRecord | undefined {
     const address = this.table.find(idHash, bytes, view, from, to);
     return address === 0 ? undefined : this.recordAt(address, '', idHash);
@@ -77,7 +77,7 @@ export class RecordStore {
     if (withReads) this.accesses?.table.prefetch(idHashes);
   }
 
-  /** Like `get`, between log entries. It also evicts, so that a read-only workload stays within the budget. */
+  /** Like `get`, but first evicts from the cache, so that reads alone cannot overfill it. For use between log entries. */
   evictAndGet(id: string, idHash: number): StoredRecord | undefined {
     if (this.table.entries.hasNew || this.accesses?.table.entries.hasNew) this.freeMemory();
     return this.get(id, idHash);

@@ -16,7 +16,7 @@ export class ShardCounters {
   readonly bytes: Float64Array;
   readonly #lane1: Uint32Array;
   readonly #lane2: Uint32Array;
-  /** Called for every record that is added (1) or removed (-1). */
+  /** Called for every session that is added (1) or removed (-1), but not for internal records. */
   onChange: ((record: SessionHead, sign: 1 | -1) => void) | undefined;
   /** While set, collects the IDs of changed records, including internal ones such as collection pages. */
   changedIds: Set<string> | undefined;
@@ -73,8 +73,8 @@ export class ShardCounters {
   }
 
   /**
-   * Read counts are a separate term of the sum, because they change far more often than other fields. All arguments are
-   * 32-bit integers, since V8 would box larger numbers.
+   * Adds or subtracts a session's read count and time in its shard's hash. They are hashed separately because they
+   * change far more often than other fields. All arguments are 32-bit integers, since V8 would box larger numbers.
    */
   #countAccess(shard: number, idHash: number, time: number, count: number, sign: 1 | -1): void {
     const hash = mix(mix(mix(0x517cc1b7, idHash), time), count);

@@ -13,7 +13,7 @@ const noFields: readonly FieldRevision[] = [];
 /** Looks up how often and when a session was read since its row was written. */
 export type ReadsOf = (record: StoredRecord) => SessionReads | undefined;
 
-/** Reads a session's fields in place. Valid until the next entry is applied, which may reuse its memory. */
+/** Reads a session's fields directly from its row. A cached row's memory may be reused after the next `freeMemory`. */
 export class StoredRecord implements SessionRecord {
   readonly id: string;
   readonly idHash: number;
@@ -176,7 +176,7 @@ export class StoredRecord implements SessionRecord {
     );
   }
 
-  /** A method, because in Node.js 20 every use of a private getter leaves optimized code. */
+  /** This is a method because Node.js 20 cannot optimize calls to private getters. */
   #headBytes(): number {
     return this.#slab.view.getUint32(this.#start + at.headBytes);
   }

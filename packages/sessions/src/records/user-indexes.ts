@@ -19,7 +19,7 @@ export interface UserIndex {
 export const userIndexAt = { untracked: 0, count: 4, ids: 6 } as const;
 export const ID_LENGTH_BYTES = 2;
 const RETAINED_BYTES_PER_REMOVAL = 1_024;
-/** Limits the blocks that `expectRemovals` keeps to this multiple of the table's cache (1/4 of the session cache). */
+/** `expectRemovals` retains blocks up to this multiple of the table's cache size, which makes 1/4 of the session cache. */
 const RETAINED_FACTOR_MAX = 4;
 const empty: UserIndex = { ids: [], untracked: 0 };
 
@@ -47,7 +47,7 @@ export class UserIndexes {
     this.table.entries.freeMemory();
   }
 
-  /** Caches blocks until the next checkpoint. Expiry visits users in random order, and would otherwise reread them. */
+  /** Keeps more index blocks cached until the next checkpoint, because an expiry sweep revisits them in random order. */
   expectRemovals(sessions: number): void {
     const { stored, entries } = this.table;
     const wantedBytes = stored.retainedBytesMax + sessions * RETAINED_BYTES_PER_REMOVAL;

@@ -53,7 +53,7 @@ export class CollectionCheck {
   #share: Share = { modulus: 1, remainder: 0 };
   #pages = 0;
 
-  /** Ignores records that are not part of a collection, and keeps none of their bytes. */
+  /** Adds a record to the check, without retaining its bytes. Records that belong to no collection are ignored. */
   add(record: CollectionRecord): void {
     const isHidden = isHiddenId(record.id);
     if (!isHidden && record.collectionBytes === 0) return;

@@ -6,7 +6,7 @@ import { validHolds } from './backup-holds.ts';
 
 const holdsMax = new Threshold('sessions.backupHoldsMax', limits.backupHoldsMax, [1, 2]);
 
-/** Retains the log after `index` for a backup, replacing its earlier request. At the limit, the oldest is dropped. */
+/** Retains the log after `index` for a backup chain, replacing its earlier hold. At `holdsMax`, drops the oldest hold. */
 export function runBackupHold({ state, times }: Context, { chainId, index }: BackupHoldCommand): Reply {
   const { timeMs } = times;
   const others = validHolds(state.holds, timeMs).filter((hold) => hold.chainId !== chainId);

@@ -41,7 +41,8 @@ export class MergeRule {
     const isTaken = existing !== undefined && isLive(existing, this.#timeMs);
     if (!isLive(session, this.#timeMs)) return 'skipped';
     if (this.hasTombstone(session, () => session.createdAt)) return 'deleted';
-    // Check even if a new session has reused the ID. The resulting tombstone keeps the old one out of later restores.
+    // Look for a deletion even if a new session has reused the ID: the tombstone that this writes keeps the backup's
+    // session out of later restores.
     const mayBeMissed = !isTaken || existing.createdRevision > this.#ports.state.misses.sinceRevision;
     if (mayBeMissed && this.tombstoneIfMissed(session) && !isTaken) return 'deleted';
     if (existing === undefined) return 'restored';
@@ -101,7 +102,7 @@ export class MergeRule {
     return !this.#isOfOtherCluster || deletedAt > createdAt();
   }
 
-  /** The existing session has expired earlier than the backup says, and has not been swept yet. */
+  /** Whether `existing` was changed after the backup. It has expired, so the backup's later expiry is then outdated. */
   #hasEndedEarly(session: SessionRecord, existing: SessionRecord): boolean {
     const { state, tombstones } = this.#ports;
     const { deletedAfter } = this.#restore;

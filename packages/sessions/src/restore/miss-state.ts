@@ -6,7 +6,7 @@ export interface MissState {
   sizeBytes: number;
   /** The revision at which recording began. A recovery that drops all sessions raises it to `salvageRevision`. */
   sinceRevision: number;
-  /** The log time since which no restore has been open. Null until a log entry finds none open. */
+  /** The log time since which no restore has been open. Reset to null by each restore or salvage; see `discardIfIdle`. */
   idleSinceMs: number | null;
   /**
    * Nonzero from a salvage (a recovery that drops damaged sessions) until a backup is merged. Backups below this
@@ -28,7 +28,7 @@ export interface MissState {
   includesDeleted: boolean;
   /** The recorded deletions exceeded their size limit and were discarded, so the current restore cannot commit. */
   hasOverflowed: boolean;
-  /** The key at which the scan of a restore's uploaded sessions for new deletions resumes. Null if none is needed. */
+  /** The key from which a restore's uploaded sessions must still be checked against new deletions. Null if none must. */
   recheckFrom: Uint8Array | null;
 }
 

@@ -1,8 +1,8 @@
 /**
  * Records deletions of sessions that the cluster lacks but a backup may hold, since those leave no tombstone. Recording
  * runs during a restore, and after a salvage (a recovery that drops damaged sessions). The records are discarded when a
- * restore completes, after a week without one, or at their size limit. In the last case the current restore fails, and
- * earlier backups are marked as possibly holding deleted sessions.
+ * restore completes, after a week without a restore, or at their size limit. Reaching that limit also fails the current
+ * restore, and marks earlier backups as possibly holding deleted sessions.
  */
 import { Threshold } from '@holdfast/base';
 import {
@@ -26,13 +26,13 @@ import { tombstoneRetention } from './tombstones.ts';
 /** The limit on all recorded deletions: about three million IDs of 40 bytes. */
 const recordBytesMax = new Threshold('sessions.missedDeletionBytes', 256 * 1_048_576, [64, 4_096]);
 const ROW_OVERHEAD_BYTES = 24;
-/** Limits the row of one user's deletions, or of all flushes, to several hundred, because each change rewrites it. */
+/** One row holds a user's deletions, or all flushes. Every change rewrites it, so it may hold only several hundred. */
 const ROW_BYTES_MAX = 16_384;
 /** 0xfe and 0xfd do not occur in UTF-8, so these keys cannot collide with session IDs. */
 const USER_KEY_BYTE = 0xfe;
 const flushKey = keyOf(Uint8Array.of(0xfd));
 
-/** Narrows a deletion by ID, by user or by flush to the sessions that it applies to. */
+/** Which sessions a recorded deletion covers: only those within `scope` whose IDs begin with `prefix`. */
 export interface Reach {
   /** Null for a caller without a scope. */
   readonly scope: Scope | null;

@@ -10,7 +10,7 @@ import type { Reply } from '../types.ts';
 import { StagedGeneration } from './staged-generation.ts';
 import { narrowedAtVersion5, type Revocation } from './version-5-marks.ts';
 
-/** Call after every command. */
+/** Records the absent sessions that a command tried to change or delete. Call it after every command. */
 export function recordMisses(context: Context, logged: Command, reply: Reply): void {
   const { misses, marks } = context;
   if (!misses.isRecording && !marks.isRecording) return;

@@ -1,4 +1,4 @@
-/** Validates one record of a collection from outside the cluster. Every function throws if the bytes are malformed. */
+/** Validates and summarizes one record of a collection from outside the cluster, and throws if it is malformed. */
 
 import { viewOf } from '@holdfast/base';
 import { collectionPageBytes, limits } from '@holdfast/protocol';
@@ -21,7 +21,7 @@ const float = new DataView(new ArrayBuffer(8));
 
 export type CollectionRecord = Pick<SessionRecord, 'id' | 'data' | 'collectionBytes'>;
 
-/** A name that is stored in an overflow page. */
+/** A member or field name that is too long for its leaf, and is stored in an overflow page. */
 interface LongName {
   readonly page: number;
   readonly key: number;

@@ -24,14 +24,14 @@ import type { RestoreState } from './restore-state.ts';
  */
 export class ProposalCheck {
   readonly #ports: RestoreMoverPorts;
-  /** Retries of a commit share one scan. */
+  /** The latest check of a restore's collections. It is kept so that a retried commit need not scan them again. */
   #last: { readonly restore: RestoreState; readonly chunks: number; readonly scan: Promise<void> } | undefined;
 
   constructor(ports: RestoreMoverPorts) {
     this.#ports = ports;
   }
 
-  /** Refuses invalid uploads, which state machine versions before 4 would accept, and Redis streams before version 7. */
+  /** Refuses invalid uploads, since state machine versions before 4 do not. Also refuses Redis streams before version 7. */
   checkUpload(command: RestoreBeginCommand | RestoreChunkCommand): void {
     const { state, hashBytes } = this.#ports;
     if (command.type === 'restore-chunk') {

@@ -32,8 +32,8 @@ export const restoreIdleMs = new Threshold('sessions.restoreIdleMs', 60_000, [50
 /** The next entry drops a restore that has been idle for this long. */
 const abandonedMs = new Threshold('sessions.restoreAbandonedMs', 600_000, [300, 5_000]);
 /**
- * How far ahead of the current revision a restore reserves the revision of its sessions. That revision must exceed all
- * that clients see before the commit, so the gap covers hours of writes at full speed.
+ * A non-blocking restore gives its sessions a revision this far above the one at which it began. Ordinary writes must
+ * not reach that revision before the commit, so the gap covers hours of writes at full speed.
  */
 const REVISION_GAP = 1_000_000_000;
 
@@ -186,7 +186,7 @@ export function afterEntry(context: Context, events: EventLog, revisionMax: numb
   const revision = generation === undefined ? state.revision + 1 : restore.revision;
   if (revision <= state.revision) throw new Error('a restore must advance the revision');
   if (revision > revisionMax) {
-    // A point-in-time replay ends among the revisions that the restore skips. They all denote the state before it.
+    // The point-in-time replay's target revision precedes the restore's, so stop there without applying the restore.
     state.revision = Math.max(state.revision, revisionMax);
     return;
   }

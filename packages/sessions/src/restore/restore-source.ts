@@ -28,8 +28,8 @@ export interface RestoreChunk {
 }
 
 /**
- * The snapshot is verified only once the iteration has ended, so do not commit before that.
- * @param chunkBytes only a chunk with a single record can be larger
+ * Converts a snapshot to chunks. It is verified only at the end, so do not commit the restore until the iteration ends.
+ * @param chunkBytes the size limit, which only a chunk with a single record can exceed
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
  */
 export async function* restoreChunks(

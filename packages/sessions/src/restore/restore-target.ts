@@ -16,7 +16,7 @@ interface RestoreTargetPorts extends Pick<RestorePorts, 'hashBytes'> {
   readonly userIndexes: UserIndexes;
 }
 
-/** Writes a backup's records to the live sessions or to a `StagedGeneration`. The writes cause no events or tombstones. */
+/** Writes a backup's records to the live sessions or to a `StagedGeneration`, without emitting events. */
 export class RestoreTarget {
   readonly #ports: RestoreTargetPorts;
   /** Loads data lazily, because one chunk can match thousands of existing sessions. */

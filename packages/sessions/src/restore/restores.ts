@@ -79,7 +79,7 @@ export class Restores {
     this.#record.doubt(doubtful);
   }
 
-  /** After damaged sessions were dropped, starts recording writes to absent sessions. Call it before the recovery. */
+  /** Starts recording writes to absent sessions after damaged ones were dropped. Call it before raising the revision. */
   noteDroppedSessions(): void {
     this.#record.beginSalvage();
   }
@@ -103,7 +103,7 @@ export class Restores {
 
   /**
    * Nonzero if a recovery dropped damaged sessions and no backup was merged since. Only backups below this revision
-   * hold those sessions. Undefined if unknown, because state machine versions before 6 do not record merges.
+   * hold those sessions. State machine versions before 6 do not record merges, so a recent recovery gives undefined.
    */
   get salvageRevision(): number | undefined {
     const { version, misses } = this.#ports.state;

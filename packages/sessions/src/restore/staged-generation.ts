@@ -19,8 +19,8 @@ const noData = new Uint8Array(0);
 const copyStepBytes = new Threshold('sessions.restoreCopyBytes', 1_048_576, [1, 4_096]);
 
 /**
- * The contents that a non-blocking restore builds beside the live ones. After every log entry they are what a commit
- * should produce, so the commit only has to swap them in.
+ * The second set of sessions that a non-blocking restore builds while the live set is served. It is brought up to date
+ * after every log entry, so the commit only has to swap it in.
  */
 export class StagedGeneration {
   readonly #ports: RestorePorts;
@@ -128,7 +128,7 @@ export class StagedGeneration {
     this.#target.replace(staged, current && plain(current));
   }
 
-  /** Carries pending page cleanup jobs over to the restored state. `follow` skips them, as their numbers may clash. */
+  /** Copies pending page cleanup jobs to the staged state. `follow` cannot, as live and staged job numbers may clash. */
   #adoptLiveJobs(): void {
     const { state, contents } = this.#ports;
     for (let number = state.collections.firstJob; number < state.collections.nextJob; number++) {

@@ -9,7 +9,7 @@ import type { SessionRecord } from '../types.ts';
 export interface Tombstone {
   /** The revision of the deletion. 0 if the tombstone only records that the session's expiry was shortened. */
   readonly revision: number;
-  /** The log time until which a backup could bring the session back. After that, it would have expired. */
+  /** The log time at which the tombstone expires. By then, the session should have expired in every backup too. */
   readonly untilMs: number;
   /** Log time of the deletion. Infinite if it was recorded before version 4. */
   readonly deletedAt: number;
@@ -84,8 +84,8 @@ export class Tombstones {
     }
     const earlier = this.get(record, timeMs);
     if (!isDeleted && earlier === undefined) return;
-    // Keep the tombstone for at least `tombstoneRetention`, because a backup may hold a later expiry or none. Keys that
-    // have no user and were written once, such as locks, are exempt because there are too many.
+    // Keep a deletion's tombstone for at least `tombstoneRetention`, because a backup may hold the session with a later
+    // expiry or none. Keys that have no user and were written once, such as locks, are too numerous for this minimum.
     const isLikeLock = record.user === null && record.revision === record.createdRevision;
     const minimumMs =
       isDeleted && version >= sinceVersion.deletionTime && !isLikeLock ? timeMs + tombstoneRetention.value : 0;

@@ -22,12 +22,15 @@ export interface Revocation {
 }
 
 const markIds = {
-  /** These two tombstones store a revision and a log index in `revision`. Earlier backups may hold deleted sessions. */
+  /**
+   * The `revision` fields of these two tombstones hold a revision and a log index, respectively. Restoring a backup
+   * from before either could undo deletions.
+   */
   doubtedRevision: `${RESERVED_PREFIX}doubt:revision`,
   doubtedIndex: `${RESERVED_PREFIX}doubt:index`,
   /**
    * Written when a recovery drops damaged sessions. Backups below this tombstone's `revision` may hold those sessions.
-   * Its `deletedAt` is infinite until the next write.
+   * Its `deletedAt` is the log time of the first write after the recovery, and is infinite until then.
    */
   salvage: `${RESERVED_PREFIX}salvage`,
   /** Exists if the user has any `ofRevocation` tombstone, so that one lookup can rule them all out. */

@@ -16,7 +16,7 @@ import { type ItemBytes, itemKinds } from '../snapshots/snapshot-items.ts';
 import { loadReadableSegment, SetDamage } from './readable-segments.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
-/** Undefined if the engine has no readable root. It reads every block. @throws {RequestError} UPGRADE_REQUIRED */
+/** Reads every block of the checkpoint. Undefined if its root is unreadable. @throws {RequestError} UPGRADE_REQUIRED */
 export function readCheckpoint(engine: Engine, hashBytes: HashBytes): Checkpoint | undefined {
   const root = unlessDamaged(() => readRoot(engine));
   if (root === undefined) return undefined;
@@ -59,7 +59,7 @@ export class Checkpoint {
     return this.#damages.get(this.#store.tables[table].stored) as SetDamage;
   }
 
-  /** The IDs of lost sessions that can be recovered from keys that are still readable. */
+  /** Yields the IDs of lost sessions, as far as keys that are still readable reveal them. */
   *lostIds(): Generator<string> {
     const { hashes, doubtfulIds } = this.damageOf('sessions');
     const { stored, overflow } = this.#store.tables.sessions;
@@ -78,7 +78,10 @@ export class Checkpoint {
     return names;
   }
 
-  /** The readable rows as snapshot items, except those of an unfinished restore. Sessions with lost data fail to decode. */
+  /**
+   * Yields the readable rows as snapshot items, except for events and an unfinished restore's uploads. A session whose
+   * data is lost is yielded without it, so the caller will fail to decode it.
+   */
   *items(): Generator<ItemBytes> {
     const { tombstones, misses, spilledClients, userIndexes, sessions, accesses } = this.#store.tables;
     const buffer = new ByteBuffer();

@@ -12,7 +12,7 @@ import { hasOverflowRow, headAt, LABELS_AT, RECORD_FORMAT } from '../records/rec
 import { RECORD_HEAD_AT } from '../records/stored-record.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
-/** How many unreadable blocks before a lost directory are skipped, since damage often extends to them. */
+/** A directory follows its blocks on disk, so damage often hits the last blocks too. Up to this many are skipped. */
 const LOST_BLOCKS_MAX = 2;
 
 interface RebuiltDirectory {

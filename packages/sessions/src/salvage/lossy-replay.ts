@@ -51,7 +51,7 @@ export class LossyReplay {
   readonly #doubtfulUsers: Set<string>;
   /** Users whose sessions are all dropped, because a skipped write affected more of them than their index lists. */
   readonly #droppedUsers = new Set<string>();
-  /** Tokens that may be missing. A `create-token` for one is skipped, since it may have been refused as a duplicate. */
+  /** Names of tokens that may have existed originally. `create-token` is skipped for them: it may have been a duplicate. */
   readonly #doubtfulTokens = new Set<string>();
   /** IDs where a `store` may have overwritten a lost session. Only `createdAt` and `createdRevision` may be wrong. */
   readonly #overwritten = new Set<string>();
@@ -133,7 +133,7 @@ export class LossyReplay {
     const users = affectedUsers(command as ClientCommand);
     const mayRepeat = isOfLostClient && this.#clients?.mayRepeat(logged.identity, machine.logTimeMs) === true;
     const overwritten = this.#overwrite(command);
-    // Only these commands need checking. The rest are administrative, and harmless if they run twice or early.
+    // Check only writes to sessions and `create-token`. The others are administrative, and safe to run twice or early.
     const isChecked = ids.length + users.length > 0 || command.type === 'effects' || command.type === 'create-token';
     const isUncertain = (): boolean => mayRepeat || this.#mayHitLimit(logged, ids, workBytes);
     if ((command.type === 'create-token' || command.type === 'revoke-token') && isUncertain())
@@ -151,7 +151,7 @@ export class LossyReplay {
     return reply;
   };
 
-  /** Whether to skip the command: it belongs to a restore, or is maintenance that may raise the revision without a write. */
+  /** Whether to skip the command: it is part of a restore, or is maintenance whose effect on the revision is unknown. */
   #skipsMaintenance(command: Command): boolean {
     const countsInSessions = this.machine.version < sinceVersion.accessTable || this.openRestores.size > 0;
     if (command.type === 'reclaim' || (command.type === 'access' && countsInSessions)) this.#drift.widen();
@@ -202,8 +202,8 @@ export class LossyReplay {
     if (command.type === 'effects') {
       const { dependencies, revision, index } = command;
       if (dependencies !== undefined) return dependencies.round === this.#doubtfulRound;
-      // After a skipped write, the replay's revision may lag, so `revision` cannot be checked. Effects that name their
-      // log `index` need no such check: they can be stale only if earlier effects failed.
+      // After a skipped write, the replay's revision may lag, so it cannot show whether these effects were stale.
+      // Effects that name their log `index` are still safe to replay, provided that the previous effects were applied.
       return this.#drift.max > 0 && revision !== null && (index === undefined || !this.#areEffectsInStep);
     }
     if (command.type === 'create-token') return this.#doubtfulTokens.has(command.name);
@@ -238,7 +238,8 @@ export class LossyReplay {
       if (userIndex.untracked > 0) this.#droppedUsers.add(user);
     }
     this.#doubt(logged, command, [...doubted]);
-    // This write's reply may have been large enough to defer later writes, so treat the rest of the entry as uncertain.
+    // The skipped write's reply has no size bound, and may have caused later writes in this entry to be deferred. Count
+    // its work as infinite, so that those are skipped too.
     if (cachedBytesMaxOf(command) === undefined) this.#uncounted.workBytes = Number.POSITIVE_INFINITY;
     if (command.type === 'effects') {
       this.#doubtfulRound = command.dependencies?.round;
@@ -261,7 +262,8 @@ export class LossyReplay {
       .map((effect) =>
         effect.type === 'delete' ? { ...effect, ids: effect.ids.filter((id) => !doubted.has(id)) } : effect,
       );
-    // Only expiry can have changed the keys that the leader read, so check only those that have expired since.
+    // Revisions may differ in the replay, so do not validate the keys that the leader read, except those that have
+    // expired since. Nothing but expiry can have changed them.
     const hasExpired = ({ expiresAt }: KeyRead) => expiresAt !== null && expiresAt <= machine.logTimeMs;
     const dependencies = command.dependencies && {
       ...command.dependencies,

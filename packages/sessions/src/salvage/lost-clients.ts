@@ -41,7 +41,7 @@ export class LostClients {
 
   /**
    * Whether a write may be a retry of one in the checkpoint. It is certainly new only if its sequence number is above
-   * all applied ones, and it acknowledges the client's first write in the readable log.
+   * all applied ones, and the client had already received the reply to its first write in the readable log.
    */
   mayRepeat(identity: RequestIdentity, timeMs: number): boolean {
     const { firstSequence, appliedSequence } = this.#see(identity, timeMs);

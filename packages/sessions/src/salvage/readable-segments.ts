@@ -14,7 +14,7 @@ interface RowPosition {
   readonly id: string;
 }
 
-/** Consecutive stored records that are lost. Other records in the same range may be intact elsewhere. */
+/** Consecutive records of one segment that are lost. Other segments may hold intact records in the same key range. */
 export interface UnreadableRange {
   readonly records: number;
   /** The nearest readable IDs on both sides, or null at the end of a segment. */
@@ -31,7 +31,7 @@ export class SetDamage {
   readonly hashes = new Set<number>();
   hasUnknownHashes = false;
   readonly ranges: UnreadableRange[] = [];
-  /** Readable rows that may have been deleted: keeping them could undo a logout. */
+  /** The IDs of readable rows whose bitmap of live rows is lost. They are dropped, as they may have been deleted. */
   readonly doubtfulIds: string[] = [];
 }
 

@@ -27,7 +27,7 @@ export class RevisionDrift {
     if (revision > this.#lastExact && !this.#firstInexact.has(id)) this.#firstInexact.set(id, revision);
   }
 
-  /** Whether the replay cannot tell how a logged revision compares with one of its own. */
+  /** Whether the lag makes it impossible to compare a revision in a logged command with `own`, one from the replay. */
   isAmbiguous(logged: number | null, own = 0): boolean {
     return logged !== null && Math.min(logged, own) > this.#lastExact && logged <= own + this.max;
   }

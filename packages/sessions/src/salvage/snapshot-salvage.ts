@@ -55,7 +55,7 @@ export interface Salvage {
   readonly survivingClients?: ReadonlySet<string> | undefined;
   /** An unfinished restore, which is dropped. */
   readonly restore: RestoreState | undefined;
-  /** Streams the repaired snapshot, which reads the source again. */
+  /** Streams the repaired snapshot. Each call reads the damaged source again. */
   readonly chunks: () => AsyncIterable<Uint8Array>;
 }
 

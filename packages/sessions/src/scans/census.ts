@@ -11,7 +11,7 @@ export type CountVisitor = Parameters<Lister['count']>[2];
 /** Maps a session ID to its group. There must be few groups. */
 type GroupOf = (id: string) => number;
 
-/** Expiry times are split at this value into high and low sums. A single sum would exceed 2^53 and lose precision. */
+/** Expiry times are divided by this, and quotients and remainders are summed separately. One sum would exceed 2^53. */
 const HALF = 2 ** 26;
 
 interface Sums {
@@ -41,7 +41,7 @@ export class Census {
     this.#refuseScans = refuseScans;
   }
 
-  /** Counts sessions. Without a filter it uses the counters, which include expired sessions, so sweep those first. */
+  /** Counts sessions. An empty filter is answered from the shard counters, which include unswept expired sessions. */
   async count(filter: ListFilter, nowMs: number, visit?: CountVisitor): Promise<number> {
     if (Object.values(filter).every((value) => value === undefined)) return this.#state.counters.totalSessions();
     this.#refuseScans();

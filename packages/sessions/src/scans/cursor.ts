@@ -37,7 +37,7 @@ function idOf(cursor: string): string | undefined {
 function checkOf(id: string, filter: ListFilter, secret: string): string {
   const conditions = Object.entries(filter)
     .filter(([, value]) => value !== undefined)
-    // Release 0.6.0 expresses database 0's scope as `excludedPrefix`. Hash scopes alike, so cursors work on its nodes.
+    // Hash any scope as the `excludedPrefix` that release 0.6.0 uses for database 0, so its nodes accept our cursors.
     .map(([name, value]): [string, unknown] => (name === 'scope' ? ['excludedPrefix', '\u0010'] : [name, value]))
     .sort(([left], [right]) => (left < right ? -1 : 1));
   const { bytes, length } = utf8(JSON.stringify([secret, conditions, id]));

@@ -28,7 +28,7 @@ export class DueFinder {
       const { table } = this.#records;
       let pass = this.#passes.get(table);
       if (pass === undefined) {
-        // A pass can miss sessions that a checkpoint or compaction moves, so repeat it while `earliestMs` is due.
+        // A pass can miss sessions that a checkpoint or compaction moves, so start another while any may have expired.
         const parts = [...table.changes.lists, ...table.stored.segments];
         if (ids.size > 0 || parts.every(({ bounds }) => bounds.earliestMs > nowMs)) break;
         pass = this.#pass(table);
@@ -73,7 +73,8 @@ export class DueFinder {
       address = entries.find(hash, view, valueAt - keyAt, keyAt);
       if (address === 0) return textOf(bytes, keyAt, valueAt);
     }
-    // The row is not outdated if a running checkpoint has just written it from this cache entry. Keep its expiry then.
+    // A cache entry does not override the stored row if both are the same version, as when a running checkpoint has
+    // just written it. Only overridden rows are hidden from later expiry scans.
     const isCurrent =
       !changes.isFresh(address) &&
       !entries.hasMark(address, marks.deleted) &&

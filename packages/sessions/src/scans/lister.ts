@@ -122,7 +122,8 @@ function scan({ sessions, accesses }: Views, { filter, nowMs, ...paging }: Query
   const to = from.length === 0 || from[0] === HIDDEN_ID_BYTE ? firstHiddenKey : prefixEnd(from);
   const label = filter.user ?? filter.tag;
   const labelHash = label === undefined ? undefined : hashId(label);
-  // A user or tag filter skips most sessions, so looking up the read counts of the matches is cheaper than a join.
+  // Read counts are normally scanned alongside the sessions. With a user or tag filter, few sessions match, so looking
+  // up each count is cheaper, unless the filter needs access times.
   const join = label === undefined || filtersByAccess(filter) ? accesses : undefined;
   const lookedUp = join === undefined ? readsFrom(accesses, pacer) : undefined;
   return sessions.scan({ ...paging, partition: filter.shard, from, to, labelHash, join }, pacer, (row, access) => {

@@ -1,6 +1,7 @@
 /**
- * List order of ids that do not fit into a cursor. Ids of one shard with the same stem (their first 960 bytes) are adjacent
- * in a scan. A list orders them by digest, so that stem, digest and shard mark a position, even after that id is deleted.
+ * The list order of IDs that are too long for a cursor. IDs with the same shard and stem (first 960 bytes) are adjacent
+ * in a scan, and are listed in the order of their hashes (digests). A cursor then needs only the stem, digest and shard
+ * to resume after an ID, even one that has been deleted.
  */
 import { limits } from '@holdfast/protocol';
 import { murmur3, type ScanPosition } from '@holdfast/tables';
@@ -47,7 +48,7 @@ function groupOf(position: string): string | undefined {
   return stem === undefined ? undefined : stem + position.slice(stem.length + DIGEST_LENGTH);
 }
 
-/** Truncates sorted `members` at `limit`, or after the first ID that exceeds a page's size limit. */
+/** Truncates sorted `members` at `limit`, or after the ID with which their total size exceeds a page's size limit. */
 function firstPage(members: readonly Member[], limit: number): Member[] {
   let idBytes = 0;
   const last = members.findIndex(({ head }) => {

@@ -13,7 +13,7 @@ import { encodePreamble, preambles } from './snapshot-preamble.ts';
 import { verifiedItems } from './verified-items.ts';
 
 const ENTRY_HEAD_BYTES = 16;
-/** Backups omit these commands. A range has one state machine version, so any `set-version` in it had no effect. */
+/** Backups omit these commands. Omitting `set-version` is safe, because a range never spans a change of version. */
 const leftOut: ReadonlySet<number> = new Set([
   operationCodes['allocate-member'],
   operationCodes['update-member'],
