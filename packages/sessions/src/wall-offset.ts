@@ -22,7 +22,7 @@ export interface WallOffset {
   stepBack: StepBack | null;
 }
 
-/** The record after the clocks were stepped to `wallOffsetMs` at the log time `timeMs`. */
+/** Returns `before`, updated for a clock step that changed the offset to `wallOffsetMs` at the log time `timeMs`. */
 export function afterStep(before: WallOffset, wallOffsetMs: number, timeMs: number): WallOffset {
   if (wallOffsetMs >= before.wallOffsetMs) return { wallOffsetMs, stepBack: before.stepBack };
   const fromOffsetMs = before.wallOffsetMs + uncorrectedMs(before, timeMs);

@@ -18,7 +18,7 @@ import { checkPreamble, preambles } from './snapshot-preamble.ts';
 import { generationsOf } from './state-audit.ts';
 
 const CLIENT_ID_BYTES = 16;
-/** This many segments' worth of rows are buffered and sorted before a write, because older nodes send them unsorted. */
+/** Rows are buffered until they fill this many segments, then sorted and written. Older nodes send them unsorted. */
 const BUFFERED_SEGMENTS = 2;
 
 /**
@@ -126,7 +126,7 @@ class Installation {
     }
   }
 
-  /** Call between batches of items. */
+  /** Call between batches of items. Writes out full buffers, and yields to the event loop if that is due. */
   async catchUp(): Promise<void> {
     const { store } = this;
     store.freeMemory();
@@ -153,7 +153,8 @@ class Installation {
     const chunks = isStaged(restore) ? restore.chunks : 0;
     if (this.#stagedChunks !== chunks)
       throw damagedSnapshot(`it contains ${this.#stagedChunks} of ${chunks} staged chunks`);
-    // Whole blocks need no audit here: the sender audited their rows, and the checksum covers the same bytes.
+    // A snapshot sent as raw blocks, instead of row by row, needs no audit here: the sender audited the rows in those
+    // blocks, and the checksum shows that they arrived unchanged.
     if (this.#blocks.isUsed) return;
     for (const { audit } of this.#generations) {
       const problem = audit.problem();

@@ -1,7 +1,7 @@
 /**
- * A snapshot is a stream of items (u8 kind, u32 length, payload), cut into chunks regardless of item boundaries. The
- * order is: preamble, state, clients, user indexes, staged chunks, tombstones, sessions, and a trailer with the
- * checksum and counters. The user indexes and sessions that a restore is staging follow the live ones.
+ * A snapshot is a stream of items (u8 kind, u32 length, payload), cut into chunks regardless of item boundaries. It
+ * begins with the preamble and the state record, and ends with a trailer that holds the checksum and counters. The
+ * tables lie between, in the order of `readRows` or `readBlocks` in `snapshot-source.ts`.
  */
 
 import { viewOf } from '@holdfast/base';
@@ -121,7 +121,7 @@ export async function* itemBatches(chunks: AsyncIterable<Uint8Array>): AsyncGene
 }
 
 /**
- * The session of an item: u16 length of the id, u32 length of the value, id, value, and the data when it is kept apart.
+ * Decodes a session item: u16 ID length, u32 value length, ID, value, and the data if it is stored outside the value.
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
  */
 export function decodeSessionItem(item: Uint8Array, shards: number, hashBytes: HashBytes): SessionRecord {

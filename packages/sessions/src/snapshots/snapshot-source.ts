@@ -24,7 +24,7 @@ const nobody = { voters: [], votersOutgoing: [], learners: [], learnersNext: [],
 export interface SnapshotOptions {
   /** Omits the cluster's members, the tokens, and backups' requests to retain the log. */
   readonly withoutMembers?: boolean;
-  /** For another member: sends the blocks of the tables instead of their rows, if every member can read that. */
+  /** Sends the tables as raw blocks instead of row by row, if the cluster's version allows it. For transfers to peers. */
   readonly prefersBlocks?: boolean;
 }
 
@@ -40,7 +40,7 @@ export interface ReadingPorts {
   readonly engine: Engine;
   readonly hashBytes: HashBytes;
   readonly yieldTurn: () => Promise<void>;
-  /** The work between two yields. */
+  /** The work, in bytes, between two calls of `yieldTurn`. */
   readonly sliceBytes?: number | undefined;
   readonly versions: MachineVersions;
 }
@@ -128,7 +128,7 @@ async function* readRows(
   }
 }
 
-/** Like `readRows`, with the same audit, but the writer gets whole blocks. */
+/** Like `readRows`, with the same audit, but passes the tables to the writer as raw blocks instead of row by row. */
 async function* readBlocks(
   view: CheckpointView,
   state: MachineState,

@@ -67,7 +67,7 @@ class StateAudit {
     this.#indexed += indexedCount(view, valueAt);
   }
 
-  /** Call after the last row. */
+  /** Describes the first inconsistency, if any. Call after the last row. */
   problem(): string | undefined {
     const [found, expected] = [this.#found, this.#expected];
     if (!found.equals(expected)) {

@@ -4,13 +4,13 @@ import { StorageError } from '@holdfast/storage';
 import { Violation } from '../invariants/violation.ts';
 
 const diskErrors: ReadonlySet<string> = new Set(['LOG_FAILED', 'NO_SPACE', 'IO', 'ENGINE_FAILED', 'ENGINE_FULL']);
-/** Errors that refuse a joining node while the cluster still believes that an earlier node with its name or address runs. */
+/** Matches the refusal of a join because an earlier node with the same name or address still seems to be running. */
 const predecessorSeemsAlivePattern = /is already named|is already running at that address/;
 
 export interface ExitCircumstances {
   /** A disk operation has failed during this process. */
   readonly hasDiskRefused: boolean;
-  /** The disk was corrupted, or rolled back to an old copy. */
+  /** A fault has damaged the node's files or storage engine, or rolled its disk back to an old copy. */
   readonly wasTampered: boolean;
   readonly isRemoved: boolean;
   /** The node has not been a member since its disk was emptied. */

@@ -47,7 +47,7 @@ export class Machine extends Hardware {
   incarnation: Incarnation | undefined;
   /** Undefined until a start has opened the storage, and while nothing runs. */
   node: RunningNode | undefined;
-  /** What `startNode` resolved with; undefined until then. */
+  /** The node's public handle. Set once startup has completed, and cleared when the node begins to stop. */
   serving: EmbeddedNode | undefined;
   redisPort: RedisPort | undefined;
   /** If set, the next process crashes at its nth disk operation or send, and is restarted. */
@@ -137,7 +137,7 @@ export class Machine extends Hardware {
     this.#end(false);
   }
 
-  /** Shuts the node down in order, as SIGTERM does. Resolves when the process has ended, in whichever way. */
+  /** Shuts the node down gracefully, as SIGTERM does. Resolves when the process has ended, even if by a crash. */
   async stop(): Promise<void> {
     const { incarnation, serving } = this;
     if (incarnation === undefined || serving === undefined) return this.kill();
@@ -313,7 +313,7 @@ export class Machine extends Hardware {
     void stored.engine.failed.then(({ code, message }) => {
       if (code === 'ENGINE_DAMAGED' && incarnation.isAlive) this.#engineIsDamaged(message);
     });
-    // Drop only the failed replica. The process keeps running, and may repair its storage.
+    // If the replica fails, clear only `this.node`: the process keeps running, and may repair its storage.
     void replica.failed.then((error) => {
       if (this.node === node) this.node = undefined;
       if (error.cause instanceof Violation) this.#world.fail(error.cause);

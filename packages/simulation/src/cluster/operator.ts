@@ -102,7 +102,10 @@ export class Operator {
     return [...this.wanted].every(({ member }) => member !== undefined && voters.includes(member.nodeId));
   }
 
-  /** Whether nodes still start with `--expect`. As in a deployment file, it stays until the set of machines changes. */
+  /**
+   * Whether nodes still start with `--expect`. As in a deployment file, the flag stays until the set of machines
+   * changes, the cluster is recovered offline, or the flag could bootstrap a second cluster.
+   */
   get #keepsExpect(): boolean {
     const { profile, counts } = this.#world;
     if (this.#hasGrown || profile.expect === undefined) return false;

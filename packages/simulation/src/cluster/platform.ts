@@ -52,7 +52,7 @@ export function configOf({ profile, seed }: World, hardware: Hardware): Omit<Nod
     shards: SHARDS,
     // `storagePorts` replaces this backend if the seed uses the simulated engine.
     backend: 'memory',
-    // An incremental backup needs the log since the previous backup.
+    // Only `restores` retains log for backups, because its incremental backups need all entries since the last one.
     backupLogBytesMax: profile.workload === 'restores' ? 32 * profile.logSegmentBytes : 0,
     cleanupIntervalMs: profile.cleanupIntervalMs,
     snapshotBytesPerSecond: profile.snapshotBytesPerSecond,
@@ -68,7 +68,8 @@ export function platformOf(world: World, hardware: Hardware, incarnation: Incarn
   const { network, profile, random } = world;
   const storage = storagePorts(world, hardware, incarnation, hooks.report);
   const { disk, randomBytes, yieldTurn } = storage;
-  // Only `even-slowness` gets a CPU clock. Without one, simulated stalls count toward script time limits, as intended.
+  // Without a CPU clock, simulated stalls count as CPU time, so that scripts reach their time limits. Only runs with
+  // the `even-slowness` fault get such a clock.
   const cpuClock = profile.faults.has('even-slowness') && { cpuMs: () => incarnation.cpuMs };
   const clock = world.host.slowDown({ ...hardware.clock.of(incarnation), ...cpuClock });
   const peerIdOf = (key: Uint8Array): string => `peer-${Buffer.from(key).toString('hex')}`;
@@ -114,7 +115,7 @@ export function platformOf(world: World, hardware: Hardware, incarnation: Incarn
     },
     instruments: {
       ...hooks,
-      // Hide a node on a copied disk from the model: a copy of the only voter commits entries of its own.
+      // Do not report a copied node's entries to the reference model: a copy of the only voter commits its own.
       storage: hooks.isCopy ? storageOverrides : observed(world, storageOverrides),
       // These limits are smaller than a user may configure, so that a short run reaches them.
       settings: {

@@ -18,11 +18,11 @@ export class DiskHealth {
   /** Free space is below the reserve. */
   isLow = false;
   isFull = false;
-  /** Every operation takes up to this long; 0 means normal speed. */
+  /** Each asynchronous operation under `slowPath` takes up to this long; 0 means normal speed. */
   slowMs = 0;
   /** Only paths with this prefix are slow, as on a volume of their own. */
   slowPath = '';
-  /** How long the next fsync takes, on every path. */
+  /** If set, returns the duration of each fsync, regardless of `slowMs` and `slowPath`. */
   syncMs: (() => number) | undefined;
   /** The next fsync fails, once. */
   failsNextSync = false;
@@ -82,7 +82,7 @@ export class DiskHealth {
       },
       freeBytes: () => (this.isFull ? 0 : this.isLow ? RESERVE_BYTES / 2 : 1_000 * RESERVE_BYTES),
       fault: (operation, path) => {
-        // Writes are synchronous.
+        // Writes are synchronous and never reach `delay` below, so report them here.
         if (operation === 'write') this.onStep?.(operation, path);
         return this.#fault(operation);
       },

@@ -1,7 +1,7 @@
 /** The file format of the simulated engine. Each batch is a u32 length, a u32 checksum and its changes. */
 import { crc32 } from 'node:zlib';
 
-/** The key has one character per byte. An undefined value deletes it. */
+/** A put, or a deletion if the value is undefined. The key's bytes are held as a Latin-1 string. */
 export type Change = readonly [key: string, value: Uint8Array | undefined];
 
 const HEADER_BYTES = 8;

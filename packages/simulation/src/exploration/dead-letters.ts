@@ -2,9 +2,9 @@ import { isLeader, type LocalState, type LocalStep, termOf } from './local-state
 import type { NetworkMessage } from './network-message.ts';
 
 /**
- * Whether a message can never have an effect, so that the search may drop it. It must have no effect now, and stay
- * obsolete even if its receiver crashes. That is true of messages from older terms, of votes (a new campaign raises the
- * term), and of acknowledgements to a node that no longer leads their term.
+ * Whether a message can never have an effect, so that the search may drop it. It must have no effect now, and be of a
+ * kind that cannot gain one later, even if its receiver crashes: a message from an older term, a vote (it counts only
+ * in its own campaign), or an acknowledgement to a node that no longer leads that term.
  * @param step computes the effect of delivering the message now
  */
 export function isDead(receiver: LocalState, { message }: NetworkMessage, step: () => LocalStep): boolean {

@@ -6,11 +6,11 @@ import { describeViolation, type Violation } from './violation.ts';
 import { Worlds } from './world.ts';
 
 export interface Exploration {
-  /** Different states of the whole cluster. */
+  /** The number of distinct cluster states. */
   readonly states: number;
-  /** Different states of single nodes. */
+  /** The number of distinct single-node states. */
   readonly localStates: number;
-  /** Different messages that were ever sent. */
+  /** The number of distinct messages sent. */
   readonly messages: number;
   readonly transitions: number;
   /** Events from the start to the farthest state. */

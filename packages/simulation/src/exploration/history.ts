@@ -11,7 +11,7 @@ export interface History {
   readonly leaders: readonly (readonly [Term, NodeId])[];
   /** The longest log prefix that any node has considered committed. */
   readonly committed: LogPrefix;
-  /** In which term each entry was committed first, from the first entry on. */
+  /** For each committed entry, in log order, the term in which it was first committed. */
   readonly commitTerms: readonly Term[];
   /** The commit index when each read was requested. Its read index must not be lower. */
   readonly readFloors: readonly LogIndex[];

@@ -30,7 +30,7 @@ export function brokenInvariant(
   return undefined;
 }
 
-/** Entries of one index and term are equal, and so is everything before them. */
+/** Raft's log matching: if both logs have an entry with the same index and term, they are equal up to that entry. */
 function doLogsMatch(left: LogPrefix, right: LogPrefix): boolean {
   let a: LogPrefix | undefined = left;
   let b: LogPrefix | undefined = right;

@@ -18,9 +18,9 @@ export interface Scope {
   readonly heartbeats: number;
   /** Linearizable reads, asked of any node. */
   readonly reads: number;
-  /** Enables pre-vote, check-quorum, forget-leader and the product's ReadIndex shortcut. False means basic Raft. */
+  /** Enables `preVote`, `checkQuorum`, `askerConfirmsRead` and `forgetLeader`, as in production. False: basic Raft. */
   readonly product: boolean;
-  /** Appends carry one entry each, so that a peer may have any part of a log. */
+  /** Appends carry one entry each, so that a follower may hold any prefix of the leader's log. */
   readonly paged: boolean;
   /** Committed entries are applied some time later, not at once. */
   readonly applyLater: boolean;
@@ -49,7 +49,7 @@ export const defaultScope: Scope = {
   statesMax: 20_000_000,
 };
 
-/** The bounded counters, in the order of their bit fields in {@link Used}. */
+/** The counters in {@link Used}, in the order of their bit fields. `touched` counts the nodes that have had an event. */
 const budgets = ['campaigns', 'entries', 'crashes', 'duplicates', 'heartbeats', 'reads', 'touched'] as const;
 export type Budget = (typeof budgets)[number];
 

@@ -39,7 +39,7 @@ export class StableLog implements LogView {
   entries(low: LogIndex, high: LogIndex, sizeBytesMax: number): readonly Entry[] | undefined {
     if (low < this.firstIndex()) return undefined;
     const from = low - this.firstIndex();
-    // Ignore every size limit except `ONE_ENTRY`, because explored logs are too small to reach it.
+    // `ONE_ENTRY` yields a single entry. Any other size limit is larger than a whole explored log, so it is ignored.
     return this.held.slice(from, sizeBytesMax === ONE_ENTRY ? from + 1 : high - this.firstIndex());
   }
 

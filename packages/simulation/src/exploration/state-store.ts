@@ -47,7 +47,7 @@ export class Level {
   }
 }
 
-/** How each state was reached first, in the order in which states were found. */
+/** For each state, in order of discovery, the parent state and the event by which it was first reached. */
 export class Origins {
   readonly #parents = new NumberList();
   readonly #events = new NumberList();

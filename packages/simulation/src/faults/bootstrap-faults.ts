@@ -1,4 +1,4 @@
-/** The `bootstrap` fault: crashes and network faults while the first nodes bootstrap and join. */
+/** The `bootstrap` fault: crashes, network faults and sometimes a wiped disk, while the first nodes form a cluster. */
 import type { Machine } from '../cluster/machine.ts';
 import { DATA_DIRECTORY } from '../cluster/platform.ts';
 import type { Target } from './fault.ts';
@@ -11,7 +11,7 @@ const FAULT_EVERY_MS = 400;
 const DURATION_MS = 2_000;
 const POLL_EVERY_MS = 20;
 
-/** Bootstraps under faults. Nodes may stay down and stream resets pending, so the caller must heal the cluster. */
+/** Bootstraps under faults. The caller must then heal the cluster: nodes may be down, and stream resets still scheduled. */
 export async function bootstrapUnderFaults(target: Target): Promise<void> {
   const { world, operator } = target;
   const { scheduler, profile, random } = world;
@@ -29,7 +29,7 @@ export async function bootstrapUnderFaults(target: Target): Promise<void> {
   nemesis.stop();
 }
 
-/** Wipes a node that has agreed to bootstrap. Its peers must replace it, or withdraw if no cluster exists yet. */
+/** Wipes a node that has agreed to bootstrap. Its peers must replace it or, if no cluster exists, cancel the agreement. */
 async function wipeAfterPromise({ world, operator }: Target, machine: Machine): Promise<void> {
   const { scheduler, random, counts } = world;
   while (!machine.disk.paths().includes(`${DATA_DIRECTORY}/founding.json`)) {

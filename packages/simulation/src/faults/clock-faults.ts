@@ -42,8 +42,9 @@ export const clockFaults = {
   },
 
   /**
-   * All wall clocks jump, while the nodes run or at a restart. Once the leader has logged the jump, the power fails,
-   * often before that commit index is on any disk. The clocks may be corrected before one of the next starts.
+   * All wall clocks jump, while the nodes run or at a restart. Once the leader has committed an entry that records the
+   * jump, all nodes lose power, often before any has stored the new commit index. The clocks may be corrected before
+   * one of the next starts.
    */
   'crash-after-step': ({ world, cluster }) => {
     const { scheduler, random } = world;
@@ -112,7 +113,7 @@ export const clockFaults = {
       else if (rank < minority) machine.clock.jump(nemesis.pick(jumpsMs) + ownErrorMs(nemesis));
       scheduler.after(nemesis.between(0, withinMs), () => world.hasHealed || machine.start());
     }
-    // NTP may set a false time here: to the cluster, that looks the same as correcting clocks that were wrong.
+    // All clocks end with this error. The cluster cannot tell a step to a wrong time from a correction by NTP.
     const errorMs = beforeMs + (isMinority ? 0 : nemesis.pick([2 * HOUR_MS, 2 * HOUR_MS, -HOUR_MS]));
     const stepAfterMs = withinMs + nemesis.between(1_000, 4_000);
     busyUntilMs.set(world, scheduler.nowMs + stepAfterMs + nemesis.between(1_000, 6_000));
@@ -123,8 +124,8 @@ export const clockFaults = {
   },
 
   /**
-   * Advances one machine's uptime by a day. Advancing its wall clock too looks like a suspension, so that is done only
-   * if a majority of correct clocks can disprove it.
+   * Advances one machine's uptime by a day. If its wall clock jumps too, the node concludes that it was suspended for a
+   * day. So the wall clock is advanced only if a majority of correct clocks can overrule that node.
    */
   'uptime-jump': ({ world, cluster }) => {
     const { faults } = world.profile;

@@ -11,7 +11,7 @@ const INVARIANT = 'a copy never displaces its original';
 const STARTS = 4;
 
 export const copyFaults = {
-  /** The disks of one or all running members are copied, and a supervisor restarts each copy in a loop. */
+  /** Copies the disks of one or all running members, and starts a duplicate node on each copy up to `STARTS` times. */
   copy: (target) => {
     const { world, cluster } = target;
     const { copies } = world.random;

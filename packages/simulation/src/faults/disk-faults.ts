@@ -110,8 +110,9 @@ function flipBit({ world }: Target, machine: Machine): void {
 }
 
 /**
- * Peers persist a node's progress every five seconds. Detection of a rollback is therefore guaranteed only if the node
- * was down for that long while all others ran, and only that case is injected.
+ * Copies the disk now, and later crashes the node and restores the copy. Peers persist a node's progress every five
+ * seconds, so they are sure to detect the rollback only if the node was down for that long while they all ran.
+ * Otherwise the copy is not restored.
  */
 function rollBack({ world, operator }: Target, machine: Machine): void {
   const { scheduler, random } = world;

@@ -6,7 +6,7 @@ import type { Fault, Target } from './fault.ts';
 
 /** The `deposal` fault ends after this many election timeouts, enough to silence the leader and elect a successor. */
 const DEPOSAL_TIMEOUTS = 4;
-/** The old leader's delayed messages arrive this soon after its successor's first append, before it can commit. */
+/** The old leader's held messages arrive this soon after the new leader's first append, before that append commits. */
 const LATE_MS_MAX = 1;
 
 const hasEntries = ({ type, entries }: Message): boolean => type === 'MsgApp' && entries.length > 0;
@@ -34,8 +34,8 @@ export const electionFaults = {
   },
 
   /**
-   * Holds back the leader's messages, from its next append or commit on. Each follower receives them right after the
-   * successor's first append. The leader's disk may stall until then, too.
+   * Holds back the leader's messages, from its next append or commit on, so that a new leader is elected. Each follower
+   * receives them right after the new leader's first append. The old leader's disk may hang until then, too.
    */
   deposal: (target) => {
     const { world, cluster } = target;

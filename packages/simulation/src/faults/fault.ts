@@ -11,7 +11,7 @@ export interface Target {
   readonly aim?: Machine | undefined;
 }
 
-/** Injects a fault. Returns a function that ends it, or undefined if it ends by itself or was skipped. */
+/** Injects a fault. Returns a function that ends it, or undefined if the caller has nothing to undo. */
 export type Fault = (target: Target) => (() => void) | undefined;
 
 /** Picks a running machine: `aim` if possible, or else a random one, favoring the leader. */

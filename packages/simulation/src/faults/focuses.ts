@@ -143,7 +143,7 @@ const focuses: readonly Focus[] = [
   { ...three, ...caching, seconds: 10, faults: ['delay', 'isolation', 'forwarding'], fixed: quick(1) },
   { ...alone, workload: 'boundaries', fixed: { entries: 80, inputBytesMax: 200_000 } },
   { ...busy, workload: 'strings' },
-  // Faults are rare here, because `Overwrites` skips its check if a fault happens meanwhile.
+  // Faults are rare here, because the check in `late-writes/overwrites.ts` is skipped if a fault interrupts it.
   { ...proxied, workload: 'late-writes', seconds: 15, faults: [], faultEveryMs: 60_000, fixed: { entries: 1 } },
   { ...timeouts, workload: 'strings' },
   { ...three, workload: 'counters', seconds: 20, faults: ['lag', 'timeout'], faultEveryMs: 4_000 },

@@ -99,7 +99,7 @@ const presets = [
   'callers',
 ] as const;
 type Preset = (typeof presets)[number];
-/** All client workloads. Each of those named below runs beside the mixed workload, and adds checks of its own. */
+/** All client workloads. Each that is not a preset runs beside the mixed workload, and adds checks of its own. */
 export const workloadKinds = [
   ...presets,
   'restores',

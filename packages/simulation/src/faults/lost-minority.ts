@@ -7,7 +7,7 @@ import type { LinkState } from '../host/network-link.ts';
 import type { Target } from './fault.ts';
 import type { FaultKind } from './kinds.ts';
 
-/** Faults after which a majority of the machines may not form a quorum, until repairs and membership changes finish. */
+/** Faults that can change or disable voters. The cluster must recover from them before it can spare a minority. */
 export const unsettlingFaults: readonly FaultKind[] = [
   'membership',
   'removals',
@@ -31,7 +31,7 @@ interface LostMinority {
   readonly end: () => void;
 }
 
-/** Breaks as many voters as the cluster tolerates, each in a way of its own. Undefined if it tolerates none. */
+/** Breaks as many voters as the cluster tolerates, each with a random failure mode. Undefined if it tolerates none. */
 export function loseMinority(target: Target): LostMinority | undefined {
   const { world, cluster, operator } = target;
   const { nemesis } = world.random;
@@ -75,7 +75,7 @@ export function breakMachine(target: Target, machine: Machine, mode: FailureMode
   }
 }
 
-/** Cuts a node off from its peers. Clients and some proxies still reach it, and must leave it by themselves. */
+/** Cuts a node off from its peers. Clients and some proxies still reach it, and must decide to switch to another node. */
 function cutOff({ world, cluster }: Target, machine: Machine, inbound: LinkState, outbound: LinkState): () => void {
   const { network, scheduler, random } = world;
   const proxies = cluster.proxies.filter(() => random.nemesis.chance(0.5));

@@ -22,7 +22,7 @@ interface Disaster {
   readonly isLossless: boolean;
 }
 
-/** Wipes all machines but one, which is crashed. Does nothing and returns undefined if no member is fit to survive. */
+/** Crashes one running member with an intact disk, and wipes all other machines. Undefined if there is no such member. */
 export function destroyQuorum({ world, cluster, operator }: Target): Disaster | undefined {
   const candidates = cluster.running.filter(({ machine, node }) => {
     return (
@@ -104,7 +104,8 @@ async function onCopy<T>(
 
 async function attempt(world: World, { machine, isLossless }: Disaster, incarnation: Incarnation): Promise<void> {
   const offline = offlinePorts(world, machine, incarnation);
-  // Hide a lossy replay from the model: the survivor's log may end in entries that a later leader had overwritten.
+  // If committed entries were lost, do not report the replayed log to the reference model: it may end in entries that a
+  // later leader had overwritten.
   const ports = isLossless ? observed(world, offline) : offline;
   const { disk, directory } = ports;
   await settleRecovery(disk, directory.path);

@@ -33,7 +33,7 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...slowFaults,
 };
 
-/** Maximum delays from a trigger, such as a write, to its fault. They aim at the write, its fsync or its replication. */
+/** Maximum delays from a trigger to its fault. After a write, they hit the write itself, its fsync or its replication. */
 const delaysMs = [0, 0.2, 2, 6];
 const AWAIT_MS = 300;
 const RARITY = 5;
@@ -41,7 +41,7 @@ const RARITY = 5;
 const SECOND_FAULTS_MAX = 2;
 /** Maximum delays from a recovery action, such as an election, to the fault that is meant to interrupt it. */
 const secondDelaysMs = [0.2, 3, 20, 200];
-/** Short delays, so that a recurring fault hits the recovery from its previous occurrence. */
+/** Maximum delays before a fault that has ended is repeated. They are short, so that the cluster is still recovering. */
 const recursWithinMs = [20, 300, 1_500];
 
 /** Injects and ends a profile's faults, scheduling each kind independently. */

@@ -14,7 +14,7 @@ export const networkFaults = {
   delay: ({ world }) => changeConditions(world, { delayMsMax: world.random.nemesis.pick([20, 100, 600]) }),
   unnoticed: ({ world }) => changeConditions(world, { noticed: world.random.nemesis.pick([0, 0.5]) }),
 
-  /** Streams break at random for a while, and so does the next bootstrap request, join and snapshot transfer. */
+  /** Resets random streams for a while, and schedules one reset each for bootstrap, join, snapshot and forwarding. */
   'stream-reset': ({ world }) => {
     const { nemesis } = world.random;
     for (const protocol of trappedProtocols) {

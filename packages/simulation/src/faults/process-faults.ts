@@ -12,13 +12,14 @@ export const processFaults = {
   'memory-pressure': (target) => {
     const { nemesis } = target.world.random;
     const machines = nemesis.chance(0.25) ? target.cluster.machines : [nemesis.pick(target.cluster.machines)];
-    // Each of these fractions of the memory limit triggers a different stage of the node's response.
+    // At these shares of its memory limit, a node shrinks its caches, disconnects clients, and refuses writes.
     const share = nemesis.pick([0.77, 0.82, 0.9]);
     const set = (machine: Machine, memoryShare: number, retainsMemory = false): void => {
       Object.assign(machine, { memoryShare, retainsMemory });
     };
     for (const machine of machines) set(machine, share);
-    // Never retain memory if this limit on client buffers is lowered, or the node would disconnect clients forever.
+    // Memory use may stay high after the fault, unless the seed lowers `clientBytesMin`. The node would then keep
+    // disconnecting even clients with tiny buffers.
     const mayRetain = !('frontend.clientBytesMin' in target.world.profile.thresholds) && nemesis.chance(0.5);
     return () => {
       for (const machine of machines) {

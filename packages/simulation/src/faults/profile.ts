@@ -19,7 +19,7 @@ export interface Profile {
   readonly nodes: number;
   /** The value of `--expect`. If undefined, one node bootstraps alone and the others join it. */
   readonly expect: number | undefined;
-  /** Machines that membership changes may use. */
+  /** The total number of machines, including spares for membership changes. */
   readonly machines: number;
   /** Length of the phase with faults. */
   readonly faultMs: number;
@@ -55,7 +55,7 @@ export interface Profile {
   /** The maximum size of the edge-case inputs that `BoundaryInputs` generates. */
   readonly inputBytesMax: number;
   readonly leaseReads: boolean;
-  /** With lease reads: the names of the machines that run without the option. */
+  /** The names of the machines that run without lease reads even if `leaseReads` is set. */
   readonly leaselessMachines: readonly string[];
   readonly leasePromiseMs: number;
   readonly workload: WorkloadKind;
@@ -94,7 +94,7 @@ export interface ProfileOptions {
   readonly workload?: WorkloadKind | undefined;
   /** Turns lease reads on, whatever the seed says. */
   readonly leaseReads?: boolean | undefined;
-  /** Exactly these thresholds are lowered, as far as possible. */
+  /** Sets these thresholds to their minimum, instead of lowering those that the seed would choose. */
   readonly thresholds?: readonly string[] | undefined;
   readonly inputBytes?: number | undefined;
   /** Injects exactly these faults. */
@@ -137,7 +137,7 @@ const COMPANION_SECONDS_MAX = 10;
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
 
-/** Thresholds that the `overload` workload minimizes, unless the seed varies them, so that nodes shed load early. */
+/** Thresholds that `overload` sets to their minimum, so that nodes shed load early. The seed's own draws override this. */
 const overloadThresholds: readonly string[] = [
   'frontend.admissionWindow',
   'frontend.defaultTimeoutMs',
@@ -173,7 +173,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const breadth =
     focus.faults === undefined ? 1 : new Random(seed, 'breadth').pick([0, 0, 0.05, 0.1, 0.1, 0.2, 0.2, 1]);
   const share = breadth * random.pick([0.1, 0.2, 0.2, 0.5]);
-  // Quorum loss is rare, because recovering from it would hide anything that other faults have left stuck.
+  // Inject quorum loss rarely: it wipes or restarts every node, which would hide one that other faults left stuck.
   const losesQuorum = new Random(seed, 'lost-quorum').chance(0.1 * breadth);
   const routes = new Random(seed, 'routes');
   const isOfProxies = (kind: FaultKind): boolean => proxyFaultKinds.some((other) => other === kind);

@@ -58,7 +58,7 @@ export async function checkSalvage(
   const named = new Set(losses.sessions.map(({ id }) => id));
   if (!awaitsBackup) check('a salvage reports its losses', [...named], 'are dropped, but await no merge');
   const unnamed = [...expected.keys()].filter((id) => !found.has(id) && !named.has(id));
-  // Skip this check if a committed restore could not be replayed, because the report cannot count its sessions.
+  // Missing sessions must be named or counted in `losses`, unless the repair skipped a restore of unknown size.
   if (!losses.lostRestore) check('a salvage reports its losses', unnamed, 'are missing', losses.unidentifiedSessions);
   counts.salvages += 1;
   counts.sessionsLostInSalvages += losses.sessions.length + losses.unidentifiedSessions;

@@ -60,7 +60,7 @@ export function shortOfCpu(
   };
 }
 
-/** TCP sends a lost packet again, and holds back the later ones of its connection until then. */
+/** Models packet loss as TCP's retransmission delay, which also holds back the connection's later packets. */
 export function packetLoss(world: World, share: number): Slowness {
   const { network } = world.random;
   return delayedPackets(world, `${Math.round(100 * share)}% packet loss`, () =>
@@ -119,7 +119,7 @@ export function slowDown({ trace, slowMachines }: World, machine: Machine, slown
   };
 }
 
-/** @param draw gets a function that picks an amount, with every order of magnitude equally likely */
+/** @param draw chooses the slowness; its `between` argument returns a log-uniform random number */
 function slowFault(draw: (world: World, between: (min: number, max: number) => number) => Slowness): Fault {
   return (target) => {
     const { world } = target;

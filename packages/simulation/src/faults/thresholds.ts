@@ -5,7 +5,7 @@ import { Random } from '../world/random.ts';
 /** Values or hit counts, by threshold name. */
 export type ThresholdNumbers = Readonly<Record<string, number>>;
 
-/** Thresholds that throttle the load, which then reaches no other threshold. Seeds therefore lower them less often. */
+/** Seeds lower these less often, because low values throttle the load so much that it reaches no other threshold. */
 const throttles: readonly string[] = [
   'frontend.admissionBytes',
   'frontend.admissionWindow',

@@ -1,6 +1,6 @@
 /**
- * Faults that outlast a timeout or a retry interval. The request or its response is late but not lost, so it meets whatever
- * its sender has done since giving up.
+ * Faults that outlast a timeout or a retry interval. The request or its response is late but not lost, so it can race
+ * with whatever the requester does after giving up.
  */
 import type { Machine } from '../cluster/machine.ts';
 import type { NetworkLink } from '../host/network-link.ts';
@@ -10,7 +10,7 @@ import { type Fault, installed, type Target, victim } from './fault.ts';
 const lagsMs = [150, 600, 1_500, 1_500, 2_500, 6_000];
 /** Outage lengths, just above the timeouts of a Redis command and of an HTTP request. */
 const outagesMs = [3_500, 3_500, 5_500];
-/** The `timeout` fault picks among this many upcoming replica requests. One client command causes up to about as many. */
+/** `timeout` delays one of this many next requests to a replica: about the most that one client command causes. */
 const FOLLOW_UPS_MAX = 6;
 const REQUEST_WAIT_MS = 2_000;
 

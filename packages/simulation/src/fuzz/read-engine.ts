@@ -16,7 +16,7 @@ export async function engineReader(name: string, random: Random, keyring?: Keyri
   const { given, databaseOf }: typeof import('./given-database.ts') = await import('./given-database.ts');
   const backend = fileURLToPath(new URL('given-database.ts', import.meta.url));
   const secretParts = (key: Uint8Array) => (key[0] === KIND ? [{ start: 1, end: key.length }] : []);
-  // A non-empty directory makes the engine open as an existing one.
+  // The engine treats any non-empty directory as an existing database, so this source directory serves as one.
   const open = (directory = dirname(backend)): Promise<Engine> =>
     openEngine({
       backend,

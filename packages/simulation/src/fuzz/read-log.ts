@@ -6,7 +6,7 @@ import type { FuzzReader } from './reader.ts';
 
 const DIRECTORY = '/log';
 const ENTRIES = 120;
-/** The header bytes that record a segment's durable length. Without them, a lost tail looks like an unsynced one. */
+/** The header bytes that record a segment's durable length, by which a reader tells lost entries from unsynced ones. */
 const floorSlot = { from: 512, to: 524 };
 const conf: ConfState = { voters: [1, 2, 3], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 const hardState = { term: 3, vote: 2, commit: ENTRIES };

@@ -194,7 +194,7 @@ function tooLarge({ length }: Uint8Array, sizeBytesMax: number): TransportError 
 export function joined(parts: readonly Uint8Array[]): Uint8Array {
   let sizeBytes = 0;
   for (const part of parts) sizeBytes += part.length;
-  // Allocate from Node's pool, but return a Uint8Array, because `Buffer.slice` does not copy.
+  // Use Node's buffer pool, but return a plain Uint8Array: callers expect `slice` to copy, and a Buffer's does not.
   const { buffer, byteOffset } = Buffer.allocUnsafe(sizeBytes);
   const bytes = new Uint8Array(buffer, byteOffset, sizeBytes);
   let at = 0;

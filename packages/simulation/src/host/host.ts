@@ -251,7 +251,7 @@ export class SimulatedHost implements Host {
     });
   }
 
-  /** Sends to every connected peer, as flood publishing does. Peers do not relay. */
+  /** Sends directly to each connected gossip peer that subscribes to the topic. Peers do not relay. */
   #publish(topic: string, message: Uint8Array): void {
     checkGossipSize(message);
     if (!this.endpoint.incarnation.isAlive) return;

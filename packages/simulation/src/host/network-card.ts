@@ -1,7 +1,7 @@
 /** The overhead per packet of Ethernet, IP, TCP and TLS. */
 const HEADER_BYTES = 80;
 
-/** A line of limited bandwidth: a packet takes time by its size, and waits for all that were sent before it. */
+/** Models limited bandwidth: a packet waits for all earlier ones, and then takes time in proportion to its size. */
 export class TransmitQueue {
   readonly #bytesPerMs: number;
   #freeAtMs = 0;

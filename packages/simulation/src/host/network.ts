@@ -21,7 +21,7 @@ const keepaliveMs = [500, 15_000] as const;
 export interface NetworkConditions {
   readonly delayMsMin: number;
   readonly delayMsMax: number;
-  /** These four affect Raft messages only: see `raft-tap.ts`. */
+  /** `lost`, `duplicated`, `reorderMsMax` and `straggling` affect only Raft messages: see `raft-tap.ts`. */
   readonly lost: number;
   readonly duplicated: number;
   readonly reorderMsMax: number;
@@ -47,7 +47,7 @@ const healthyConditions: NetworkConditions = {
 /** Gets each frame of Raft messages on arrival, and decides whether and when the node receives it. */
 export type Interceptor = (messages: readonly Message[], deliver: () => void, from: NodeId, to: NodeId) => void;
 
-/** Protocols whose streams are so rare and short that a timed fault would seldom hit them: see `traps`. */
+/** Protocols whose streams are too rare and short for random resets to hit. `traps` schedules resets for them. */
 export const trappedProtocols = ['join', 'found', 'snapshot', 'forward'] as const;
 type TrappedProtocol = (typeof trappedProtocols)[number];
 
@@ -59,7 +59,7 @@ interface Dependencies {
   readonly triggers?: Triggers;
 }
 
-/** The only virtual network: hosts, host names, and one-way links between machines, each of which can fail by itself. */
+/** The simulated network: hosts, host names, and one-way links between machines. Each link can fail independently. */
 export class Network implements Fabric {
   readonly scheduler: Scheduler;
   conditions: NetworkConditions = healthyConditions;

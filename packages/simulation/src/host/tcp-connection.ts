@@ -62,7 +62,7 @@ export class TcpConnection {
     if (this.#isOpen) this.#enqueue(packet, sizeBytes);
   }
 
-  /** Closes this end now, and the far end after what was sent before. */
+  /** Closes this end now. The far end closes once it has received all earlier packets. */
   reset(): void {
     if (!this.#isOpen) return;
     this.#enqueue(() => this.far.drop());

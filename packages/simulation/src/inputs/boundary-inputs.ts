@@ -83,7 +83,7 @@ export class BoundaryInputs {
     return bytes;
   }
 
-  /** Within one of a power of two at which an encoding of integers changes, with either sign. */
+  /** A random integer of either sign. Its magnitude is at most 1 away from a power of two at which an encoding changes. */
   integer(): bigint {
     const magnitude = 2n ** BigInt(this.#random.pick(integerBits)) + BigInt(this.#random.below(3) - 1);
     return this.#random.chance(0.5) ? magnitude : -magnitude;

@@ -42,7 +42,7 @@ export class Checker {
   readonly #seen = new Map<NodeId, Seen>();
   readonly #leaders = new Map<Term, NodeId>();
   readonly #removed = new Set<NodeId>();
-  /** The configuration changes in each node's log that were unapplied when the last one was appended. */
+  /** For each node, the configuration changes that it had not yet applied when it last appended such a change. */
   readonly #openChanges = new Map<NodeId, { readonly index: LogIndex; readonly term: Term }[]>();
 
   mirror(nodeId: NodeId): LogMirror {
@@ -56,7 +56,7 @@ export class Checker {
 
   /**
    * Checks a log that a node has opened, and watches all later appends.
-   * @param mayHaveLostState allows the log to restart after a peer's snapshot
+   * @param mayHaveLostState also accepts an empty log that begins at a committed index, as after installing a snapshot
    */
   opened(nodeId: NodeId, log: Log, mayHaveLostState: boolean): void {
     const mirror = this.mirror(nodeId);
@@ -235,7 +235,7 @@ export class Checker {
     seen.commit = commit;
     const before = seen.quorums;
     seen.quorums = quorumsOf(replica);
-    // A configuration change may have been committed under the previous configuration.
+    // Accept a quorum of the previous configuration too, because the voters may have changed since this commit.
     if (isNewCommit && isLeader) {
       this.committed.checkOwnTerm(nodeId, term, commit);
       this.committed.checkQuorum(nodeId, commit, this.#mirrors, [before, seen.quorums]);

@@ -7,7 +7,7 @@ export type Quorums = readonly (readonly NodeId[])[];
 
 interface Committed {
   readonly term: Term;
-  /** The term of the first node seen to commit the entry, which was thus committed in that term or earlier. */
+  /** The current term of the first node seen to commit the entry. The entry was committed in that term or earlier. */
   readonly knownInTerm: Term;
 }
 

@@ -2,8 +2,9 @@ import type { Replica } from '@holdfast/replica';
 import { Violation } from './violation.ts';
 
 /**
- * Checks that a node refuses a peer on a copied disk while it is connected to the original. Without that connection, a
- * copy looks like an address change and only the operator can prevent it, so this hook refuses the copy itself.
+ * Checks that a node that is connected to a peer refuses a duplicate running on a copy of that peer's disk. Without
+ * that connection, the node cannot tell a duplicate from an address change. Preventing that case is the operator's job,
+ * so this hook then refuses the duplicate in the node's place.
  * @param copyIncarnations the process identifiers that the copies present
  */
 export function watchCopies(

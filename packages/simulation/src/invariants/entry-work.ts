@@ -73,7 +73,10 @@ function widestParseBytes(machine: SessionMachine, entry: LogEntry): number {
   return widest;
 }
 
-/** The bytes of field-history names that the entry's `access` commands rewrite. Session sizes do not include them. */
+/**
+ * The size of the field names in the `fields` of each session that the entry's `access` commands rewrite. Rewriting
+ * them counts as work, but session sizes do not include them.
+ */
 function accessedNameBytes(machine: SessionMachine, entry: LogEntry): number {
   let sizeBytes = 0;
   for (const command of commandsOf(entry, operationCodes.access)) {

@@ -22,7 +22,7 @@ export async function readSnapshot(node: string, machine: SessionMachine): Promi
   return { node, applied: snapshot.meta.index, hash: String(sum), chunks };
 }
 
-/** Snapshots of one index are equal, and a peer and a restore would accept them. */
+/** Checks that these snapshots of one log index are equal, can be installed, and can be restored as a backup. */
 export async function checkSnapshots([first, ...others]: readonly Snapshot[]): Promise<void> {
   if (first === undefined) return;
   const other = others.find(({ hash }) => hash !== first.hash);

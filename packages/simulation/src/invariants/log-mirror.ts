@@ -25,7 +25,7 @@ class LogImage {
     return this.base.index + this.terms.length;
   }
 
-  /** Undefined before its beginning and after its end. */
+  /** The entry's term, or undefined if `index` is below `base.index` or above `lastIndex`. */
   term(index: LogIndex): Term | undefined {
     return index === this.base.index ? this.base.term : this.terms[index - this.base.index - 1];
   }
@@ -114,7 +114,7 @@ export class LogMirror {
     this.#pending = [];
   }
 
-  /** After an injected rollback, accepts whatever the log holds when it is next opened. */
+  /** Accepts whatever the log holds when it is next opened. Call after a fault has rolled back or destroyed the log. */
   wentBack(): void {
     this.#durable = undefined;
     this.#pending = [];

@@ -2,7 +2,7 @@ import type { ConfChange, NodeId } from '@holdfast/raft';
 import type { Replica } from '@holdfast/replica';
 import { Violation } from './violation.ts';
 
-/** A leader that reaches a quorum never proposes a removal after which it would reach none. */
+/** Checks that a leader that is connected to a quorum never proposes a removal that would leave it without one. */
 export function watchRemovals(
   replica: Replica,
   isReachable: (nodeId: NodeId) => boolean,

@@ -38,7 +38,7 @@ export class RestartCheck {
   #copiedBytes = 0;
   #isDue = false;
 
-  /** @param promised what its log must hold; undefined while no node runs, or a fault has damaged the disk */
+  /** @param promised returns what the node's log must hold; undefined if no node runs or a fault has damaged the disk */
   constructor(world: World, hardware: Hardware, promised: () => LogMirror | undefined) {
     this.#world = world;
     this.#hardware = hardware;

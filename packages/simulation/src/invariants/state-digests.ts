@@ -21,7 +21,7 @@ interface State {
   readonly revision: number;
   /** Hash of the sessions. */
   readonly shards: number;
-  /** Hash of everything but the cached responses; empty where it is not compared. */
+  /** The machine's `stateHash()` at every `WHOLE_EVERY`th entry, and empty at the others. */
   readonly whole: string;
 }
 

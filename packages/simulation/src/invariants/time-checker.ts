@@ -40,7 +40,7 @@ interface Start {
   /** When that leader's process began. */
   readonly sinceMs: number;
   readonly quorum: number;
-  /** For each voter that has run since then, the errors that its wall clock has had. */
+  /** For each voter that has run since `sinceMs`, every offset from true time that its wall clock has had since then. */
   clocks: readonly (readonly number[])[];
 }
 
@@ -77,8 +77,8 @@ export class TimeChecker {
   #lateMs = 0;
   #isInDoubt = false;
   /**
-   * The first leader after a full restart reads the wall clocks shortly after its election. Its function here records
-   * the clocks' errors until it has chosen its time, because a jump until then can affect that choice.
+   * For the first leader after a full restart, a function that records the voters' wall clock errors. It runs after
+   * each event until that leader has derived log time from those clocks, because a clock may still jump until then.
    */
   readonly #clockReaders = new Map<Replica, () => void>();
 
@@ -102,7 +102,7 @@ export class TimeChecker {
     this.#last = { aheadMs, atMs: realMs, entryMs, steps: this.#history.length, starts: [] };
   }
 
-  /** Call when a node learns of a leader. Records a full restart if a quorum of processes never saw the previous one. */
+  /** Call when a node learns of a leader. Records a full restart if a quorum of processes never saw the previous leader. */
   noteLeader(replica: Replica, incarnation: Incarnation): void {
     const { raft, machine } = replica;
     const own = this.#processes.get(raft.id);
@@ -175,8 +175,8 @@ export class TimeChecker {
     const trueMs = WALL_START_MS + realMs;
     const offsetsMs = this.#history.slice(steps - 1).map(({ offsetMs }) => offsetMs);
     const recentMs = allThresholds().find(({ name }) => name === 'sessions.recentStepMs')?.value ?? 0;
-    // If the clocks recently jumped back, the cluster may mistake downtime for their correction. It then ignores that
-    // downtime, up to the size of the jump.
+    // After a recent backward clock jump, downtime looks like the clocks being set forward again. Log time may then
+    // omit that downtime, up to the size of the jump.
     const mayForgive = this.#hasRunVersion5 || entryMs - this.#steppedBackAtMs < recentMs;
     const highestMs = Math.max(...offsetsMs, ...(mayForgive ? this.#history.map(({ offsetMs }) => offsetMs) : []));
     let [leastMs, mostMs] = [aheadMs, aheadMs];
