@@ -9,7 +9,10 @@ const MEBIBYTE = 1_048_576;
 /** Reading a value takes up to four copies: as loaded, decompressed, for the command, and in the reply. */
 const COPIES_PER_VALUE = 4;
 
-/** Limits the values that one command, transaction or script reads, and its reply. The largest transaction still fits. */
+/**
+ * Limits the values that one command, transaction or script reads, and its reply. Even with little memory, the limit is
+ * above the maximum size of a transaction.
+ */
 export function valueBytesWithin(memory: MemoryBudget): ValueLimits {
   return {
     sizeBytesMax: memory.share(1 / 12, 20 * MEBIBYTE, VALUE_BYTES_MAX),

@@ -34,7 +34,7 @@ const POLL_MS = 20;
  * would race with their next command, so a drain waits until a client has been idle for this many polls.
  */
 const PAUSE_POLLS = 4;
-/** After this long, a client that never idles is closed between pipelines, before `MOVING_SECONDS` runs out. */
+/** After this long, a drain also closes busy clients, between pipelines. It is shorter than `MOVING_SECONDS`. */
 const PAUSE_WAIT_MS = 1_500;
 
 /** Makes the server listen, and resolves to its address. @throws {RequestError} VALIDATION */
@@ -58,7 +58,7 @@ export class RedisPort {
   readonly #backend: RedisBackend;
   readonly context: PortContext;
   #flushing: RespConnection[] = [];
-  /** The base of client IDs differs by node, so that REDIRECT behind a load balancer cannot name the wrong client. */
+  /** A random base for client IDs, so that CLIENT TRACKING REDIRECT with an ID from another node matches no client here. */
   #idBase = 0;
   /** The bound `host:port`. */
   address = '';
@@ -169,7 +169,7 @@ export class RedisPort {
     clearTimeout(timer);
   }
 
-  /** Closes the port of a proxy. Commands in progress get `timeoutMs`. */
+  /** Closes the port of a proxy. Commands in progress get `timeoutMs` to finish. */
   async closeQuickly(timeoutMs: number): Promise<void> {
     let hasSockets = this.#server.listening;
     this.#server.close(() => {

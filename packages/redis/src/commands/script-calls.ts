@@ -8,8 +8,8 @@ import { idsOfKeys } from './key-positions.ts';
 import { reportUnsupported, withUnsupportedHint } from './unsupported.ts';
 
 /**
- * `redis.call` for one execution of a script. A script may catch the `ReplyError`s that it throws, except for `Abort`.
- * Every other exception must end the script.
+ * Builds `redis.call` for one execution of a script. The script may catch any `ReplyError` from a call, except for
+ * `Abort`. Every other exception must end the script.
  */
 export function scriptCaller(
   keyspace: Keyspace,

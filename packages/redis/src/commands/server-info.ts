@@ -13,8 +13,8 @@ import { REDIS_VERSION } from '../protocol/version.ts';
 import { DATABASES_MAX } from '../values/ids.ts';
 
 /**
- * A node counts its keys once after loading a state. Clients send a plain INFO when they connect, so that form omits
- * the keyspace section rather than wait longer than this.
+ * How long INFO waits for the node to count its keys, which happens once after loading a state. Clients send INFO when
+ * they connect, so after this wait it omits the Keyspace section, unless that was explicitly requested.
  */
 const KEYSPACE_WAIT_MS = 100;
 

@@ -1,4 +1,4 @@
-/** Commands about the node. Most Redis settings correspond to start options here. */
+/** Commands about the node. CONFIG SET changes only a few settings, because most are options of `holdfast start`. */
 
 import { SLOW_ENTRIES_MAX } from '@holdfast/monitoring';
 import type { ClientSession } from '../connection/client-session.ts';

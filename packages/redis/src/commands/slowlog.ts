@@ -32,7 +32,7 @@ async function run({ requester, port }: ClientSession, args: readonly Buffer[]):
   return entries.slice(0, count === -1 ? undefined : count).map(replyOf);
 }
 
-/** The token replaces the client name. Details for which Redis has no field follow the arguments. */
+/** The client name field holds the token's name. Details for which Redis has no field are added as a last argument. */
 function replyOf(entry: SlowEntry): Reply {
   const { id, atMs, durationMs, operation, script, key, address, token, phases } = entry;
   const details = {

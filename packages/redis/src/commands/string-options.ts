@@ -44,7 +44,10 @@ export class StringOptions {
     return this.#words.has(word);
   }
 
-  /** Whether the key meets the condition, if there is one. @throws {ReplyError} WRONGTYPE for a comparison */
+  /**
+   * Whether the key meets the NX, XX, IFEQ or IFNE option. True if none was given.
+   * @throws {ReplyError} WRONGTYPE if IFEQ or IFNE is used on a key that is not a string
+   */
   allows(keyspace: Keyspace, key: string): boolean {
     if (this.#operand !== undefined) return (keyspace.string(key)?.equals(this.#operand) ?? false) === this.has('IFEQ');
     return this.has('NX') ? !keyspace.has(key) : !this.has('XX') || keyspace.has(key);

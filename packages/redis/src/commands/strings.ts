@@ -48,7 +48,7 @@ function plainSetex(call: Call): Call['plainSet'] {
   return plainSetFor(call.bytes(3), call.bytes(2), 1_000);
 }
 
-/** Accepts up to nine digits, which stay within the TTL limit even as seconds. */
+/** The fast path for SET takes a TTL of up to nine digits, which is within the TTL limit even in seconds. */
 function plainSetFor(value: Buffer, digits: Buffer, unitMs: number): Call['plainSet'] {
   const time = textOf(digits);
   return /^[1-9]\d{0,8}$/.test(time) ? { value, ttlMs: Number(time) * unitMs } : undefined;
@@ -110,13 +110,12 @@ function mset(keyspace: Keyspace, call: Call): Reply {
 
 function msetnx(keyspace: Keyspace, call: Call): Reply {
   if (call.args.length % 2 === 0) throw wrongArity(call.command.name);
-  // Reads every key, without stopping at the first that exists.
   if (call.keys.filter((key) => keyspace.has(key)).length > 0) return 0;
   mset(keyspace, call);
   return 1;
 }
 
-/** The positions of the keys of MSETEX. There are none if the arguments do not match their count. */
+/** The positions of the keys of MSETEX. Empty if there are fewer key-value pairs than `numkeys` announces. */
 function pairedKeys(args: readonly Buffer[]): readonly number[] {
   const count = Number(integerIn(args[1] ?? empty) ?? 0);
   return 2 + count * 2 <= args.length ? Array.from({ length: count }, (_, i) => 2 + i * 2) : [];
@@ -143,7 +142,7 @@ function getrange(keyspace: Keyspace, call: Call): Reply {
   const value = keyspace.string(call.key) ?? empty;
   if (first < 0 && last < 0 && first > last) return empty;
   const offsetOf = (at: number) => Math.max(0, at < 0 ? value.length + at : at);
-  // A copy: a transaction would otherwise keep every version of a large value until it has replied.
+  // Copy the range. With a view, a transaction would keep every version of a large value in memory until it replies.
   return Buffer.from(value.subarray(offsetOf(first), offsetOf(last) + 1));
 }
 

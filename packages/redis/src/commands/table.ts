@@ -39,7 +39,7 @@ import { replicasAt, wait } from './wait.ts';
 
 const commands = new Map<string, Command>();
 
-/** Keyed by the manual's headings. After a change, run `scripts/redis-commands.mjs`. */
+/** Keyed by the manual's headings. After a change, run `scripts/redis-commands.mjs` to update the manual. */
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   Strings: [...strings, ...counters, ...bitmaps, ...hyperLogLogs],
   Hashes: hashes,
@@ -67,7 +67,10 @@ export function commandOf(name: Buffer): Command | undefined {
   return asSent.get(textAt(name, 0, name.length)) ?? commands.get(name.toString('latin1').toLowerCase());
 }
 
-/** The command's implementation on a `Keyspace`. An unknown name, which a newer node may forward, replies with an error. */
+/**
+ * The command's implementation on a `Keyspace`. For an unknown name, which a newer node may forward, it returns a
+ * command that always fails.
+ */
 export function executableOf(name: Buffer): KeyCommand {
   const command = commandOf(name) ?? [replicasAt, streamProbe].find((internal) => internal.name === String(name));
   return command?.kind === 'keys' ? command : (atomicCommands.get(command?.name ?? '') ?? unknown);

@@ -1,6 +1,6 @@
 /**
- * The features of Redis that applications use and Holdfast lacks. Commands of operators, and those with which libraries
- * probe a server, are not among them.
+ * A Redis feature that applications use and Holdfast lacks. Administrative commands, and commands with which libraries
+ * probe a server, do not count as such features.
  */
 import type { Requester } from '@holdfast/frontend';
 
@@ -52,10 +52,10 @@ export function withUnsupportedHint(message: string, name: Buffer | undefined): 
 }
 
 /**
- * Makes an unknown command visible to operators, because applications often swallow the error. Any name that belongs to no
- * missing feature is only counted: it may be a probe, or a password that was typed in the wrong place.
- * @param calls 0 if a proxy has counted them
- * @returns whether it was logged, which happens once a minute for each command
+ * Counts and logs an unknown command, because applications often swallow the error. A name that belongs to no missing
+ * feature is not logged: it may be a library's probe, or a password that was typed in the wrong place.
+ * @param calls the number of calls to count: 0 if a proxy has already counted this one
+ * @returns whether the command was logged, which happens at most once a minute for each name
  */
 export function reportUnsupported({ service, principal }: Requester, name: Buffer | undefined, calls = 1): boolean {
   const command = nameOf(name);

@@ -1,4 +1,4 @@
-/** WAIT. An acknowledged write is on a quorum already, so only a request for more replicas has to ask the leader. */
+/** WAIT. An acknowledged write is already on a quorum, so the leader is asked only if the client wants more replicas. */
 import type { Requester } from '@holdfast/frontend';
 import type { ClusterAccess } from '../access/cluster-access.ts';
 import type { ClientSession } from '../connection/client-session.ts';

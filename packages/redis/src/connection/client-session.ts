@@ -58,7 +58,7 @@ export interface ClientSession extends TrackedClient {
   readonly isEnding: boolean;
   /** The number of subscribed channels and patterns. */
   subscriptions: number;
-  /** Set if the client wants a MOVING push before this node stops. `database` was selected when it opted in. */
+  /** Set if the client has asked for a MOVING push before this node stops. `database` is its database at that time. */
   moving: { readonly wantsAddress: boolean; readonly database: number } | undefined;
   /** Ends all subscriptions. */
   unsubscribe(): void;

@@ -21,7 +21,7 @@ export class ClientSocket {
   readonly reader = new RequestReader();
   readonly address: string;
   readonly localAddress: string;
-  /** The client sends no more. */
+  /** The client has closed at least its sending half of the connection. */
   hasEnded = false;
   isClosed = false;
   readonly #socket: Socket;

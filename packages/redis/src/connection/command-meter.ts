@@ -39,7 +39,7 @@ export class MeteredCommand implements MeteredRequest {
 
 /** Counts the commands of one connection for INFO, and passes them to the recorder. */
 export class CommandMeter {
-  /** The start time of the commands that are parsed together. NaN until one needs it. */
+  /** The shared start time of the commands that are parsed together. If NaN, `start` reads the clock. */
   takenAtMs = Number.NaN;
   readonly #session: ClientSession;
   readonly #requests: RequestService;

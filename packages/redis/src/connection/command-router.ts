@@ -27,7 +27,7 @@ import { RepeatGuard } from './repeat-guard.ts';
 import type { ReplyQueue } from './reply-queue.ts';
 import { Transaction } from './transaction.ts';
 
-/** A blocked client that closes its sending half this soon after a command still expects the reply. */
+/** If a client half-closes this soon after sending a blocking command, it is assumed to still expect the reply. */
 const HALF_CLOSE_MS = 250;
 
 export interface CommandRouterPorts {
@@ -93,7 +93,7 @@ export class CommandRouter {
     this.#pipeline.advance();
   }
 
-  /** Rewrites an error that would make a library resend executed writes. */
+  /** Turns LOADING into ERR if it could make a client library resend writes that were already executed. */
   errorToSend(error: Reply): Reply {
     return this.#repeats.filter(error, this.#reader.waitingBytes > 0 && this.#session.principal !== undefined);
   }
@@ -129,7 +129,7 @@ export class CommandRouter {
       () => this.#ports.isClosing() || this.#take(args),
       (error) => {
         this.#replies.add(replyErrorOf(error, true), this.#session.version);
-        // Close, or later commands would run in the wrong database, or outside their transaction.
+        // After a failed SELECT, MULTI or WATCH, close the connection, or later commands would run without its effect.
         if (/^(select|multi|watch)$/i.test(String(args[0]))) this.#session.close();
       },
     );
@@ -193,8 +193,9 @@ export class CommandRouter {
   /**
    * Fails a command while the node has no quorum. Normally it disconnects, the only signal that all libraries treat as
    * an outage. It sends an error instead in two cases:
-   * - The client sent INFO during the outage, as ioredis does on reconnecting. It would otherwise resend forever.
-   * - The pipeline has an executed write, which a library would resend after a disconnect.
+   * - The client sent INFO during the outage, as ioredis does on reconnecting. Disconnecting such a client would make
+   *   it reconnect and resend forever.
+   * - The pipeline has a write that may have been executed, which a library would resend after a disconnect.
    */
   #failAtOnce(): void {
     this.#meter.rejected();

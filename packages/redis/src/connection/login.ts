@@ -44,7 +44,7 @@ export class Login {
     return this.#grant?.principal;
   }
 
-  /** A proxy has yet to learn what this caller may do without a password. */
+  /** True in a proxy that must still ask the cluster what this client may do without a password. */
   get isUndecided(): boolean {
     if (this.#grant !== undefined || this.#hasPresentedToken) return false;
     return this.#authenticator.anonymousCheck?.appliesTo(this.#caller) === true;

@@ -20,7 +20,7 @@ export function movingPush(session: ClientSession, targets: readonly string[], n
   }
   // A client that moves might keep its cache, which the next node does not track.
   if (session.tracker !== undefined) return undefined;
-  // Send a null address only if the client requested that, because it crashes node-redis.
+  // A null address crashes node-redis, so send null only to a client that asked for it.
   const target = moving.wantsAddress ? targets.find((address) => canUse(session, address)) : null;
   return target === undefined ? undefined : new Push([['MOVING', number, MOVING_SECONDS, target]]);
 }

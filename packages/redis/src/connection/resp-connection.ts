@@ -25,7 +25,7 @@ const openCommands = new Threshold('redis.openCommands', 1_024, [1, 4]);
 /** A connection's limit of pending commands while all connections together have more than `BUSY_UNITS` pending. */
 const OPEN_MAX_WHEN_BUSY = 16;
 const BUSY_UNITS = 32_768;
-/** With little memory, `BUSY_UNITS` is lowered to one command (about 1 KiB) per 32 KiB of the memory budget. */
+/** With little memory, `BUSY_UNITS` is lowered to one command per 32 KiB of the budget. A command takes about 1 KiB. */
 const BUSY_UNITS_PER_BYTE = 1 / 32_768;
 /** A connection also stops reading beyond this many bytes of pending requests and replies. */
 const OPEN_BYTES_MAX = 8 * 1_048_576;
@@ -34,7 +34,10 @@ const OPEN_BYTES_MAX = 8 * 1_048_576;
  * backpressure, and hundreds may disconnect at once.
  */
 const ABANDONED_PER_TURN = 64;
-/** A socket read this large shows that the client is still sending a bulk load, so it does not count as waiting. */
+/**
+ * A socket read this large shows that the client is still sending a bulk load. Its wait time then restarts, so that a
+ * later close is not taken for a client timeout.
+ */
 const BULK_READ_BYTES = 16_384;
 /** A client that has not authenticated within this time is disconnected. */
 const AUTH_TIMEOUT_MS = 10_000;

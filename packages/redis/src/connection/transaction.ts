@@ -24,7 +24,7 @@ export class Transaction {
   readonly messages = new Set<Deferred>();
   /** A command was refused: nothing will be executed. */
   isBroken = false;
-  /** The client sent one of its commands before it had all earlier replies. */
+  /** The client sent a command of this transaction without waiting for the replies to all earlier commands. */
   isPipelined = false;
   /** A queued CLIENT command may turn on tracking or caching for the transaction's own reads. */
   hasClientCommand = false;
@@ -52,7 +52,7 @@ export class Transaction {
     else this.calls.push(command);
   }
 
-  /** Counts a command that is over a limit. Redis would queue it, so clients expect no error before EXEC. */
+  /** Records a command that exceeds a Holdfast limit. EXEC reports the error, because Redis would have replied QUEUED. */
   addRefused(abort: Abort): void {
     this.#count += 1;
     this.#abort ??= abort;

@@ -24,7 +24,7 @@ const NUMBERED_BYTES_MIN = 256;
 const ARRAY_OF_ONE = 0x91;
 const writer = new ReplyWriter();
 
-/** Finds the command of these arguments. It is called before their keys are decoded, and may refuse them. */
+/** Looks up the command for these arguments, before their keys are decoded. It may throw to refuse the request. */
 type CommandOf = (name: Buffer, args: readonly Buffer[]) => KeyCommand;
 
 export function encodeInput({ name, role, address, scope }: Principal, units: readonly Unit[]): Uint8Array {
@@ -144,7 +144,10 @@ export function decodeOutput(output: Uint8Array): Outcome[] {
   }));
 }
 
-/** Encodes the leader's refusal of a large result. Nothing was written, and the sender queues again with `resultBytes`. */
+/**
+ * Encodes the leader's refusal to log an unexpectedly large result. Nothing was written, and the sender queues the
+ * request again as a large write of `resultBytes`.
+ */
 export function encodeDeferral(tookMs: number, resultBytes: number): Uint8Array {
   return encodeArray([[], tookMs, [], resultBytes]);
 }

@@ -7,7 +7,7 @@ export class Abort extends ReplyError {}
 /** A time limit was exceeded. A local read is then repeated on the leader, which can allow it more time. */
 export class WorkTimeExceeded extends Abort {}
 
-/** Stops a write that turns out to be large. Its sender queues it again, with this size, among the other large writes. */
+/** Stops a write that turns out to be large. The sending node or proxy queues it again as a write of `sizeBytes`. */
 export class AdmissionNeeded extends Abort {
   readonly sizeBytes: number;
 

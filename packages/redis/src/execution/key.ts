@@ -25,7 +25,7 @@ export class Key {
   cause: ChangeCause | undefined;
 }
 
-/** Approximate memory. A decoded hash or set counts only its table entries. */
+/** A value's approximate memory in bytes. For a decoded hash or set, it counts only a fixed overhead per member. */
 export function sizeOf(value: Key['value']): number {
   if (value instanceof PagedValue) return 0;
   if (value instanceof EncodedValue) return value.data.length;

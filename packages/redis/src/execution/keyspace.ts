@@ -212,7 +212,7 @@ export class Keyspace {
     key.labels = undefined;
   }
 
-  /** Stores an increment's result, keeping a native number's type. Returns it as GET would. */
+  /** Stores an increment's result, and returns it as GET would. A number stored by a native client stays a number. */
   setSum(id: string, sum: Buffer): Buffer {
     const before = this.#get(id);
     this.set(id, before instanceof EncodedValue ? new EncodedValue(encodeSum(sum, before.data)) : sum);
@@ -387,7 +387,7 @@ export class Keyspace {
     return data;
   }
 
-  /** Returns the labels for a renamed session. It counts as created now, so it gets only the remaining lifetime. */
+  /** A renamed session's user, tags and lifetime. Renaming resets its creation time, so it gets the remaining lifetime. */
   #labelsOf(metadata: SessionMetadata | undefined): Key['labels'] {
     if (metadata === undefined) return undefined;
     const { user, tags, lifetimeMs, createdAt } = metadata;

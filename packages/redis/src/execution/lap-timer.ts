@@ -5,7 +5,7 @@ export type TimeSource = Pick<Clock, 'monotonicMs' | 'cpuMs'>;
 /** Measures synchronous work, from its construction on. */
 export class LapTimer {
   elapsedMs = 0;
-  /** The longest time between two laps. It may have been a pause of the process. */
+  /** The longest time between two `lap` calls. Time limits discount it, because it may have been a process pause. */
   longestLapMs = 0;
   readonly #clock: TimeSource;
   readonly #startMs: number;

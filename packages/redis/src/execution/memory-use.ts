@@ -14,7 +14,7 @@ export interface ValueLimits {
   readonly affordableBytes: () => number;
 }
 
-/** Called whenever the values that a keyspace has read or written have doubled. It may throw to end the execution. */
+/** Called whenever the total size of the values read or written has doubled. It may throw to end the execution. */
 export type OnGrowth = (sizeBytes: number) => void;
 
 /** Up to this size, memory limits are not checked, so that a command on a single value always works. */

@@ -1,9 +1,9 @@
 /**
- * A request names cached scripts by their SHA-1 instead of carrying their texts. If the node that executes it lacks
- * one, it executes nothing, and the sender repeats the request with the texts.
+ * A request names cached scripts by their SHA-1 instead of carrying their texts. If the receiving node lacks a script,
+ * it executes nothing, and the sender repeats the request with the texts.
  *
- * For a write, only the leader reports a missing script, and does so through the log. Another node could not know
- * whether an earlier attempt of the same write has been applied.
+ * For a write, only the leader reports a missing script, and does so through the log. The report promises that nothing
+ * was executed, and another node could not know whether an earlier attempt of the same write has been applied.
  */
 import { Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';

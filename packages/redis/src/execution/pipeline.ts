@@ -21,7 +21,7 @@ const RESEND_AFTER_MS_MAX = 4_000;
 
 const skipped: Outcome = { reply: null };
 
-/** Excludes scripts and PUBLISH, which can count as reads and still send messages. */
+/** Whether the commands have no side effects. False for scripts and PUBLISH, which can count as reads yet publish. */
 function onlyReadsKeys({ calls }: Unit): boolean {
   return calls.every(({ isRead, keys, command }) => isRead && keys.length > 0 && command.movableKeys === undefined);
 }

@@ -80,15 +80,18 @@ function failureIn(response: object): Failure | undefined {
   return outcomes.length === 1 && outcomes[0] === absent ? notFound : undefined;
 }
 
-/** Whether the connection's last read was large, or it has not read yet. If so, its GETs are forwarded one by one. */
+/**
+ * Whether the connection's last read was large, or it has not read yet. If so, its GETs go through `forwardGet` one by
+ * one while the local replica is unavailable.
+ */
 export function mayReadMuch(requester: Requester): boolean {
   return (requester.history.readBytes ?? LARGE_READ_BYTES) >= LARGE_READ_BYTES;
 }
 
 /**
- * Reads the first key with a native `get` while the local replica is unavailable. A view query cannot be forwarded, and
- * executing on the leader would log the value.
- * @param fallBack called if the peer is unavailable too, since the local replica may have recovered
+ * Reads the first key from a peer, with a native `get`, while the local replica is unavailable. A `LocalGets` query
+ * cannot be sent to a peer, and executing GET on the leader would write the value to the Raft log.
+ * @param fallBack called if the peer is unavailable too, to try the local replica, which may have recovered
  */
 export function forwardGet(
   requester: Requester,
@@ -115,7 +118,7 @@ export function forwardGet(
         history.readBytes ??= 0;
       }
       const outcome = { reply: replyToFailedGet(failure) };
-      // A cluster failure fails all keys, or each would wait for its own timeout.
+      // If the failure is not specific to this key, fail all the GETs, or each would wait for its own timeout.
       const isOfKey = failure.code === 'NOT_FOUND' || failure.code === 'TOO_LARGE';
       done(isOfKey ? [outcome] : ids.map(() => outcome));
     },
@@ -124,7 +127,7 @@ export function forwardGet(
 
 function replyToFailedGet(failure: Failure): Reply {
   if (failure.code === 'NOT_FOUND') return null;
-  // Only a collection can be too large to read.
+  // A value that is too large to read must be a collection, for which GET replies WRONGTYPE.
   const isCollection = failure.code === 'TOO_LARGE' && failure.sizeBytes > legacyLimits.valueBytesMax;
   return isCollection ? new ReplyError(WRONG_TYPE) : replyErrorOf(new RequestError(failure), true);
 }

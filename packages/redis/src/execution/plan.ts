@@ -34,7 +34,10 @@ class ValueWriter {
     this.#pageBytes = pageBytes;
   }
 
-  /** Aborts as soon as the log's limit is exceeded, because copies of a value take memory only once they are encoded. */
+  /**
+   * Adds an encoded value to the total, and aborts if that exceeds the limit of a log entry. Checking only at the end
+   * would be too late: copies of a key share memory until each is encoded.
+   */
   #counted(data: Uint8Array): Uint8Array {
     this.#sizeBytes += data.length;
     if (this.#sizeBytes > limits.commandBytesMax) throw pastByteLimit();

@@ -30,7 +30,7 @@ import { writeEffects } from './requests.ts';
 import { isLargeValue, type LeaderRun, type SlowRuns, scriptOf } from './slow-runs.ts';
 import { isRead, type OnOutcomes, type Outcome, type Run, soleCall, type Unit } from './unit.ts';
 
-/** Limits the commands and bytes of one request. A transaction counts as one command, and the first command always fits. */
+/** Limits the commands and bytes of one request. A transaction counts as one command. The first may have any size. */
 export const runUnits = new Threshold('redis.runUnits', 1_024, [1, 4]);
 export const runBytes = new Threshold('redis.runBytes', 524_288, [16, 256]);
 

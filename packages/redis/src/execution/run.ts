@@ -17,8 +17,8 @@ import { bulkArguments, LOCAL_STALL_MS, requestStall, STALL_TICKS_MAX, StallNoti
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
 /**
- * A batch starts no further command after `SLICE_MS`, or once its replies and values exceed `sliceBytes`. The values of
- * its first command do not count.
+ * A batch starts no further command after `SLICE_MS`, or once its replies and the values it has read or written exceed
+ * `sliceBytes`. The first command counts only with its reply.
  */
 const SLICE_MS = 20;
 export const sliceBytes = new Threshold('redis.sliceBytes', 524_288, [1, 128]);

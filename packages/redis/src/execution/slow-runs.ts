@@ -11,13 +11,14 @@ export const slowRunMs = new Threshold('redis.slowRunMs', 5, [1, 2]);
 const budgetMs = new Threshold('redis.slowRunBudgetMs', 50, [1, 5]);
 const SCRIPTS_MAX = 4_096;
 /**
- * Once a node or proxy has this many bytes in flight, a batch must queue if it exceeds an equal share of this budget.
- * The budget is low, so that small writes still fit into the replica's queue and a proxy's 12 MiB buffer, even when a
- * value of the maximum size overshoots it.
+ * The budget for the bytes that a node or proxy has in flight. Once it is used up, a batch queues if it is larger than
+ * the budget divided by the number of competing batches. The budget is low, so that small writes still fit into the
+ * replica's queue and a proxy's 12 MiB buffer, even when a value of the maximum size overshoots the budget.
  */
 const budgetBytes = new Threshold('frontend.admissionBytes', 3 * 1_048_576, [64, 4_096]);
-/** As fractions of `budgetBytes`: batches up to 4 KiB use no budget, and `mustDefer` accepts all results up to 32 KiB. */
+/** A batch up to this fraction of `budgetBytes` (4 KiB) does not count against that budget. */
 const SMALL_RUN_SHARE = 1 / 768;
+/** `mustDefer` never defers a result up to this fraction of `budgetBytes` (32 KiB). */
 const SMALL_RESULT_SHARE = 1 / 96;
 /** A value of 768 KiB or more counts against `budgetBytes` even if a write reads or rewrites it without logging it. */
 const LARGE_VALUE_SHARE = 1 / 4;

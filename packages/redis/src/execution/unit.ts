@@ -11,7 +11,10 @@ export interface Unit {
   /** Undefined unless it is a transaction. */
   readonly watched: readonly WatchedKey[] | undefined;
   readonly version: ProtocolVersion;
-  /** Set for CLIENT TRACKING, to get `Outcome.reads`. `exclusive`: the write also needs its own revision, for NOLOOP. */
+  /**
+   * Set for CLIENT TRACKING, to get `Outcome.reads`. An `exclusive` write is not merged with other connections' writes,
+   * so that NOLOOP can recognize the client's own changes by their revision.
+   */
   readonly tracking?: 'shared' | 'exclusive' | undefined;
   /**
    * Set in a request's first unit: the expected size of its effects and replies, or 0 if unknown. If the result is much

@@ -110,7 +110,7 @@ export class LuaVm {
     assert.equal(this.#vm.init(), 0);
   }
 
-  /** The peak since the last restore. */
+  /** The heap's peak size since the last `restore`. */
   get heapBytes(): number {
     return this.#memory.readUInt32LE(this.#breakAddress) - this.#heapStart;
   }

@@ -7,8 +7,9 @@ import { exceed } from './lua-vm.ts';
 /** The CPU time that every script gets, in Raft ticks. */
 const BASE_TICKS = 5;
 /**
- * Each command that a script calls extends its limit, up to this many ticks. This also caps the elapsed time, unless
- * followers have been warned: an election starts after 10 ticks at the earliest, and heartbeats are 2 ticks apart.
+ * Each command that a script calls extends its CPU time limit, up to this many ticks. The same cap applies to elapsed
+ * time, because elections can start after 10 ticks, and heartbeats are 2 ticks apart. A script may run longer only
+ * after the leader has warned its followers of a stall.
  */
 const TICKS_MAX = 7;
 const COMMANDS_PER_TICK = 200;

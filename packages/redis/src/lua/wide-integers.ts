@@ -1,6 +1,7 @@
 /**
- * A C `long` has 32 bits in WebAssembly and 64 where Redis runs. Without these corrections, `string.format('%d')`,
- * `tonumber` with a base, `struct` and the keys in `cjson.encode` would give other results for a time in milliseconds.
+ * A C `long` has 32 bits in WebAssembly and 64 where Redis runs. These corrections make `string.format('%d')`,
+ * `tonumber` with a base, `struct`, `cmsgpack.pack` and the keys in `cjson.encode` treat large integers, such as Unix
+ * times in milliseconds, as Redis does.
  */
 
 /** Part of the prelude. */

@@ -5,7 +5,10 @@ import type { ChangeObserver, SessionChange } from '@holdfast/protocol';
 import { readView } from '../execution/requests.ts';
 
 const CHECK_INTERVAL_MS = 250;
-/** The replica counts as up to date for this long after a successful linearizable read began. That outlasts an election. */
+/**
+ * The replica counts as up to date for this long after a successful linearizable read began. The time is longer than an
+ * election, so that a leader change alone does not make the replica count as behind.
+ */
 export const changeLagMs = new Threshold('redis.changeLagMs', 2_750, [400, 1_500]);
 
 /**

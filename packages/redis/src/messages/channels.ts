@@ -126,7 +126,7 @@ export class Channels {
   readonly shard: Subscriptions;
   readonly named: Subscriptions;
   readonly patterns: Subscriptions;
-  /** The work of matching patterns so far. */
+  /** The total number of steps spent on matching patterns against channel names. */
   matchSteps = 0;
 
   constructor(onChange?: (kind: SubscriptionKind, name: string) => void) {
@@ -162,7 +162,10 @@ export class Channels {
     this.#send(channel, message, 'key-event', (principal) => mayUseKey(principal, id) && isFor(principal));
   }
 
-  /** A pattern such as `*` gets no keyspace events, because they are produced only while someone subscribes explicitly. */
+  /**
+   * Only patterns that start with `__key` get keyspace events. The events are produced only while someone has a `__key`
+   * subscription, so a pattern such as `*` would get them unreliably.
+   */
   #send(
     channel: Buffer,
     message: Uint8Array,

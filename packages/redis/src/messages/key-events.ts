@@ -13,7 +13,7 @@ type Watch = ReturnType<ClientApi['watch']>;
 const CLASSES_OF_ALL = 'g$lshzxetd';
 const OTHER_FLAGS = 'nKEm';
 
-/** Redis event names, with the flags that enable them. Every write is `set`, because the log lacks the command. */
+/** Redis event names, with the flags that enable them. Every write is `set`, because the Raft log omits command names. */
 const created = { name: 'new', flags: /n/ };
 const written = { name: 'set', flags: /[A$hslzt]/ };
 const notices: Readonly<Record<WatchEvent<unknown>['type'], readonly (typeof created)[]>> = {

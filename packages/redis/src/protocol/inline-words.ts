@@ -3,7 +3,7 @@
 const doubleQuoted = /"((?:[^"\\]|\\.)*)"/s;
 /** Within single quotes, only a quote can be escaped. */
 const singleQuoted = /'((?:[^'\\]|\\'|\\(?!'))*)'/;
-/** Only ASCII counts: `\s` would also match 0xA0, a byte of many UTF-8 characters. */
+/** ASCII white space or NUL. `\s` would also match 0xA0, which is a byte of many UTF-8 characters. */
 const space = /[ \t-\r\0]+/;
 const leadingSpace = new RegExp(`^${space.source}`);
 /** As in Redis, a vertical tab or form feed does not end an unquoted word. The lookahead prevents backtracking. */

@@ -4,7 +4,7 @@ import { EncodedReply, MapReply, PairsReply, type Reply, Resp3Reply, SetReply, S
 /** The shortest element is a RESP3 null. */
 const ELEMENT_BYTES_MIN = 3;
 
-/** A lower bound for the encoded size. A reply can repeat a value, so it can far exceed the data that was read. */
+/** A lower bound for a reply's encoded size. That can far exceed the data read, because a reply can repeat a value. */
 export function replyBytes(reply: Reply): number {
   if (reply instanceof EncodedBulk) return ELEMENT_BYTES_MIN + reply.valueBytes;
   if (typeof reply === 'string' || reply instanceof Uint8Array) return ELEMENT_BYTES_MIN + reply.length;

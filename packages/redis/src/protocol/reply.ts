@@ -96,7 +96,7 @@ export class Resp3Reply {
   }
 }
 
-/** A reply that the leader has encoded, in the protocol version of the connection. */
+/** A reply that is already encoded in the connection's RESP version, for example by the leader. */
 export class EncodedReply {
   readonly bytes: Uint8Array;
   constructor(bytes: Uint8Array) {

@@ -68,7 +68,7 @@ export class RequestReader {
     return this.#bytes.length - this.#at + this.#laterBytes;
   }
 
-  /** The reader's memory, including an incomplete request's arguments and the announced rest of the current argument. */
+  /** The reader's memory in bytes, including an incomplete request, and the part of its current argument yet to arrive. */
   get heldBytes(): number {
     const count = this.#arguments.length;
     const keptBytes =

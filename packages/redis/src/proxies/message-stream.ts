@@ -195,7 +195,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
     return true;
   }
 
-  /** A second call ends the wait of the first. */
+  /** Waits up to `waitMs` for a message. A new call ends the wait of an earlier one. */
   async #wait(waitMs: number): Promise<void> {
     this.#wake?.();
     if (this.#waiting.length > 0) return;

@@ -72,7 +72,7 @@ export class ProxyService implements ProxyHandler {
   }
 
   commandOf(principal: Principal, write: ProxyWrite): ProxiedCommand | Promise<ProxiedCommand> {
-    // The refusal is retryable, because this node may only be behind the others.
+    // Refuse with a retryable error, because the cluster may have an upgrade that this node has not yet applied.
     if (this.#requests.state.committed().version < sinceVersion.proxies) throw new RequestError(notUpgraded);
     const effects = { type: 'effects', revision: null, causes: [], output: noOutput } as const;
     if (write.type === 'redis-expire') return { type: 'refresh', id: write.id, ttlMs: write.ttlMs };

@@ -21,7 +21,7 @@ import type { RunHistory } from '../execution/unit.ts';
 const holdMs = new Threshold('redis.proxyHoldMs', 250, [1, 10]);
 /** Resending a large write is expensive, so it queues for another `holdMs` per this many bytes. */
 const HOLD_BYTES = 16_384;
-/** A queued native write is refused this long before its timeout, but may always wait for half of that timeout. */
+/** A native write may queue until this long before its timeout, or for half of its timeout if that is longer. */
 const NATIVE_MARGIN_MS = 1_000;
 const HISTORIES_MAX = 64;
 

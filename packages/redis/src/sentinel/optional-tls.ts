@@ -17,7 +17,7 @@ export function withOptionalTls(certificate: ServedCertificate, slots: ListenerS
     socket.on('error', () => socket.destroy());
     socket.once('data', (bytes: Buffer) => {
       socket.pause().unshift(bytes);
-      // Plaintext would bypass the demand for a client certificate.
+      // Accept plaintext only if no client certificate is required, because it would bypass that check.
       if (bytes[0] !== HANDSHAKE_RECORD && !certificate.verifiesClients) {
         accept(socket);
         socket.resume();

@@ -33,7 +33,7 @@ export class SentinelConnection implements BufferHolder {
   readonly #socket: Socket;
   readonly #context: SentinelContext;
   readonly #writer: ReplyWriter;
-  /** Lettuce subscribes to all its channels in one command. */
+  /** Allows an unauthenticated client extra arguments, because Lettuce subscribes to all its channels in one command. */
   readonly #reader = new RequestReader(1 + SUBSCRIPTIONS_MAX);
   readonly #channels = new Set<string>();
   readonly #patterns = new Set<string>();

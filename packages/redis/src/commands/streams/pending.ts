@@ -17,7 +17,7 @@ interface ClaimOptions {
   isForced: boolean;
   isJustId: boolean;
   deliveredAt: number;
-  /** The delivery count from RETRYCOUNT. If negative, the claim counts as one more delivery. */
+  /** The delivery count from RETRYCOUNT. If negative, the claim adds one to the count, except with JUSTID. */
   deliveries: bigint;
   lastId: StreamId;
 }

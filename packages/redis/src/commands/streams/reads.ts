@@ -46,7 +46,7 @@ function keyPositions(args: readonly Buffer[]): number[] {
 function timeoutMsAt(call: Call, at: number): number {
   const timeoutMs = requireInteger(call.args[at], 'ERR timeout is not an integer or out of range');
   if (timeoutMs < 0n) throw new ReplyError('ERR timeout is negative');
-  // Redis refuses a deadline that overflows 64 bits. The current Unix time takes 41 bits.
+  // Redis refuses a timeout if adding the current Unix time in ms (below 2^41) overflows a signed 64-bit integer.
   if (timeoutMs > INTEGER_MAX - 2n ** 41n) throw new ReplyError('ERR timeout is out of range');
   return Number(timeoutMs) || Infinity;
 }
