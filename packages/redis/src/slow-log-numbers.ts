@@ -13,7 +13,7 @@ export class SlowLogNumbers {
   readonly #numbers = new BoundedCache<number, number>(REMEMBERED_MAX, () => 1);
   #next = 0;
 
-  /** Replaces the IDs. Both lists have the highest ID first. */
+  /** Replaces the IDs with consecutive numbers. Both `entries` and the result have the highest ID first. */
   renumber(entries: readonly SlowEntry[]): SlowEntry[] {
     const numbered = entries.toReversed().map((entry) => {
       const id = this.#numbers.get(entry.id) ?? this.#next++;

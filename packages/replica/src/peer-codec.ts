@@ -1,5 +1,5 @@
 /**
- * Raft messages as bytes, laid out by hand. One frame carries the messages of one turn to one peer on one lane:
+ * The binary encoding of Raft messages. A frame carries one event loop turn's messages for one channel to a peer:
  *
  * ```
  * header   kind u8 · version u8 · messages u16 · recovery epoch u32 · log time f64 · wall clock f64 · head bytes u32 ·
@@ -337,7 +337,7 @@ function readEntries(cursor: Cursor, length: number): Entry[] {
   return entries;
 }
 
-/** Claims `size` bytes of the head and returns where they start. */
+/** Advances the cursor over `size` bytes of the frame's headers, and returns their offset. */
 function take(cursor: Cursor, size: number): number {
   const start = cursor.at;
   if (start + size > cursor.headEnd) throw malformed('truncated message');

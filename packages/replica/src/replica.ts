@@ -186,7 +186,7 @@ export class Replica {
     return this.#writes.gate.refusal(operationCodes.store);
   }
 
-  /** The leader has announced that a bulk write blocks it. */
+  /** The leader has announced that a bulk write or a long read blocks it. */
   get isLeaderStalled(): boolean {
     return this.#driver.stalls.isActive;
   }

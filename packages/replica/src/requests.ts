@@ -58,8 +58,9 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
   ): void {
     const { proposals, machine, notReady, refusalOf } = this.#ports;
     const failure = notReady() ?? refusalOf(operationCode);
-    // Answer the retry of an applied write from the cache. If it went through a slow log, every attempt might exceed
-    // the client's two-second limit. Do so even under NO_SPACE, which would wrongly say that nothing was written.
+    // Answer the retry of an applied write from the reply cache: through a slow log, every retry might exceed the
+    // client's two-second limit. Do so even if space is short, because NO_SPACE would wrongly say that nothing was
+    // written.
     const mayRepeat = failure === undefined || failure.code === 'NO_SPACE';
     const applied = mayRepeat ? machine().replyTo(identity) : undefined;
     if (applied?.ok === true) reply.reply(replyNumber, applied.operation as Operation, applied.answer);

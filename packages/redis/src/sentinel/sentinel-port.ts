@@ -1,4 +1,4 @@
-/** Answers as a Redis Sentinel, and announces changes of the master. The node decides which peer that is. */
+/** Answers as a Redis Sentinel, and announces changes of the master. `SentinelBackend.topology` chooses the master. */
 
 import { createServer, type Server, type Socket } from 'node:net';
 import { tcpKeepAlive } from '@holdfast/base';
@@ -83,7 +83,7 @@ export class SentinelPort {
     return Object.assign(new SentinelPort(createServer(), backend), { address });
   }
 
-  /** Tells clients the new master, then closes. This node must already be out of service, so that it is not chosen. */
+  /** Tells clients the new master, then closes. Take this node out of service first, so that it is not chosen as master. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.refresh();

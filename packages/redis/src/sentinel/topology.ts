@@ -23,7 +23,7 @@ export interface Topology {
 export interface SentinelView extends Topology {
   /** The master name in SENTINEL MASTERS, ROLE and INFO. Commands that take a name accept any. */
   readonly listedName: string;
-  /** The master, or else the last one, which listings show as down. */
+  /** The current master. If there is none, the most recent one, which listings show as down. */
   readonly lastMaster: string;
   readonly runId: string;
   /** The address to which the client connected. */
@@ -37,7 +37,7 @@ export function hostAndPort(address: string, localHost: string): readonly [host:
 }
 
 /**
- * Undefined if there is no master to report.
+ * Returns undefined if the subcommand needs a master and there is none.
  * @throws {ReplyError}
  */
 export function sentinelReply(subcommand: string, name: string, view: SentinelView): Reply | undefined {
@@ -51,7 +51,7 @@ export function sentinelReply(subcommand: string, name: string, view: SentinelVi
       return master && masterState(name, view);
     case 'masters':
       return [masterState(view.listedName, view)];
-    // Some clients replace their configured list with this one, so an isolated node must not answer.
+    // Some clients replace their list of Sentinels with this reply, so a node that sees no master must not answer.
     case 'sentinels':
       return master && sentinels.map((sentinel) => sentinelState(sentinel, localHost));
     case 'replicas':

@@ -20,8 +20,8 @@ const OWN_REVISIONS_MAX = 32;
 
 export const INVALIDATION_CHANNEL = '__redis__:invalidate';
 /**
- * Invalidations wait this long for the reply to the connection's own write. Clients expect that reply first, and only it
- * reveals which change NOLOOP must omit.
+ * While a connection has a write in flight, its invalidations wait up to this long for the write's reply. Clients
+ * expect the reply first, and NOLOOP needs the write's revision to know which invalidations to omit.
  */
 const INVALIDATION_HOLD_MS = 250;
 
@@ -172,7 +172,7 @@ export class ClientTracker {
       return;
     }
     this.#endHold();
-    // NOLOOP drops the invalidations of the client's own writes. It may cache what it wrote, so track those keys again.
+    // NOLOOP omits invalidations for the client's own writes. The client may cache those keys, so track them again.
     if (this.options.isNoLoop)
       for (const { id, revision } of this.#pending.takeCausedBy(this.#ownRevisions))
         this.onReadReplied({ ids: [id], revision });

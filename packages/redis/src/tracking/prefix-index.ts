@@ -1,4 +1,4 @@
-/** The prefixes of broadcast mode, with one character for each byte. A lookup costs one probe for each distinct length. */
+/** Maps BCAST prefixes, as Latin-1 strings, to clients. Matching a key costs one lookup per distinct prefix length. */
 export class PrefixIndex<Reader> {
   readonly #byLength = new Map<number, Map<string, Set<Reader>>>();
 

@@ -10,7 +10,7 @@ import { RecentRevisions } from './recent-revisions.ts';
 import { TrackingTable } from './tracking-table.ts';
 
 const MEBIBYTE = 1_048_576;
-/** The invalidations (keys times readers) per event loop turn. The rest wait, so that the node does not stall. */
+/** Limits the invalidations (keys times readers) per event loop turn. The rest wait, so that the node does not stall. */
 const entryInvalidations = new Threshold('redis.entryInvalidations', 20_000, [1, 3]);
 /** If invalidations stay queued for longer, clients that may have cached keys are disconnected. */
 const BACKLOG_MS_MAX = 2_000;
@@ -128,7 +128,7 @@ export class Tracking implements ChangeListener {
     });
   }
 
-  /** @param keys a key without a revision is not known to have changed, and is not broadcast */
+  /** @param keys a key without a revision is invalidated only as a precaution, and is not sent to BCAST clients */
   *#invalidate(keys: readonly { readonly id: string; readonly revision?: number }[]): Iterator<number> {
     for (const { id, revision } of keys) {
       let count = revision === undefined || this.prefixes.isEmpty ? 0 : this.#broadcast(id, revision);

@@ -34,9 +34,9 @@ export interface HashEntry {
 /** Ranks follow no particular order. */
 export interface HashValue extends Keyed<HashEntry> {
   get(field: Buffer): Buffer | undefined;
-  /** Whether the field is new. */
+  /** Returns whether the field is new. */
   set(field: Buffer, value: Buffer): boolean;
-  /** Stores an increment's result, keeping a native number's type. Returns it as `get` would. */
+  /** Stores an increment's result, as a number if the field held a native client's number. Returns it as `get` would. */
   setSum(field: Buffer, sum: Buffer): Buffer;
   /** In insertion order, unless the hash is large. */
   all(): Iterable<HashEntry>;
@@ -44,7 +44,7 @@ export interface HashValue extends Keyed<HashEntry> {
 
 /** Ranks follow no particular order. */
 export interface SetValue extends Keyed<Buffer> {
-  /** Whether the member is new. If not, nothing is written. */
+  /** Returns whether the member is new. If not, nothing is written. */
   add(member: Buffer): boolean;
   /** In insertion order, unless the set is large. */
   all(): Iterable<Buffer>;
@@ -67,9 +67,9 @@ export interface ScoredMember {
 export interface SortedSetValue extends Keyed<ScoredMember> {
   score(member: Buffer): number | undefined;
   rank(member: Buffer): number | undefined;
-  /** Whether the member is new. If it already has this score, nothing is written. The score must not be NaN. */
+  /** Returns whether the member is new. If it already has this score, nothing is written. The score must not be NaN. */
   set(member: Buffer, score: number): boolean;
-  /** The number of members with a lower score, or with a lower or equal one. */
+  /** The number of members with a lower score. With `orEqual`, equal scores count too. */
   countBelowScore(score: number, orEqual: boolean): number;
   /** Like `countBelowScore`, for lexicographic ranges. As in Redis, it assumes that all scores are equal. */
   countBelowMember(member: Buffer, orEqual: boolean): number;

@@ -129,7 +129,7 @@ export class StreamHistory {
     return this.length > 0 && maxDeletedId >= this.firstId && maxDeletedId >= id;
   }
 
-  /** The number of entries that were ever added up to this ID. It is known only at the ends of the stream. */
+  /** The number of entries ever added up to this ID. Null if the counters cannot tell, as in the middle of the stream. */
   addedUpTo(id: StreamId): bigint | null {
     const { lastId, entriesAdded } = this.head;
     if (entriesAdded === 0n || id === lastId || (id < lastId && this.length === 0)) return entriesAdded;

@@ -47,7 +47,7 @@ export interface Observation {
   readonly rank: number;
 }
 
-/** The lowest bits of the hash are the index. The rank is the position of the lowest 1 among the others. */
+/** The hash's lowest 14 bits select the register. The rank is the position of the lowest 1 in the remaining bits. */
 export function observe(element: Uint8Array): Observation {
   const { high, low } = murmurHash64(element, HASH_SEED);
   const rest = low >>> INDEX_BITS;

@@ -14,7 +14,7 @@ export const DATABASES_MAX = 16;
 export const DATABASE_SIGN = '\u0010';
 /** Marks a binary key, whose bytes follow as Latin-1. */
 const BYTES_SIGN = '\u0011';
-/** Beyond this length a binary key continues in base64url: 3 bytes then take 4 in UTF-8, instead of up to 6. */
+/** A binary key's bytes beyond this length are encoded in base64url, because Latin-1 can double in size as UTF-8. */
 const PLAIN_BYTES_MAX = legacyLimits.idBytesMax;
 const FIRST_SIGN = 0x10;
 const LAST_SIGN = 0x11;
@@ -57,7 +57,7 @@ export function keyOf(database: number, id: string): Buffer | undefined {
   ]);
 }
 
-/** The ID prefixes of text and binary keys that begin with `start`. Other long binary keys may match too. */
+/** The ID prefixes of keys that begin with `start`. For binary keys a long `start` is truncated, so extra keys may match. */
 export function prefixesOf(database: number, start: Buffer): readonly string[] {
   const prefix = prefixOf(database);
   if (start.length === 0) return [prefix];

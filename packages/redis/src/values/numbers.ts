@@ -4,8 +4,8 @@ import { encodeText } from './text-value.ts';
 const [UINT64, INT64] = [0xcf, 0xd3];
 
 /**
- * Encodes the result of an increment. It is text, unless it replaces a number or bigint of a native client, which keeps
- * its type. A whole number that a double cannot hold exactly becomes a bigint.
+ * Encodes the result of an increment as text. But if `before` is a native client's number or bigint, the result keeps
+ * that type. A whole number that a double cannot hold exactly then becomes a bigint.
  */
 export function encodeSum(sum: Buffer, before: Uint8Array | undefined): Uint8Array {
   const token = before?.[0] ?? 0xc0;

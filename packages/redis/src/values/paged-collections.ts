@@ -14,7 +14,7 @@ import type { PagedValue } from './paged-value.ts';
 import { decodeText, encodeText } from './text-value.ts';
 import { decodeField, encodeField, noValue } from './value.ts';
 
-/** As in Redis, a scan returns a small collection at once. */
+/** As in Redis, a scan returns a collection within these limits in a single reply. */
 const scannedAtOnceMax = { members: 128, bytes: 65_536 };
 
 /** The key that holds a collection. */

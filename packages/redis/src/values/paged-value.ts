@@ -2,9 +2,9 @@ import { type Collection, type CollectionMember, limits, type MemberChange } fro
 import { Abort } from '../execution/interruptions.ts';
 import { TOO_LONG } from '../execution/problems.ts';
 
-/** The longest value with its MessagePack header. */
+/** The size limit of a member's name or value, including its MessagePack header. */
 const PART_BYTES_MAX = limits.valueBytesMax + 5;
-/** Hashes and sets up to this size are returned in insertion order. Redis keeps it only for a few hundred members. */
+/** Hashes and sets up to this size are returned in insertion order. Redis keeps that order only for smaller ones. */
 const ORDERED_MEMBERS_MAX = 1_024;
 
 /** A collection that is stored in pages, with the changes to log for it. */
@@ -34,7 +34,7 @@ export class PagedValue {
     );
   }
 
-  /** A hash or set of up to `sortedMax` members is returned in insertion order. */
+  /** All members. A hash or set is in insertion order unless it exceeds `sortedMax` members or `commandBytesMax`. */
   members(sortedMax = ORDERED_MEMBERS_MAX): Iterable<CollectionMember> {
     const { kind, size, sizeBytes } = this.collection;
     const members = this.collection.range(0, size);

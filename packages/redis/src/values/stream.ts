@@ -19,7 +19,7 @@ import { Abort } from '../execution/interruptions.ts';
 
 /** The approximate memory overhead of a decoded field or value. */
 const FIELD_OVERHEAD_BYTES = 100;
-/** Entries may fill this share of a stream's limits. The rest is kept for pending entries, so consumers can still read. */
+/** Adding entries may fill this share of a stream's limits. The rest is for the pending rows that group reads add. */
 const FULL_SHARE = 0.99;
 const emptyHead: StreamRow<'head'> = { type: 'head', lastId: 0n, maxDeletedId: 0n, entriesAdded: 0n, nextNumber: 0 };
 
@@ -27,7 +27,7 @@ const emptyHead: StreamRow<'head'> = { type: 'head', lastId: 0n, maxDeletedId: 0
 export interface StreamKey {
   readonly collection: Pick<Collection, 'size' | 'sizeBytes' | 'has' | 'find' | 'range' | 'countBelow'>;
   readonly apply: (change: MemberChange) => void;
-  /** Called with the memory of each row that is read. */
+  /** Called with the estimated size in memory of each row that is read. */
   readonly onRead: (sizeBytes: number) => void;
 }
 
@@ -59,7 +59,7 @@ export class Section<T extends StreamRowType> {
     this.#number = streamSection(type, owner);
   }
 
-  /** The number of rows from this ID on, or of all. */
+  /** The number of rows with an ID of at least `start`, or of all rows if it is omitted. */
   count(start?: StreamId): number {
     return this.#rankOf(STREAM_ID_MAX + 1n) - this.#rankOf(start);
   }
@@ -101,7 +101,7 @@ export class Section<T extends StreamRowType> {
     this.#key.apply({ type: 'delete', name: streamRowName(this.#number, key) });
   }
 
-  /** Removes the first rows, or all, without reading them. */
+  /** Removes the first `count` rows (default: all) without reading them. */
   removeFirst(count = this.count()): void {
     if (count <= 0) return;
     const from = this.#rankOf(undefined);
@@ -182,7 +182,7 @@ export class Stream {
       throw pastLimit('a stream', `${rowsMax} rows and ${bytesMax} bytes`, 'trim it');
   }
 
-  /** Returns the number for a new group or consumer. It creates a missing stream. */
+  /** Allocates the number that identifies a new group or consumer. Creates the stream if it is missing. */
   takeNumber(): number {
     const head = this.head();
     this.put({ ...head, nextNumber: head.nextNumber + 1 });

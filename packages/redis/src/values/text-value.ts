@@ -2,7 +2,10 @@
 import { isUtf8 } from 'node:buffer';
 import { decodeStored, legacyLimits, limits, pooledBytes, textHead } from '@holdfast/protocol';
 
-/** The longest MessagePack header. It counts against the value limit for text, but not for binary. */
+/**
+ * The longest MessagePack header. The value limit includes the header for text, but not for binary. So text within this
+ * many bytes of the limit is stored as binary.
+ */
 const HEAD_BYTES_MAX = 5;
 
 export function encodeText(bytes: Uint8Array): Uint8Array {
@@ -62,7 +65,7 @@ export function nativeText(value: unknown): Buffer {
   return Buffer.from(JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? String(part) : part)));
 }
 
-/** The items of an array, one character for each byte. Undefined unless all are text or bytes. */
+/** The items of a MessagePack array, as Latin-1 strings. Undefined unless all are text or binary. */
 export function textsIn(array: Uint8Array): Set<string> | undefined {
   const bytes = Buffer.from(array.buffer, array.byteOffset, array.length);
   const texts = new Set<string>();

@@ -43,7 +43,7 @@ export function typeOf(data: Uint8Array): ValueType {
 /** A value with the exact bytes to store. Renaming or copying it does not decode it, and keeps its native types. */
 export class EncodedValue {
   readonly data: Uint8Array;
-  /** The cached decoded form. A caller that mutates it must store it instead of this object. */
+  /** The cached decoded form. Mutating it leaves `data` outdated, so the caller must then store `decoded` itself. */
   decoded: Value | undefined;
 
   constructor(data: Uint8Array) {
@@ -83,7 +83,8 @@ function decodeHash(data: Uint8Array): Hash {
 }
 
 function decodeSet(data: Uint8Array): Members {
-  // Read the members as raw bytes if possible, because `decodeStored` would reinterpret some characters.
+  // Read the members as raw bytes if possible: `decodeStored` would alter text that resembles a native client's
+  // escapes.
   const texts = textsIn(data);
   if (texts !== undefined) return texts;
   const items = decodeStored(data);

@@ -23,7 +23,7 @@ export class CommitNotifier {
     this.#send = send;
   }
 
-  /** Records that `peer` forwarded the entry at `index`, and waits for its commit. */
+  /** Records that `peer` is waiting for the commit of the entry at `index`, which it forwarded. */
   await(peer: NodeId, index: LogIndex): void {
     this.#awaited.set(peer, { first: Math.min(this.#awaited.get(peer)?.first ?? index, index), last: index });
   }

@@ -29,14 +29,17 @@ import { StallNotices } from './stall-notices.ts';
 
 /** The default length of a Raft tick, the unit of election and heartbeat timeouts. */
 export const TICK_MS = 50;
-/** How often the log records where its synced part ends. Two intervals plus an fsync keep the record under a second old. */
+/**
+ * How often the log saves the position up to which it is synced. Saving takes two intervals and an fsync: under a
+ * second.
+ */
 const DURABLE_END_MS = 400;
 
 /** The driver's callbacks into the rest of the replica. */
 export interface DriverWork {
   /** Submits the queued writes and reads to Raft. Called once per turn of the event loop. */
   flush(): void;
-  /** Returns true to take over a follower's proposal, which may then be passed to `appendHeld` now or later. */
+  /** Returns true if the callee handles this follower's proposal instead of Raft. It may call `appendHeld` now or later. */
   holdsForwarded(message: Message): boolean;
   onTick(): void;
   /** Applies committed entries, in order. */
@@ -128,7 +131,8 @@ export class Driver {
   onMessages(from: NodeId, messages: readonly Message[], times: FrameInfo): void {
     this.#input(({ raft, clusterClock, work }) => {
       clusterClock.observePeerWall(from, times.wallMs);
-      // Ignore the time of a peer that has missed a term: the cluster may since have restarted with another time.
+      // While there is no leader, learn log time from peers. Skip a peer whose log time predates the term of this
+      // node's last entry: a cluster restart may have reset log time since.
       const { timeTerm = 0 } = times;
       if (raft.lead === NONE && timeTerm >= Math.max(1, raft.lastTerm))
         clusterClock.observePeer(times.logTimeMs, timeTerm);
@@ -149,8 +153,8 @@ export class Driver {
         const endsSilence = message.type === 'MsgApp' || message.type === 'MsgHeartbeat';
         if (endsSilence && from === raft.lead) this.#silence.onHeard(raft.term);
       }
-      // Trust the time only with a message that leaders alone send. `raft.lead` may name a node that has since
-      // restarted, and whose time is only a guess from wall clocks.
+      // Trust the frame's log time only if it has a message that leaders alone send. `raft.lead` may name a node that
+      // has since restarted, and whose log time is only a guess from wall clocks.
       if (from === raft.lead && messages.some(isSentByLeader)) clusterClock.observeLeader(times.logTimeMs, raft.term);
     });
   }
@@ -168,7 +172,7 @@ export class Driver {
     this.#input(({ raft }) => raft.reportUnreachable(nodeId));
   }
 
-  /** The stream from the leader broke: forget it, so that a pre-vote may be granted (etcd's MsgForgetLeader). */
+  /** Forgets a disconnected or silent leader, so that this node may grant pre-votes (etcd's MsgForgetLeader). */
   forgetLeader(): void {
     this.#input(({ raft }) => raft.forgetLeader());
   }
@@ -202,7 +206,7 @@ export class Driver {
     });
   }
 
-  /** Gives one entry payload to Raft: into our log as leader, else to the leader. */
+  /** Proposes one entry. A leader appends it to its log, and a follower forwards it to the leader. */
   propose(payload: Uint8Array): ProposeOutcome {
     const { raft, clusterClock } = this.#ports;
     if (raft.lead === NONE) return 'no-leader';
@@ -293,7 +297,7 @@ export class Driver {
     raft.stepDown();
   }
 
-  /** Raft requests log writes and applies as messages to two local addresses. Neither is a real thread. */
+  /** Raft's messages to `APPEND_THREAD` and `APPLY_THREAD` ask this node to write or apply entries. No threads are used. */
   #handleReady(ready: Ready): void {
     if (ready.softState !== undefined) this.#noticeRole(ready.softState);
     const outgoing: Message[] = [];

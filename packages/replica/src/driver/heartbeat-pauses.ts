@@ -2,14 +2,14 @@ import { Threshold } from '@holdfast/base';
 import type { RawNode } from '@holdfast/raft';
 import type { Environment } from '../environment.ts';
 
-/** The leader pauses for heartbeats while it processes a batch of at least this size, which can hold over 10,000 keys. */
+/** The leader pauses to send heartbeats while it processes a batch of at least this size, enough for over 10,000 keys. */
 const pauseBytes = new Threshold('replica.heartbeatPauseBytes', 131_072, [1, 4_096]);
 /** The minimum time between pauses. Each takes about a millisecond, so this bounds their cost to large writes. */
 const INTERVAL_MS = 50;
 
 /**
  * Lets a leader send heartbeats between executing, appending and applying a large write. Otherwise followers would hear
- * nothing throughout: a stall of any length counts as one tick, and messages are sent only when the event loop is free.
+ * nothing throughout: a blocked event loop sends no messages, and advances Raft's heartbeat timer by only one tick.
  */
 export class HeartbeatPauses {
   readonly #environment: Pick<Environment, 'clock' | 'soon'>;

@@ -8,9 +8,9 @@ const COMMAND_TIMEOUT_MS = 5_000;
 /** A wall clock jump is recorded only after this many consecutive polls show it, as network delays make clocks look slow. */
 const pollsMin = new Threshold('replica.clockStepPolls', 6, [1, 3]);
 /**
- * How often an idle leader logs an empty entry after the wall clocks were set back. If the cluster then restarts, it
- * assumes that the gap since the last entry comes from the clocks being set right again. Without these entries, that
- * gap would wrongly include the idle time.
+ * How often an idle leader appends an empty entry after the wall clocks were set back. If the cluster then restarts, it
+ * attributes the time since the last entry to the clocks being set forward again, and does not count it against TTLs.
+ * These entries keep idle time out of that interval.
  */
 const idleMs = new Threshold('replica.clockIdleMs', 10_000, [500, 2_000]);
 /** A cluster restart is reported if its downtime is this long, or expires this many sessions. */
@@ -24,7 +24,10 @@ interface ClockStepsPorts extends MaintenancePorts {
   readonly report: Logger;
 }
 
-/** On the leader, logs a new offset between wall time and log time when most wall clocks jump. Also reports downtime. */
+/**
+ * On the leader, replicates a new offset between wall time and log time when most wall clocks jump. Also reports
+ * downtime.
+ */
 export class ClockSteps extends PeriodicTask {
   readonly #ports: ClockStepsPorts;
   #polls = 0;
@@ -47,14 +50,16 @@ export class ClockSteps extends PeriodicTask {
     const start = this.#ports.clusterClock.takeStart();
     if (start === undefined) return;
     if (start.undecidedMs > 0) this.#reportDisagreement(start.undecidedMs);
-    // Both fail only if this node stops leading or its state is replaced. A later poll then records the correction.
+    // These two calls fail only if this node stops leading or its state is replaced. A later poll then records the
+    // offset.
     this.#recordCorrection(start).catch(() => {});
     this.#reportDowntime(start).catch(() => {});
   }
 
   protected async run(): Promise<void> {
     const { clusterClock, commands, isLeader, machine } = this.#ports;
-    // Call this on followers too, so that they track each wall clock jump. At version 5, the state has only their sum.
+    // Followers must call this too, because it notes each wall clock jump. State machine version 5 stores only their
+    // sum.
     const awaitsCorrection = clusterClock.awaitsCorrection();
     const wallOffsetMs = this.#steppedWallOffsetMs();
     this.#polls = wallOffsetMs === undefined ? 0 : this.#polls + 1;
@@ -63,7 +68,10 @@ export class ClockSteps extends PeriodicTask {
       await commands.passTime(COMMAND_TIMEOUT_MS);
   }
 
-  /** Logs the new wall clock offset right after a restart, skipping `pollsMin`: absolute times are wrong until then. */
+  /**
+   * If the restart found the wall clocks corrected, replicates their new offset without waiting for `pollsMin` polls,
+   * because absolute times are wrong until then.
+   */
   async #recordCorrection({ correctionMs }: ClusterStart): Promise<void> {
     if (correctionMs === 0) return;
     const message = `the members' clocks recently went back, so ${rounded(correctionMs)} of the apparent downtime counts as the correction of that step and shortens no TTL`;

@@ -19,8 +19,9 @@ export interface EvictorPorts {
 }
 
 /**
- * Evicts sessions for one quota. A flood of writes would use up the headroom above the quota during a scan, so `search`
- * finds the oldest candidates ahead of time, and `evict` takes from them as needed. The two may run concurrently.
+ * Evicts sessions for one quota. Usage may exceed the quota only by a margin, which heavy writes would use up during a
+ * scan. So `search` finds the oldest candidates ahead of time, and `evict` takes from them. The two may run
+ * concurrently.
  */
 export class QuotaEvictor {
   readonly #machine: SessionMachine;
@@ -77,7 +78,7 @@ export class QuotaEvictor {
     return found.length > quota.sessions / 20;
   }
 
-  /** Evicts until the quota has no excess or the candidates run out. */
+  /** Evicts until usage is down to 90% of the quota, or the candidates run out. */
   async evict(): Promise<void> {
     while (this.#ports.isLeader()) {
       const ids = this.#take(COMMANDS_IN_FLIGHT * limits.idsPerCommandMax);

@@ -30,7 +30,7 @@ export class ReadCounter {
     this.#counterOf(record).count(record, nowMs);
   }
 
-  /** Returns a function that counts the read, even after the record has become invalid. */
+  /** Returns a function that counts the read later. Copies the fields, as `record` is valid only until the next lookup. */
   deferredCount(record: SessionRecord, nowMs: number): () => void {
     const { id, idHash, createdRevision, sizeBytes } = record;
     const counter = this.#counterOf(record);

@@ -19,7 +19,7 @@ export class ReadCounts {
   readonly rows = AccessRows.of([]);
   /** An open-addressing hash table of (hash, row + 1) pairs, at most half full. */
   #slots = new Int32Array(64);
-  /** The rows are split into several `access` commands for replication. This lists the row at each split. */
+  /** The rows are replicated in several `access` commands. This lists where each command but the first starts. */
   #starts: AccessRow[] = [];
   /** The number of rows in the last command, and the total size of their sessions. */
   #lastLength = 0;

@@ -47,7 +47,7 @@ export class Sweeper extends PeriodicTask {
   }
 
   /**
-   * Removes every session whose expiry is at or before `nowMs`. Calls during a sweep share the next one.
+   * Removes every session whose expiry is at or before `nowMs`. Calls made during a sweep share one follow-up sweep.
    * @returns the number removed; of the calls that share a sweep, all but the first return 0
    */
   async sweep(nowMs: number): Promise<number> {

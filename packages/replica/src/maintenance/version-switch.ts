@@ -23,8 +23,8 @@ export interface VersionSwitchPorts extends MaintenancePorts {
 export class VersionSwitch extends PeriodicTask {
   readonly #ports: VersionSwitchPorts;
   /**
-   * The state machine version last seen. A higher one is logged as an upgrade. It stays unset until this node has
-   * caught up or registers its version, so that replaying an old upgrade logs nothing.
+   * The state machine version last seen, used to warn of an upgrade. Unset until this node has caught up or registers
+   * its version, so that replaying an old upgrade causes no warning.
    */
   #seenVersion: number | undefined;
   #reportedWait = '';

@@ -5,7 +5,7 @@ import type { Clock, Timer } from '../time/clock.ts';
 const FIRST_DELAY_MS = 20;
 const RETRY_MIN_MS = 30;
 const RETRY_SPREAD_MS = 20;
-/** An election that is undecided after this long is repeated: the vote is split, and the deciding voter is down. */
+/** An election that is undecided after one to two times this long is repeated, because the vote is probably split. */
 const SPLIT_VOTE_MS = 100;
 /** After this long, Raft's own election timer takes over. */
 const GIVE_UP_AFTER_MS = 1_000;

@@ -60,8 +60,8 @@ export class KnownChanges {
   }
 
   /**
-   * Makes the commit index durable, but reports only `index`. Peers match any higher index that they hear, so reporting
-   * the latest one would make the nodes trigger each other's disk writes forever.
+   * Makes the commit index durable, but reports only `index`. A peer that hears a higher index than its own syncs too,
+   * so reporting the ever-growing commit index would make the nodes trigger each other's disk writes forever.
    */
   #note(index: LogIndex): void {
     const { noteCommit, onFatal } = this.#ports;

@@ -7,14 +7,18 @@ const SILENT_TICKS = 11;
  * follower's randomized Raft timer has usually fired by then.
  */
 const SILENT_TICKS_MAX = 15;
-/** A leader that returns after this many silent ticks almost timed out, for lack of CPU. A longer silence was an outage. */
+/**
+ * A silence within this range of ticks suggests a leader short of CPU, and enables `SILENT_TICKS_MAX`. More is an
+ * outage.
+ */
 const nearMissTicks = [8, 20] as const;
 /** How long `SILENT_TICKS_MAX` stays in effect: half a minute, at the default tick. */
 const MEMORY_TICKS = 600;
 
 /**
- * Tells a follower when its leader has been silent for an election timeout. Raft's own timer is randomized, and may take
- * twice as long. A leader that has recently been almost too slow gets longer, so that a starved cluster keeps its leader.
+ * Tells a follower when its leader has been silent for an election timeout. Raft's own timer is randomized, and may
+ * take twice as long. A leader that recently almost timed out gets more time, so that a CPU-starved cluster keeps its
+ * leader.
  */
 export class LeaderSilence {
   /** The term whose leader was last heard. */

@@ -1,7 +1,7 @@
 import { type ConfState, NONE, type NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '../time/clock.ts';
 
-/** `rejected`: the transfer was not tried, or a third node won. `timeout`: the old leader remains, or there is none. */
+/** `rejected`: not tried, a third node won, or this node stopped. `timeout`: the old leader remains, or there is none. */
 export type TransferOutcome = 'done' | 'rejected' | 'timeout';
 
 /** Allows two election timeouts. Raft aborts a transfer after one, but the target may still be campaigning, and win. */

@@ -61,7 +61,7 @@ export class Members {
     });
   }
 
-  /** Records the acknowledged log position and the durable membership index from a peer's frame. */
+  /** Records from a peer's frame the log position that it has acknowledged, and the membership changes it durably knows. */
   heard(from: NodeId, { promised, notedIndex }: FrameInfo): void {
     if (promised !== undefined) this.trust.heard(from, promised);
     if (notedIndex !== undefined) this.known.heard(from, notedIndex);

@@ -76,7 +76,7 @@ export class Membership {
 
   /**
    * Promotes a learner on request, and resolves when that has taken effect. A learner with the name of an unreachable
-   * voter is not promoted automatically. Use this if it should join that voter instead of replacing it.
+   * voter is not promoted automatically. Use this to keep both as voters, or `replace` to remove the old one.
    * @throws {RequestError} as `addLearner`; VALIDATION unless the node is a voter or a learner that has caught up
    */
   async promote(nodeId: NodeId, timeoutMs: number): Promise<void> {
@@ -114,7 +114,7 @@ export class Membership {
     await this.#commitChange({ what: `replacing node ${oldId} with node ${newId}`, isDone, check, change }, timeoutMs);
   }
 
-  /** @throws {RequestError} VALIDATION unless that node may vote */
+  /** @throws {RequestError} VALIDATION unless the node is a voter, or a learner that has caught up */
   #checkCandidate(nodeId: NodeId): void {
     if (this.#ports.conf().voters.includes(nodeId) || this.#hasCaughtUp(nodeId)) return;
     throw invalid(`node ${nodeId} has not caught up yet`, 'retry when it has caught up; see holdfast status');
@@ -232,7 +232,7 @@ export class Membership {
   }
 
   /**
-   * @param newId the voter that replaces it, if any
+   * @param newId the voter that replaces `nodeId`, if any
    * @throws {RequestError} VALIDATION if the node is not a member, no majority of the remaining voters is reachable, or
    *   none of them could take over as leader
    */

@@ -4,7 +4,7 @@
  */
 import type { LogIndex, Message, NodeId, Term } from '@holdfast/raft';
 
-/** A node's state at startup. It sends the same claim first on every peer connection, until it restarts. */
+/** A node's state at startup. The node opens every peer connection with this same claim, until it restarts. */
 export interface PeerClaim {
   /** Raised durably at every start. */
   readonly bootCounter: number;
@@ -90,7 +90,8 @@ export class PeerMemory {
 
   /**
    * Records the acknowledgments in an admitted peer's frame. Frames may be reordered, so older values are ignored.
-   * @param own this node's term and commit index. That index applies only to logs of the same or a later term.
+   * @param own this node's term and commit index. The index is ignored for a peer in an older term, whose log may
+   *   differ.
    */
   heard(nodeId: NodeId, { term, index }: Promised, own: { readonly term: Term; readonly commit: LogIndex }): void {
     const known = this.#peers.get(nodeId);

@@ -41,7 +41,7 @@ export class MachineView implements QueryView {
   isAheadOfLog = false;
   /** The total size of the values and pages read so far. */
   readBytes = 0;
-  /** This was the first read of a session. Until its read count is replicated, a quota may evict it as never read. */
+  /** The query read a session that had never been read. Until that read is replicated, a quota may evict the session. */
   hasFirstRead = false;
   /** The query is being rerun, so it must not raise read counts again, except for sessions created since its first run. */
   isCounted = false;

@@ -222,7 +222,8 @@ export class Queries {
       read.target.reply(read.number, 'meta', metadataWith(record, accesses.pending(record)));
       return;
     }
-    // A rerun read was already counted. Count it again only if the session is unread, as when it has been recreated.
+    // A rerun was already counted. Count it again only if the session shows no reads, as when it was recreated
+    // meanwhile.
     const mustCount = readsValue(query) && (read.isCounted !== true || accesses.isFirstRead(record));
     if (query.type === 'read-members') {
       if (mustCount) accesses.count(record, nowMs);
@@ -278,7 +279,8 @@ export class Queries {
       case 'list':
         return this.#list(query, nowMs);
       case 'count': {
-        // The counters include expired sessions. If any remain, add an empty prefix to force a scan, which skips them.
+        // An unfiltered count uses totals that include expired sessions. If any remain, force a scan with an empty
+        // prefix.
         const isSwept = await sweeper.catchUp(nowMs);
         return {
           count: await machine().count(isSwept ? query.filter : { ...query.filter, prefix: query.filter.prefix ?? '' }),

@@ -13,8 +13,8 @@ const SMALL_SHARE = 1 / 1_024;
  */
 const loadSliceMs = new Threshold('replica.loadSliceMs', 20, [0, 1]);
 /**
- * An event loop iteration slower than this, as when values come from disk, pauses large reads for equally long, up to
- * `PAUSE_MS_MAX`. That speeds up heartbeats, handshakes and small requests, which need several iterations each.
+ * If an event loop iteration takes this long, as when values come from disk, large reads pause for as long as it took,
+ * up to `PAUSE_MS_MAX`. That speeds up heartbeats, handshakes and small requests, which need several iterations each.
  */
 const slowTurnMs = new Threshold('replica.slowReadTurnMs', 50, [0, 1]);
 const PAUSE_MS_MAX = 250;

@@ -12,8 +12,8 @@ const ROUNDS_IN_FLIGHT_MAX = 2;
 const extraRoundMs = new Threshold('replica.extraReadRoundMs', 2, [0, 2]);
 const SMALL_ROUNDS_IN_FLIGHT_MAX = 8;
 /**
- * A round costs the cluster as much as about thirty reads. So while a round of `READS_OF_LOAD` or more is in flight,
- * the next waits for `READS_WORTH_A_ROUND` reads, but no longer than `GROW_MAX_MS` plus a tick.
+ * A round costs the cluster as much as about thirty reads. So while a round with at least `READS_OF_LOAD` reads is in
+ * flight, the next waits to collect `READS_WORTH_A_ROUND` reads, but no longer than `GROW_MAX_MS` plus a tick.
  */
 const READS_OF_LOAD = 3;
 const READS_WORTH_A_ROUND = 32;
@@ -36,7 +36,7 @@ interface Round {
   sentAtMs: number;
   /** The context IDs of the round's retries. */
   retries?: number[];
-  /** Known once the leader confirmed; then the round waits only for apply. */
+  /** Set when the leader has confirmed the round, which then waits only for `index` to be applied. */
   confirmed: { readonly index: number; readonly nowMs: number } | undefined;
 }
 

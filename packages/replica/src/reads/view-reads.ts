@@ -26,11 +26,14 @@ interface ViewReadsPorts {
 export interface ViewWaits {
   /** The query found a session expired, but no applied entry's timestamp has reached that expiry yet. */
   readonly forTime?: (read: WaitingRead) => void;
-  /** This was the first read of a session. Until its read count is replicated, a quota may evict it as never read. */
+  /** The query read a session that had never been read. Until that read is replicated, a quota may evict the session. */
   readonly forCounts?: (read: WaitingRead, nowMs: number) => void;
 }
 
-/** Serves queries that read several keys from one state. Any state from the read index on is valid, so they may wait. */
+/**
+ * Serves queries that read their keys from one state. Postponing them is safe: any state from the read index on is
+ * valid.
+ */
 export class ViewReads {
   readonly #ports: ViewReadsPorts;
   #postponed: (() => void)[] = [];

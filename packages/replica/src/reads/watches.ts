@@ -131,8 +131,8 @@ export class Watches {
       watch.from = page.next;
       if (page.events.length === 0) return false;
       target.reply(number, 'watch', page);
-      // Report the memory here. A connection reports only the bytes that it sends, so the events copied for a closed
-      // one, which may have hundreds of watchers, would go uncounted.
+      // Charge the copied events to the memory budget here. A connection charges only what it sends, which would miss
+      // the copies for a closed connection that still has hundreds of watchers.
       this.#spend(page.events.reduce((sum, { data }) => sum + EVENT_BYTES + (data?.length ?? 0), 0));
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;

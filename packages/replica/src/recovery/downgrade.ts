@@ -5,13 +5,13 @@ import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
 import { openSurvivor } from './survivor.ts';
 
 export interface DowngradeOutcome {
-  /** Always false: until the version switch, this release writes only formats that the previous one reads. */
+  /** Whether files were rewritten. Never: until the version switch, all formats are ones that the previous release reads. */
   readonly changed: boolean;
   readonly machineVersion: number;
   readonly sessions: number;
 }
 
-/** Checks that the previous release can run a data directory. @throws {RequestError} VALIDATION at a version that it lacks */
+/** Checks that the previous release can run a data directory. @throws {RequestError} VALIDATION if it cannot */
 export async function downgrade(ports: StorageBootPorts, record: NodeRecord): Promise<DowngradeOutcome> {
   // Replay the log, because the version switch may have come after the last checkpoint.
   const survivor = await openSurvivor(ports, record, { allowsEmpty: true });

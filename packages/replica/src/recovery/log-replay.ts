@@ -12,7 +12,7 @@ import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
 const READ_BYTES = 1_048_576;
 const flushBytes = new Threshold('replica.recoveryFlushBytes', 64 * 1_048_576, [1, 2_048]);
 
-/** The end of a log that was not applied. */
+/** The entries at the end of the log that the replay did not apply. */
 export interface DroppedEntries {
   readonly firstIndex: LogIndex;
   readonly lastIndex: LogIndex;

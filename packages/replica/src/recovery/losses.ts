@@ -27,7 +27,7 @@ export interface Losses {
   readonly systemRecords: number;
   /** A restore was unfinished or is lost, so the operator must run it again. */
   readonly unfinishedRestore: boolean;
-  /** A restore was committed, but could not be replayed. Its sessions are missing, and are not counted above. */
+  /** A restore was committed, but could not be replayed. Its sessions are missing, and no other field counts them. */
   readonly lostRestore: boolean;
   /**
    * Whether `restore --merge` may decline even the newest backup, because its copies of lost sessions may be outdated.

@@ -19,7 +19,7 @@ export interface LostHistory {
   readonly namedIds: ReadonlySet<string>;
   /** The lost sessions that entries after `firstKnownIndex` may have changed. */
   readonly changedIds: ReadonlySet<string>;
-  /** The log shows which lost sessions changed after this index, so older backups cannot be trusted. `all`: none can. */
+  /** Changes to lost sessions are known only after this index, so older backups are distrusted. `all`: every backup is. */
   readonly firstKnownIndex: LogIndex | 'all';
 }
 
@@ -29,8 +29,8 @@ export function newestBackupIndex(machine: SessionMachine): LogIndex {
 }
 
 /**
- * Finds the lost sessions that changed after the newest backup. Older backups cannot be judged separately: that would
- * need a tombstone with the revision of each change, and the log does not record revisions.
+ * Finds the lost sessions that changed after the newest backup. Older backups are distrusted as a whole: judging their
+ * sessions one by one would need a tombstone with the revision of each change, and the log does not record revisions.
  */
 export function historyOfLost(machine: SessionMachine, log: Log | undefined, all: readonly Salvage[]): LostHistory {
   const salvages = all.filter(hasLostSessions);

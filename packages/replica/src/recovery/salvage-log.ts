@@ -26,8 +26,9 @@ export function endsBefore(log: Log, index: LogIndex, term: Term): boolean {
 }
 
 /**
- * Opens the log, or a copy of the segments that follow the damage. Most of a log is older than the last checkpoint, so
- * those are often all that a replay needs. If the last segment is damaged, the copy ends before the damage.
+ * Opens the log or, if it is damaged, a copy of the segments after the damage. These often suffice for a replay,
+ * because most of a log is older than the last checkpoint. If the last segment is damaged, the copy ends before the
+ * damage.
  * @param snapshots the node's snapshots. A copy that ends before one of them is useless.
  */
 export async function openSalvageLog(

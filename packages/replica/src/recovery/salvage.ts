@@ -98,7 +98,8 @@ async function salvage(
   }
   const { appliedIndex } = machine;
   const entries = (log && entriesAfter(log, appliedIndex)) ?? null;
-  // Stopping at an entry that even an intact state cannot apply loses no acknowledged write, since no node got past it.
+  // Unapplied entries may hold acknowledged writes if a gap precedes them, or if the replay failed on a damaged state.
+  // If it failed on an intact state, no node can have applied them.
   const hasLostWrites = !continues || (isLossy && failure !== undefined);
   const lostWrites = hasLostWrites ? (entries?.writes ?? []) : [];
   const lostIds = new Set(lostWrites.flatMap(({ ids }) => ids));

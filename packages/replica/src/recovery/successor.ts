@@ -1,7 +1,7 @@
 /**
- * Chooses the epoch, revision and term of a recovered cluster. They must exceed values that the surviving node cannot
- * see. Adding fixed gaps outruns any progress that the lost members made without it. Adding wall clock time outruns any
- * earlier recovery from another node.
+ * Chooses the epoch, revision and term of a recovered cluster. They must exceed values that the surviving node never
+ * saw. Fixed gaps are added to exceed whatever the lost members reached. Wall clock time is added to exceed the values
+ * of any earlier recovery from another node.
  */
 import { invalid, RECOVERY_REVISION_GAP } from '@holdfast/protocol';
 

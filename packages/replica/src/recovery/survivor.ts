@@ -29,8 +29,9 @@ export interface Survivor {
 }
 
 /**
- * Applies the whole log, because the leader may have acknowledged entries that this node did not know to be committed.
- * A leader may also still overwrite them, so they are applied to a copy: the node can rejoin its cluster afterwards.
+ * Applies the whole log by default: the leader may have acknowledged entries that this node did not know to be
+ * committed. Such entries could also still be overwritten, so they are applied to a copy of the state, and the node can
+ * still rejoin.
  * @throws {StorageError | RequestError}
  */
 export async function openSurvivor(
