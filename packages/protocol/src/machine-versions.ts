@@ -53,7 +53,10 @@ export const sinceVersion = {
    * exhaust the revisions or collection IDs. Any of these could later stop a node.
    */
   strictRestore: 4,
-  /** For leader leases, followers refuse votes only for as long as a heartbeat requests, not a whole election timeout. */
+  /**
+   * After a heartbeat that asks for a leader lease, a follower refuses votes for the lease period, instead of a whole
+   * election timeout.
+   */
   shortLease: 4,
   /** Members can report that they lack memory. */
   lacksMemory: 4,

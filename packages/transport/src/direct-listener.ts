@@ -22,10 +22,7 @@ const REFUSAL_TIMEOUT_MS = 500;
  * other work, such as leading the cluster.
  */
 const HANDSHAKES_PER_TURN = 4;
-/**
- * A batch of handshakes grows by one for each interval of this length that it waited for the event loop. Otherwise a
- * slow event loop would lower the rate of handshakes.
- */
+/** If the event loop is late, one extra handshake starts per this much delay, so that the handshake rate holds. */
 const TURN_MS_PER_HANDSHAKE = 10;
 
 /** An accepted socket that has not finished its handshake. */

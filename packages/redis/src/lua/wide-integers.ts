@@ -4,7 +4,7 @@
  * times in milliseconds, as Redis does.
  */
 
-/** Part of the prelude. */
+/** The Lua source of these corrections. `prelude.ts` includes it in the setup code that runs before any script. */
 export const WIDE_INTEGERS = String.raw`
 function string.format(...)
   local args, count, is_wide = {...}, select('#', ...), false

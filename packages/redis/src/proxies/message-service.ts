@@ -24,7 +24,7 @@ const FLUSH_MS = 300;
 const PUBLISHER_LENGTH = 16;
 const [publishVerb, shardVerb] = [Buffer.from('publish'), Buffer.from('spublish')];
 
-/** A node's side of pub/sub through proxies. Proxies of version 0.5.0 use `receive` and `publish`. */
+/** A node's side of pub/sub through proxies. `receive` and `publish` serve proxies older than 0.6.0. */
 export class MessageService {
   readonly #port: PortContext;
   readonly #access: LocalAccess;

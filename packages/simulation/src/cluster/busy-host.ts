@@ -8,7 +8,10 @@ import type { Scheduler } from '../world/scheduler.ts';
 const STALL_CHANCE = 0.03;
 /** After a stall, no other begins for this multiple of its length, so that the cluster can keep up. */
 const REST_PER_STALL = 9;
-/** How many clock readings a stall is spread over. It varies, to simulate both one long pause and slow progress. */
+/**
+ * How many clock readings a stall is spread over. It varies, because time limits treat one long pause differently from
+ * slow progress.
+ */
 const stepsPerStall = [1, 1, 16, 128];
 /** A timer with at most this delay counts as a yield to the event loop, and may fire late. */
 const YIELD_MS_MAX = 1;

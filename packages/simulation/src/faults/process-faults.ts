@@ -56,7 +56,7 @@ export const processFaults = {
     return undefined;
   },
 
-  /** The next start of some machines ends in a power cut, be it a bootstrap, a join, a replacement or a restart. */
+  /** Cuts the power of some machines during their next start: a bootstrap, join, replacement or restart. */
   'crash-in-start': ({ world, cluster }) => {
     const { nemesis } = world.random;
     for (const machine of cluster.machines) {

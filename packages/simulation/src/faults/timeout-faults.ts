@@ -71,7 +71,7 @@ function withholdResponses(target: Target, machine: Machine, kind: 'write' | 're
   });
 }
 
-/** The machine's links to or from its peers. Outbound links include those to native clients and proxies. */
+/** `to`: the links from its peers to this machine. `from`: its links to peers, native clients and proxies. */
 function linksOf(target: Target, { name }: Machine, direction: 'to' | 'from'): NetworkLink[] {
   const { network, proxies } = target.world;
   const peers = installed(target).flatMap((other) => (other.name === name ? [] : other.name));
