@@ -15,7 +15,7 @@ const sources = readAll('../src/', '.ts');
 const workloads = ['mix', 'model', 'late-writes', 'proxies', 'redis', 'slow-nodes', 'workload/'];
 /** How a workload opens each route. */
 const routeCalls: Readonly<Record<string, RegExp>> = {
-  native: /new Client(Process)?\(/,
+  native: /new (Client|ClientProcess|WorkloadClient)\(/,
   HTTP: /Requester\(/,
   Redis: /connectRedis\(|simulatedTarget\(/,
   proxy: /proxies\.route\(|new ProxyMachine\(|simulatedTarget\(/,
