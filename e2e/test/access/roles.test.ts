@@ -110,6 +110,9 @@ function sampleRequests(): readonly Request[] {
 
 /** Every argument is `1`, which is a valid key, number and count of keys. */
 function sampleArguments(name: string): string[] {
+  // These name their keys after a keyword.
+  if (name === 'xread') return ['streams', '1', '1'];
+  if (name === 'xreadgroup') return ['group', '1', '1', 'streams', '1', '1'];
   const { arity } = commandOf(Buffer.from(name))!;
   return Array.from({ length: arity > 0 ? arity - 1 : Math.max(-arity - 1, 4) }, () => '1');
 }
