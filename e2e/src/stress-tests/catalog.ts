@@ -302,8 +302,8 @@ export const catalog: Readonly<Record<string, SizedStressTest | ProgramStressTes
   tombstones: {
     does: 'Sets and deletes SIZE distinct keys, also in scripts and transactions and with TTLs, on one node with 1 GiB (384 MiB below ten million keys). Then kills it, backs it up and merges. Prints memory and disk.',
     passesIf:
-      'memory grows by at most 15% in the second half; no login fails; the backups from before and after the flood merge, and undo no logout',
-    minutes: 30,
+      'memory grows by at most 15% in the second half; no login fails or outlasts the default timeout; the backups from before and after the flood merge, and undo no logout',
+    minutes: 50,
     smoke: '10000',
     size: 30_000_000,
     load: async () => (await import('../tombstones/prove-tombstones.ts')).proveTombstones,

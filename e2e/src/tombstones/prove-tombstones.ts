@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '../../../packages/client/src/index.ts';
-import { problemOf } from '../../../packages/protocol/src/index.ts';
+import { problemOf, timeouts } from '../../../packages/protocol/src/index.ts';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { sleep } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
@@ -91,6 +91,7 @@ async function floodBesideLogins(node: NodeProcess, client: Client, flood: Flood
   print(`memory in the last tenth: ${Math.round(100 * growth)}% of the highest tenth of the first half`);
   return [
     ...failures.slice(0, 3),
+    ...(!isSmoke && slowestMs > timeouts.requestMs ? ['a login took longer than the default timeout'] : []),
     ...flood.errors.filter((error) => error.startsWith('OOM')).slice(0, 1),
     ...(keys >= steadyKeysMin && growth > growthMax ? ['the memory has not levelled off'] : []),
   ];
