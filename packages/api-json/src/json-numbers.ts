@@ -72,7 +72,7 @@ function survives(literal: string, stored: number): boolean {
   return kept.digits === written.digits && kept.exponent === written.exponent;
 }
 
-/** Normalizes a number to digits times a power of ten, without sign or leading and trailing zeros. Zero has no digits. */
+/** Normalizes a number to `digits * 10^exponent`, ignoring its sign: -0.0120 gives '12' and -3. Zero has no digits. */
 function decimalOf(literal: string): { digits: string; exponent: number } {
   const [mantissa = '', power = '0'] = literal.replace(/^-/, '').toLowerCase().split('e');
   const [whole = '', fraction = ''] = mantissa.split('.');

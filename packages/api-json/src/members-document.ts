@@ -23,7 +23,7 @@ interface MembersDocument {
   readonly nextOffset: number | null;
 }
 
-/** The Redis listener stores a field name that is not plain text as this character, then one character per byte. */
+/** Marks a binary field name stored by the Redis listener. Each character after the prefix stands for one byte. */
 const BINARY_FIELD_PREFIX = '\u0011';
 
 const documents: Readonly<Record<CollectionKind, (member: CollectionMember, index: number) => MemberDocument>> = {

@@ -39,7 +39,7 @@ export function parseSizeBytes(text: string, what = 'the size'): number {
   );
 }
 
-/** Rounds to a safe integer, or returns undefined. A positive value never becomes 0, which turns many settings off. */
+/** Rounds to a safe integer, or returns undefined. A positive value gives at least 1, since 0 disables many settings. */
 function rounded(value: number): number | undefined {
   const whole = value > 0 ? Math.max(1, Math.round(value)) : value;
   return Number.isSafeInteger(whole) ? whole : undefined;

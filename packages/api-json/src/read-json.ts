@@ -20,7 +20,8 @@ export function readJson(
   otherwise: string,
   sizeBytesMax: number = limits.commandBytesMax,
 ): unknown {
-  // A size limit above that of one value means that the input may hold several, so double the limit on items.
+  // Input that may be larger than one value, such as a transaction, can hold several values. Allow it twice as many
+  // items.
   const itemsMax = (sizeBytesMax > limits.valueBytesMax ? 2 : 1) * limits.valueItemsMax;
   if (bytes.length > Math.min(sizeBytesMax, itemsMax)) checkSize(bytes, source, sizeBytesMax, itemsMax);
   const text = decodeText(bytes, source).replace(/^\ufeff/, '');
@@ -35,8 +36,9 @@ export function readJson(
 }
 
 /**
- * Rejects JSON that has too many items or is too large to store. Each item and each character of a string takes at
- * least one stored byte. This runs before parsing, because parsing millions of values would block the node for seconds.
+ * Rejects JSON that has too many items or is too large to store. It uses a lower bound for the stored size: one byte
+ * per item, plus the length of the strings. This runs before parsing, because parsing millions of values would block
+ * the node for seconds.
  */
 function checkSize(json: Uint8Array, source: string, sizeBytesMax: number, itemsMax: number): void {
   let textBytes = 0;
@@ -91,7 +93,6 @@ function checkStorable(value: unknown, source: string, depth: number): void {
   }
 }
 
-/** Truncates text for an error message. */
 function truncate(text: string): string {
   return text.length <= 80 ? text : `${text.slice(0, 79)}…`;
 }

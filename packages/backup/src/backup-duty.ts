@@ -15,8 +15,8 @@ export interface BackupDuty {
 
 /**
  * Whether this node should take the next backup now. The cluster takes one backup per interval, without a lock. Nodes
- * with a schedule are ranked, the leader first and then by peer ID, and each waits one more grace period than the
- * previous node. The next node thus takes over if a backup fails or stalls.
+ * with a schedule are ranked from 0, the leader first and then by peer ID. Once a backup is due, each node waits `rank
+ * * graceMs`, so the next node takes over if a backup fails or stalls.
  */
 export function isBackupDue({ nodes }: ClusterStatus, { peerId, everyMs, sinceMs, nowMs }: BackupDuty): boolean {
   const able = nodes.filter(({ state, backup }) => state === 'up' && backup !== null);
@@ -30,8 +30,8 @@ export function isBackupDue({ nodes }: ClusterStatus, { peerId, everyMs, sinceMs
   const times = nodes.flatMap(({ backup }) => backup?.timeMs ?? []).filter((timeMs) => isNotAhead(timeMs, nowMs));
   const dueMs = times.length === 0 ? began : Math.max(...times) + everyMs;
   const stalledAtMs = hanging.map(({ backup }) => (backup?.runningMs ?? 0) + STALLED_MS);
-  // Wait one grace period for each node ranked ahead. Count from the due time, the schedule's start or the last stall,
-  // whichever is latest. Counting from the due time alone would make all nodes take an overdue backup at once.
+  // The wait begins at the due time, the schedule's start or the last stall, whichever is latest. If it always began at
+  // the due time, a long-overdue backup would find every node's wait over, and all would start at once.
   return nowMs >= Math.max(dueMs, began, ...stalledAtMs) + turn * graceMs(everyMs);
 }
 

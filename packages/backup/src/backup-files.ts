@@ -91,7 +91,6 @@ export function linksOf(backup: BackupDirectory, directory: string): BackupLinks
   );
 }
 
-/** Returns the total size of the data files in bytes. */
 export function bytesOf(parts: readonly BackupPart[]): number {
   return parts.reduce((sum, { bytes }) => sum + bytes, 0);
 }

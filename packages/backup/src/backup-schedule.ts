@@ -56,7 +56,8 @@ export class BackupSchedule {
     try {
       this.#updateStatus({ timeMs: await series.newestMs() });
     } catch (error) {
-      // Report an invalid setting now, as this node's turn may never come. Ignore other errors, which may be temporary.
+      // Report an invalid setting at startup. If other nodes take every backup, it would otherwise go unnoticed. Ignore
+      // other errors, which may be temporary.
       const problem = isRequestError(error) && error.code === 'VALIDATION' ? problemOf(error) : null;
       if (problem !== null) log('error', 'backup failed', { problem });
       this.#updateStatus({ problem });

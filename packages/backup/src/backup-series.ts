@@ -13,7 +13,7 @@ import { requireQuorum } from './require-quorum.ts';
 import { backupsBelow, nameOf } from './series-names.ts';
 import { releaseHold, type TakenPart, takePart } from './take-part.ts';
 
-/** To bound restore time, a new chain starts once the incremental parts reach both this size and the full backup's. */
+/** To bound restore time, a new chain starts once the incremental parts total max(this, the full backup's size). */
 const FOLLOWING_BYTES_MIN = 16 * 1_048_576;
 /** A new chain also starts after this many parts. */
 const PARTS_MAX = 1_000;
@@ -174,9 +174,11 @@ function isTooLong(parts: readonly BackupPart[]): boolean {
 }
 
 /**
- * Whether `error` means that the chain cannot be extended. Either the Raft log since its last part is gone, or the
- * chain is another cluster's, damaged, from a newer release, encrypted with a missing key, or unencrypted although a
- * key is now configured.
+ * Whether `error` means that the chain cannot be extended, for one of these reasons:
+ * - The Raft log since its last part is gone.
+ * - The chain is damaged, or was written by another cluster or a newer release.
+ * - Its encryption key is missing.
+ * - It is unencrypted, but a key is now configured.
  */
 function needsNewChain(error: unknown): boolean {
   if (error instanceof RequestError) return error.code === 'BACKUP_GAP' || error.code === 'WRONG_CLUSTER';

@@ -4,8 +4,8 @@ import { idOf } from '@holdfast/key-store';
 const COUNTS_MAX = 10_000;
 
 /**
- * Falls back to per-process rate limit counters while the cluster is unavailable. Better Auth counts a request before
- * anything else, outside its error handling, so a failed increment would end the process.
+ * Falls back to per-process rate limit counters while the cluster is unavailable. Better Auth increments the counter
+ * outside its error handling, so a failure would become an unhandled rejection and end the process.
  */
 export class RateLimits {
   readonly #counts = new Map<string, { count: number; readonly endsAt: number }>();

@@ -146,7 +146,7 @@ export class HoldfastStore extends Store {
     const value = cookieOf(session);
     // The cookie is saved only if more than its expiry changed, since the cluster tracks the expiry.
     const cookie = value === undefined ? undefined : { name: 'cookie', value, isSame: isSameCookie };
-    // Queue the touch behind this request's saves. They also extend the expiry, so the touch may then be skipped.
+    // Queue the touch behind this request's saves. If a save has just extended the expiry, the touch is skipped.
     await this.#store.touch(sessionId, ttlMs, this.#chains.of(session, sessionId), cookie);
   }
 

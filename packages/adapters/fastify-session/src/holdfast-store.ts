@@ -132,7 +132,8 @@ export class HoldfastStore implements FastifySessionStore {
     }
 
     const isExpected = (metadata: unknown) => generationOf(metadata, sessionId) === generation;
-    // Give an expired session a TTL of 1 ms. Destroying it instead could delete a newer generation with the same ID.
+    // Save an expired session with a TTL of 1 ms instead of destroying it. `destroy` ignores generations, so it could
+    // delete a regenerated session with the same ID.
     const leftMs = isExpired ? 1 : ttlMs;
     // If the session was read and still has the expected generation, save only its changes. The stored generation needs
     // no check: regenerating recreates a session, and the cluster drops saves that are based on the old one.

@@ -31,8 +31,11 @@ interface BulkWrite {
 }
 
 /**
- * Keeps the calls for each key in order. The client orders single requests, but a bulk write takes many requests. So a
- * bulk write waits for earlier writes of its keys, and later calls for them wait for it. Timeouts start after the wait.
+ * Keeps the calls for each key in order. The client orders single requests, but a bulk write takes many, so:
+ * - A bulk write waits for earlier writes of its keys.
+ * - A later call for one of those keys waits for the bulk write.
+ *
+ * A call's timeout starts after its wait.
  */
 export class CallOrder {
   /** Single-key writes in flight, with their keys. */
@@ -86,7 +89,7 @@ export class CallOrder {
 
   /** Waits for the bulk writes that affect `range`. If one failed because of an outage, resolves to its error. */
   async afterBulkWrites(range: KeyRange): Promise<RequestError | undefined> {
-    // Skip the bulk writes before the last one with the same range, because that one already waits for them.
+    // Start from the latest bulk write with the same range, which itself waits for all earlier overlapping writes.
     const same = this.#bulkWrites.findLastIndex((other) => other.range === range);
     const ahead = this.#bulkWrites.slice(Math.max(0, same)).filter((other) => overlap(other.range, range));
     return (await Promise.all(ahead.map(({ ended }) => ended))).find((outage) => outage !== undefined);
@@ -120,8 +123,8 @@ function outageOf(error: unknown): RequestError | undefined {
 }
 
 /**
- * The error for a bulk write that never started, because an earlier one failed with `cause`. A `cause` that means "may
- * have been applied" would be untrue of this write, so it is replaced by NOT_READY.
+ * The error for a bulk write that never started, because an earlier one failed with `cause`. Returns `cause` itself,
+ * unless it means "may have been applied". This write was never sent, so it then gets NOT_READY.
  */
 function notStarted(cause: RequestError): RequestError {
   if (!mayBeApplied(cause.failure)) return cause;

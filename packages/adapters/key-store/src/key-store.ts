@@ -159,8 +159,8 @@ export class KeyStore {
     const name = this.#prefix + start;
     if (name === '') return this.client.deleteMatching({}, { ...this.#deadline, except: isInOtherDatabase });
     if (headOf(name) === name) return this.client.deleteMatching(filterOf(name), this.#deadline);
-    // A hashed ID keeps only the start of its key, and this prefix is longer than that. The cluster cannot match it, so
-    // list the full keys and delete each.
+    // Long keys are stored under hashed IDs, which keep only the start of the key (`headOf`). This prefix is too long
+    // to match those IDs, so list the full keys and delete each.
     return mapPages(pagesOf(await this.#keys(start)), (key) => this.#delete(key));
   }
 
@@ -174,7 +174,6 @@ export class KeyStore {
     return { value: valueIn(session), leftMs: this.leftMsOf(session.metadata) };
   }
 
-  /** Closes the client if the store made it. */
   async close(): Promise<void> {
     if (this.#ownsClient) await this.client.close();
   }

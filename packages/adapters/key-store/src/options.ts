@@ -19,10 +19,8 @@ export interface KeyStoreOptions {
   readonly timeoutMs?: number | undefined;
 }
 
-/** Options with their defaults. */
 export interface Settings {
   readonly client: AnyClient;
-  /** Whether the store made the client, and closes it. */
   readonly ownsClient: boolean;
   readonly prefix: string;
   readonly timeoutMs: number;

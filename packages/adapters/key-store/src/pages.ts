@@ -35,7 +35,6 @@ export async function mapPages<T, R>(pages: readonly (readonly T[])[], call: (it
   return results;
 }
 
-/** Reads many keys, page by page. */
 export function readMany<T, R>(items: readonly T[], read: (item: T) => Promise<R>): Promise<R[]> {
   return mapPages(pagesOf(items), read);
 }

@@ -27,7 +27,7 @@ interface CallOptions {
 const OLD_VERSION_WARNING =
   'with this version of koa-session, concurrent requests can overwrite each other and undo a logout: upgrade it to 6.1 or later';
 
-/** Treats `_expire` as unchanged, though it differs at every save: `get` recomputes it from the session's expiry. */
+/** `_expire` differs at every save, but this does not count as a change, because `get` recomputes the field anyway. */
 const isSameField: IsSameField = (field) => field === '_expire';
 
 /**
@@ -64,8 +64,8 @@ export class HoldfastStore {
     if (found === undefined) return undefined;
     const { fields, baseline, expiresAt } = found;
     const { _maxAge: maxAgeMs } = fields;
-    // Derive the cookie's expiry from the session's. koa-session sets the TTL to `maxAge` plus a margin, so subtract
-    // that margin, unless the expiry comes from the session's maximum lifetime.
+    // koa-session sets the TTL to `maxAge` plus a margin, so the cookie expires at `expiresAt - margin`. If the
+    // session's maximum lifetime caps `expiresAt`, there is no margin to subtract.
     if (typeof maxAgeMs === 'number' && expiresAt !== null && baseline.ttlMs !== null) {
       const { createdAt, lifetimeMs, ttlMs } = baseline;
       const isAtItsLimit = lifetimeMs !== null && baseline.expiresAt === createdAt + lifetimeMs;

@@ -97,7 +97,8 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
       const session = createSession<Data, FlashData>(fields as Data, baseline.id);
       const chain = new SaveChain(baseline.id, baseline);
       chains.set(session, chain);
-      // A read does not renew the cookie, so it must not extend a session that expires with its cookie.
+      // A read extends only sessions that use the idle timeout. Other sessions must expire with their cookie, which a
+      // read does not renew.
       const expiresWhenIdle = cookie.expires === undefined && baseline.ttlMs === idleMs;
       if (expiresWhenIdle && !disableTouch) await store.touch(baseline.id, idleMs, chain);
       return session;

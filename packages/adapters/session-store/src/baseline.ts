@@ -17,7 +17,7 @@ export class Baseline {
   readonly createdAt: number;
   readonly lifetimeMs: number | null;
   readonly user: string | null;
-  /** The cluster's time when it served the read or save. That was an access, so `lastAccessedAt` gives the time. */
+  /** The cluster's time when it served the read or save, taken from the reply's `lastAccessedAt`. */
   readonly #respondedAt: number;
   readonly #receivedAt = performance.now();
   readonly #read: () => StoredFields;
@@ -75,7 +75,10 @@ export class Baseline {
     return Math.abs(ttlMs - this.ttlMs) <= this.ttlMs / 100 ? this.ttlMs : ttlMs;
   }
 
-  /** Returns the TTL to send. If this request left it unchanged, returns null, so as not to undo a concurrent change. */
+  /**
+   * Returns the TTL to send, or null if this request did not change it. Resending the old TTL could undo another
+   * request's change.
+   */
   newTtl(ttlMs: number | null): number | null {
     const ttl = this.ttlFor(ttlMs);
     return ttl === this.ttlMs ? null : ttl;

@@ -22,7 +22,10 @@ export function deliver<T>(result: Promise<T>, callback: Callback<T> | undefined
 
 let count = 0;
 
-/** The number of `ignorable` calls so far. Store methods call `ignorable`, so an increase shows that a store was used. */
+/**
+ * Counts calls of `ignorable`, which store methods call. `makeSessionsIgnorable` compares the count before and after a
+ * framework method, to learn whether that method used a Holdfast store.
+ */
 export function ignorableCount(): number {
   return count;
 }

@@ -77,7 +77,6 @@ export function ttlMsOption(options: { readonly ttlMs?: Duration | undefined }):
   return Math.min(durationOf('ttlMs', ttlMs, 'ms'), limits.ttlMsMax);
 }
 
-/** Describes a value for an error message. */
 export function describeValue(value: unknown): string {
   if (typeof value === 'string') return excerpt(value);
   if (typeof value === 'function') return 'a function';

@@ -22,7 +22,7 @@ export interface CookieTtlOptions {
   readonly disableTTL?: boolean | undefined;
 }
 
-/** A cookie's expiry is not updated if it is this close to the session's, since network latency explains the gap. */
+/** If the expiries of a cookie and its session differ by less than this, the gap is ignored as network latency. */
 const LATENCY_MS = 50;
 
 /** @throws {RequestError} VALIDATION */
@@ -71,7 +71,8 @@ export function reviveExpiry(session: SessionFields, expiresAt: number | null, o
   const maxAgeMs = cookie?.originalMaxAge;
   // An expiry without a maximum age is a fixed date, which touches do not move.
   if (typeof maxAgeMs !== 'number') return;
-  // If the session has no TTL, or a function sets it, its expiry is not the cookie's. Count the maximum age from now.
+  // The cookie normally expires with the session. If the session has no TTL, or gets it from a `ttl` function, the two
+  // are unrelated, and the cookie expires at `now + maxAgeMs`.
   const isApart = options.disableTTL === true || typeof options.ttl === 'function' || expiresAt === null;
   const expiry = isApart ? Date.now() + maxAgeMs : expiresAt;
   if (!isApart && Math.abs(expiry - savedExpiry) < LATENCY_MS) return;

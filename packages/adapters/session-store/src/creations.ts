@@ -17,8 +17,9 @@ export class Creation {
 }
 
 /**
- * Tracks new sessions, so that their saves cannot undo a logout. The cluster drops a save of a deleted session only if
- * the save names a revision, and a new session has none.
+ * Tracks new sessions, so that a late save cannot recreate one after a logout. Stored sessions need no tracking: their
+ * saves carry a revision, and the cluster drops such a save if the session was deleted. A new session has no revision
+ * yet.
  */
 export class Creations {
   readonly #bySession = new Map<string, Set<Creation>>();
@@ -62,7 +63,7 @@ export class Creations {
   #keep(creation: Creation): void {
     this.#failed.add(creation);
     const [oldest] = this.#failed;
-    // Forbid further saves of the evicted session: once it is untracked, a logout could not stop them.
+    // Over the limit, stop tracking the oldest session. A logout could no longer block its saves, so block them now.
     if (oldest !== undefined && this.#failed.size > FAILED_MAX) this.#end(oldest);
   }
 

@@ -8,7 +8,10 @@ export interface SendOptions extends RequestOptions {
   readonly timeoutMs: number;
 }
 
-/** Sends a save or touch. Resolves to the session's next baseline, or undefined if it had ended or was touched unread. */
+/**
+ * Sends a save or touch, and resolves to the session's next baseline. Resolves to undefined if the session has ended,
+ * or after touching a session that was never read.
+ */
 export type Send = (options: SendOptions) => Promise<Baseline | undefined>;
 
 /** Builds the request from the session's last known state. Returns undefined if nothing needs to be sent. */
@@ -86,8 +89,9 @@ export class SaveChain {
       await this.#send(send, { timeoutMs: timeLeft(untilMs), requestId });
     } catch (error) {
       const code = failureOf(error)?.code;
-      // CLIENT_EXPIRED means that the cluster has forgotten the outcome, so resend with a new request ID. This cannot
-      // recreate a destroyed session: a new session's save handles that error itself, in `SessionWrites.make`.
+      // CLIENT_EXPIRED means that the cluster has forgotten the outcome, so resend with a new request ID. Only a new
+      // session's save could recreate a destroyed session this way, and `SessionWrites.make` catches the error for
+      // those saves.
       if (code === 'CLIENT_EXPIRED') await this.#send(send, { timeoutMs: timeLeft(untilMs) });
       else if (code !== undefined && refusals.includes(code)) this.#inDoubt = undefined;
       else throw error;

@@ -274,7 +274,8 @@ export class SessionStore {
 
   async #destroy(sessionId: string): Promise<void> {
     const { timeoutMs } = this.#settings;
-    // Stop later saves from creating the session. The client sends saves that are in flight before this deletion.
+    // Stop later saves from creating the session. Saves already in flight are safe, because the client orders them
+    // before this deletion.
     this.#creations.endSession(sessionId);
     try {
       await this.#availability.watch(this.#client.delete(this.#ids.of(sessionId), { timeoutMs }));

@@ -123,7 +123,8 @@ export class SessionWrites {
    */
   async #find(creation: Creation, { timeoutMs }: SendOptions, saved?: StoredFields): Promise<Baseline | undefined> {
     const { sessionId } = creation;
-    // If the save was applied, forbid creating the session again: should this read fail, a repeat could undo a logout.
+    // If the save was applied, never repeat it, even if the read below fails. A repeat could recreate the session after
+    // a logout.
     if (saved !== undefined) creation.isEnded = true;
     const session = await this.#availability.watch(this.#client.getRaw(this.#ids.of(sessionId), { timeoutMs }));
     if (session === undefined) return this.#drop(creation);

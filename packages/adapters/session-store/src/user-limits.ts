@@ -15,9 +15,11 @@ export interface OwnedSession {
 }
 
 /**
- * Writes a session while limiting its user's sessions under one prefix. The cluster counts across all prefixes, so the
- * first attempt asks it to reject a write over the limit instead of evicting. After a rejection, `limitInAll` lists the
- * user's sessions and computes the limit for a retry. A concurrent login causes another rejection and another retry.
+ * Writes a session while limiting its user's sessions under one prefix. The cluster counts a user's sessions across all
+ * prefixes, so the limit may need adjusting:
+ * 1. Write with `whenFull: 'reject'`, so that the cluster evicts nothing.
+ * 2. If the write is rejected, retry with the limit that `limitInAll` computes.
+ * 3. Repeat step 2 if a concurrent login causes another rejection.
  * @throws {RequestError} USER_LIMIT
  */
 export async function writeWithinLimit<T>(
@@ -44,9 +46,11 @@ export async function writeWithinLimit<T>(
 }
 
 /**
- * Converts the user's limit under this prefix to a limit across all prefixes, which is how the cluster counts. With
- * `drop-oldest`, the cluster evicts atomically with the write if all the user's sessions have this prefix. Otherwise
- * this function deletes the oldest itself, since the cluster might evict a session under another prefix.
+ * Returns the limit to send to the cluster, which counts across all prefixes. For example, a user with 1 session under
+ * this prefix and 3 elsewhere needs a limit of 5 to add another.
+ *
+ * With `drop-oldest`, the cluster evicts atomically with the write if all the user's sessions have this prefix.
+ * Otherwise this function deletes the oldest itself, since the cluster might evict a session under another prefix.
  */
 async function limitInAll(
   client: StoreClient,
@@ -72,7 +76,8 @@ async function limitInAll(
   try {
     await client.delete(oldest, options);
   } catch (error) {
-    // Convert OUTCOME_UNKNOWN to TIMEOUT, or the caller would retry its save with this deletion's request ID.
+    // Report TIMEOUT instead of OUTCOME_UNKNOWN, which carries the deletion's request ID. `SaveChain` would mistake
+    // that ID for the save's, and retry the save with it.
     if (failureOf(error)?.code === 'OUTCOME_UNKNOWN')
       throw new RequestError({ code: 'TIMEOUT', ...options }, { cause: error });
     if (!isResultDropped(error)) throw error;

@@ -1,4 +1,4 @@
-/** Rewrites a whole session if a `save` command cannot be used: for JSON text, or for changes beyond its field limits. */
+/** Rewrites a whole session when it is stored as JSON text, or when its changes do not fit in one `save` command. */
 import { isDeepStrictEqual } from 'node:util';
 import type { SaveOptions } from '@holdfast/client';
 import { type FieldChanges, fitsOneCommand, RequestError, type SaveAnswer, withDeadline } from '@holdfast/protocol';
