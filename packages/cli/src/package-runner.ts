@@ -24,7 +24,8 @@ export function onRunnerEnd(listener: () => void): void {
   let endedBefore = false;
   const timer = setInterval(() => {
     const ended = process.ppid !== parent || !isAlive(between);
-    // Wait one more poll. If a closing terminal ended the runner, its SIGHUP is due and should be handled first.
+    // Report the exit one poll late. If the runner ended because the terminal closed, this process is about to get
+    // SIGHUP too, and should handle that signal first.
     if (ended && endedBefore) {
       clearInterval(timer);
       listener();

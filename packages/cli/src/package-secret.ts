@@ -14,7 +14,8 @@ export async function packageTokenFile(
   timeoutMs: number,
 ): Promise<string | undefined> {
   if (io.packageDirectory === undefined) return undefined;
-  // A user who sets a wrong variable, such as HOLDFAST_TOKEN, must not silently get the root secret's rights.
+  // A user who sets HOLDFAST_TOKEN or a similar variable means to use a token of their own. Even if the variable is not
+  // one that we read, do not silently use the root secret instead.
   if (Object.entries(io.env).some(([name, value]) => value && name.startsWith('HOLDFAST_TOKEN'))) return undefined;
   const tokenFile = join(io.packageDirectory, 'token');
   if (!existsSync(tokenFile)) return undefined;

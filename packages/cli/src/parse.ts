@@ -10,7 +10,6 @@ export function usageError(problem: string, hint: string): RequestError {
   return new RequestError({ code: 'VALIDATION', problem, hint });
 }
 
-/** A whole number from `min` to `max`. */
 export function integerOption(name: string, min: number, max: number): (value: string) => number {
   return (value) => {
     const parsed = /^\d{1,16}$/.test(value) ? Number(value) : Number.NaN;
@@ -19,7 +18,6 @@ export function integerOption(name: string, min: number, max: number): (value: s
   };
 }
 
-/** A duration of at least `minMs`. */
 export function durationOption(name: string, minMs: number): (value: string) => number {
   return (value) => {
     // `parseDurationMs` would report a minus sign as a syntax error. Use -1 to get the clearer range error below.

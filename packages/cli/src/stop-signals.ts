@@ -48,7 +48,8 @@ export class StopSignals {
       });
     } else {
       onRunnerEnd(() => {
-        // Under nohup, the closing terminal also ends the package runner, which is no reason to stop.
+        // If SIGHUP was ignored (nohup), the runner ended because the terminal closed. This process should keep
+        // running.
         if (!this.#isHungUp) this.#requestStop('parent gone', exitCodes.ok);
       });
     }

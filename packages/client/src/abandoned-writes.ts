@@ -22,7 +22,10 @@ export class AbandonedWrites {
   readonly #fencesAll: boolean;
   #writes: AbandonedWrite[] = [];
 
-  /** @param fencesAll makes every new write fence all abandoned ones. For a proxy, whose writes have empty `ids`. */
+  /**
+   * @param fencesAll makes every new write fence all abandoned writes. A proxy needs this, because its writes do not
+   *   list the sessions that they affect in `ids`.
+   */
   constructor(fencesAll = false) {
     this.#fencesAll = fencesAll;
   }

@@ -155,8 +155,8 @@ export class Client extends Operations implements AsyncDisposable {
 
 /** The session that a linearizable query reads. The query waits for this client's earlier writes to it. */
 function readIds(query: Query): readonly string[] {
-  // Any non-empty result routes the batch as a linearizable read, so one ID is enough. The batch need not wait for
-  // writes to the other IDs, because a proxy orders each connection's commands itself.
+  // `redis-get` is a proxy's batch of reads. Returning one ID is enough to have it routed as a linearizable read. It
+  // need not wait for writes to the other IDs, because the proxy already orders each Redis connection's commands.
   if (query.type === 'redis-get') return query.ids.slice(0, 1);
   const isCurrent = query.type === 'touch-due' || ((query.type === 'get' || query.type === 'meta') && !query.stale);
   return isCurrent ? [query.id] : [];

@@ -26,7 +26,10 @@ export class ClusterTime {
     return this.#offsetMs === undefined ? undefined : Math.round(this.#steadyMs() + this.#offsetMs);
   }
 
-  /** Samples a handshake's time, but only until a response has been sampled, as a starting node may report an old time. */
+  /**
+   * Samples the time in a handshake. A starting node may report an old time there, so handshakes are ignored once a
+   * response has been sampled.
+   */
   onWelcome(reportedMs: number, waitedMs: number): void {
     if (this.#learnedAtMs < 0) this.sample(reportedMs, waitedMs);
   }

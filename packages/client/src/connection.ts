@@ -201,7 +201,10 @@ export class Connection {
     return Number(this.welcome.extensions?.electionTimeoutMs ?? timeouts.electionMs);
   }
 
-  /** The factor for the client's waits on this node. It grows with the election timeout, which is raised on slow hosts. */
+  /**
+   * The client multiplies its timeouts for this node by this factor: 2 if the node's election timeout is twice the
+   * default. A raised election timeout indicates slow hosts.
+   */
   get timeScale(): number {
     return Math.max(1, this.electionMs / timeouts.electionMs);
   }

@@ -209,8 +209,8 @@ export class Connector {
     const lastResorts = candidates.filter((address) => address === current.address || this.hasJustFailed(address));
     let onTrial = 0;
     const attempt = async (address: string, stopped: AbortSignal): Promise<Connection> => {
-      // While a candidate is being probed, delay dialling the current node and those that have just failed. If the
-      // candidate cannot serve either, there is probably an election, which more dials would slow down.
+      // Wait before dialling a last resort while another candidate is still being probed. If that candidate cannot
+      // serve either, an election is probably under way, and more handshakes would slow it down.
       if (onTrial > 0 && lastResorts.includes(address)) await pause(clock, justFailedMs, stopped);
       stopped.throwIfAborted();
       const other = await this.dial(address, stopped);
@@ -261,8 +261,9 @@ export class Connector {
   }
 
   /**
-   * Whether a proxy may reject a password without waiting for all nodes. At least as many must have refused it as have
-   * yet to answer. A proxy checks few passwords at a time, so waiting for a frozen node would block other logins.
+   * Whether a proxy may reject a password before all nodes have answered, for example when one node has refused it and
+   * only one is still silent. A proxy checks few passwords at a time, so waiting for a frozen node would block other
+   * logins.
    */
   readonly #isWrongPassword = (errors: readonly unknown[], silent: number, untried: readonly string[]): boolean => {
     const { proxy, token } = this.#options;
@@ -292,7 +293,10 @@ export class Connector {
     }
   }
 
-  /** Refuses nodes from before the latest disaster recovery. They can form their own quorum, whose writes would be lost. */
+  /**
+   * Refuses a node of the old cluster after a disaster recovery. The old nodes may still form a quorum, but writes sent
+   * to them would never reach the recovered cluster.
+   */
   #checkEpoch(connection: Connection): void {
     const epoch = epochOf(connection);
     if (epoch < this.#epoch) {
@@ -322,7 +326,7 @@ export class Connector {
   }
 
   #learnMembers({ memberAddresses, leader }: Connection): void {
-    // Drop members that this node does not list only if it knows a leader. A node without one may have missed
+    // Forget unlisted members only if the reporting node knows a leader. A node without a leader may have missed
     // membership changes, or have been removed itself.
     if (leader !== null) this.nodes.keepMembers(memberAddresses, this.#nowMs);
     this.nodes.addMembers(memberAddresses);

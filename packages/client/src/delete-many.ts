@@ -115,13 +115,14 @@ async function deleteInSteps(
   if (user !== undefined && except === undefined && Object.keys(others).length === 0) {
     const { deleted, left } = await revoke(client, user, prefix, each);
     if (deleted > 0) count(deleted);
-    // If the prefix matched nothing, go on to list it: only `list` reports a prefix outside the token's scope
-    // (FORBIDDEN).
+    // If nothing matched, the prefix may be outside the token's scope. Only `list` reports that (as FORBIDDEN), so
+    // continue with the listing below.
     if (left === 0 && (deleted > 0 || prefix === '')) return;
   }
   const isByLabels = Object.keys(filter).every((name) => labelConditions.includes(name));
   for (let pass = 0; ; pass += 1) {
-    // If a save cannot affect the match, later passes ignore revisions, so constant saves cannot keep a session alive.
+    // A guarded pass skips sessions that changed since they were listed, so a constantly saved session would never be
+    // deleted. Later passes drop the guard, unless a save could change whether a session matches the filter.
     const isGuarded = pass < GUARDED_PASSES || !isByLabels;
     let missed: string | undefined;
     let cursor: string | null = null;
@@ -155,8 +156,8 @@ function deleteListed(
 }
 
 /**
- * Deletes a user's sessions by prefix. Below state machine version 4, it only returns `left: 1`, so the caller lists
- * them.
+ * Deletes a user's sessions by prefix. The command needs state machine version 4. On an older cluster this returns
+ * `left: 1`, which makes the caller fall back to listing and deleting.
  */
 async function revoke(
   client: Executor,

@@ -55,7 +55,10 @@ import { Retries } from './retries.ts';
 import { SessionOrder } from './session-order.ts';
 import { GracefulAbort, SignalWatch } from './signal-watch.ts';
 
-/** Reported if even a new client ID is refused as expired, because a lagging node supplied too old a creation time. */
+/**
+ * The failure to report if the cluster refuses a new client ID as expired. An ID takes its creation time from a node,
+ * so this happens when that node lags far behind.
+ */
 const clockBehind: Failure = { code: 'NOT_READY', problem: "the node has not caught up with the cluster's time" };
 
 /** Requests of one turn of the event loop share a frame, and one timer serves all deadlines. */
@@ -293,8 +296,8 @@ export class Dispatcher implements ConnectorEvents {
     else if (step === 'retry') this.#retry(connection, request, failure);
     else if (step === 'renew') this.#renew(request, createdInFutureMs(failure));
     else if (step === 'unknown') this.#fail(request, outcomeUnknown(request, this.#connectivity));
-    // Report an unknown outcome if an earlier attempt may have published the batch, or the caller would publish it
-    // again.
+    // An earlier attempt may have published the messages. If so, report an unknown outcome: after a definite failure,
+    // the caller would publish them again.
     else if (request.operation === 'redis-publish-batch')
       this.#fail(request, unlessUnknown(failure, request, this.#connectivity));
     else if (failure.code === 'NOT_FOUND' && request.absentAsUndefined) {
@@ -415,7 +418,8 @@ export class Dispatcher implements ConnectorEvents {
 
   #fail(request: OpenRequest, failure: Failure): void {
     if (request.settled) return;
-    // A failed retry by request ID also counts as unknown, so that the cluster keeps the response for another retry.
+    // If the caller retried by request ID and the retry failed, the original write's outcome is still unknown. Mark it
+    // so, to make the cluster keep its response for another retry.
     this.#settle(request, { isUnknown: request.isRepeat || failure.code === 'OUTCOME_UNKNOWN' });
     // OUTCOME_UNKNOWN carries the last failure as its cause.
     const { lastFailure = this.#connector.lastFailure } = request;

@@ -11,7 +11,6 @@ export class EarlierClients {
   /** Keyed by client ID in hex. */
   readonly #dispatchers = new Map<string, Dispatcher>();
 
-  /** @param open creates the dispatcher for the client ID in `id` */
   constructor(open: (id: RequestId) => Dispatcher) {
     this.#open = open;
   }

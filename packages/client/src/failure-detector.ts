@@ -12,8 +12,8 @@ const { client } = timeouts;
 const probeAfterMs = new Threshold('client.probeAfterMs', client.probeAfterMs, [1, 50]);
 const patienceMs = new Threshold('client.patienceMs', client.patienceMs, [1, 100]);
 /**
- * Each resend of a request multiplies `patienceMs`, the wait before changing nodes, by this factor, because the request
- * may be slow on every node.
+ * The client waits `patienceMs * PATIENCE_FACTOR ** resends` before it tries another node. The wait grows because a
+ * request that was already resent may be slow on every node.
  */
 const PATIENCE_FACTOR = 4;
 const CHECK_MS = 50;
@@ -62,8 +62,8 @@ export class FailureDetector {
 
   readonly #checkAll = (): void => {
     const nowMs = this.#clock.monotonicMs();
-    // After a pause of this process, replies may still be unread in its sockets, so judge the nodes as of the previous
-    // check. The event loop reads those replies before the next one.
+    // If this check is late, the process was paused, and replies may be waiting unread in its sockets. Use the time of
+    // the previous check, so that no node is blamed for the pause. The replies are read before the next check.
     const readUntilMs = nowMs - this.#checkedAtMs > 2 * CHECK_MS ? this.#checkedAtMs : nowMs;
     this.#checkedAtMs = nowMs;
     for (const connection of this.#watched.keys()) {
@@ -107,7 +107,8 @@ export class FailureDetector {
         this.#connector.leave(connection, 'failed');
         return;
       }
-      // Stop expecting replies to abandoned requests, or an idle client would keep dialling until a quorum returns.
+      // The node responds, but cannot serve. Stop counting requests whose callers have given up as unanswered.
+      // Otherwise even an idle client would keep dialling other nodes until a quorum returns.
       liveness.owedSinceMs = Number.POSITIVE_INFINITY;
     }
     if (!connection.isProbing) void connection.probe();

@@ -37,8 +37,9 @@ export class IdentityRenewal {
   }
 
   /**
-   * Postpones the renewal until long after a write with an unknown outcome has timed out. A delayed copy of that write
-   * may still arrive, and only a later write under the same client ID can make the cluster refuse it.
+   * Keeps the current client ID for a long time after a write ends with an unknown outcome. A delayed copy of the write
+   * may still reach the cluster. A later write can tell the cluster to refuse that copy (see `AbandonedWrites`), but
+   * only if both have the same client ID.
    */
   onAbandoned({ timeoutMs }: OpenRequest): void {
     this.#keptUntilMs = Math.max(this.#keptUntilMs, this.#checkedAtMs + timeoutMs + timeouts.quietClientMs);

@@ -48,7 +48,10 @@ export interface Identity {
   isAbandoned(sequence: number): boolean;
   /** Moves the lowest unanswered number past an abandoned write. False while an older write is pending. */
   giveUpThrough(sequence: number): boolean;
-  /** The cluster refused a write that carried this watermark, perhaps because the response cache is full. */
+  /**
+   * Called when a write is refused as OVERLOADED, which may mean that the cluster's response cache is full.
+   * @param lowestUnanswered the value that the refused write carried
+   */
   refused(lowestUnanswered: number): void;
 }
 
@@ -61,9 +64,10 @@ const ABANDONED = 3;
 const ABANDONED_UNCOUNTED = 4;
 
 /**
- * A new client ID and its window of sequence numbers. The cluster caches responses from the lowest unanswered number
- * up: at most `limits.clientWindow` of them, and `limits.clientKeptBytesMax` of large ones. A write whose response
- * would not fit must wait. To free space, the window moves past abandoned writes, oldest first.
+ * A new client ID and its window: the sequence numbers from the lowest unanswered write to the newest. The cluster
+ * caches the response of each write in the window, for retries. The window holds at most `limits.clientWindow` writes,
+ * and their large responses may total `limits.clientKeptBytesMax` bytes. If a new write does not fit, the window drops
+ * abandoned writes, oldest first. If that is not enough, the write waits.
  */
 export class ClientIdentity implements Identity {
   readonly clientId: Uint8Array;
@@ -122,12 +126,13 @@ export class ClientIdentity implements Identity {
   }
 
   refused(lowestUnanswered: number): void {
-    // Ignore a refusal with an outdated watermark, so that a batch of refused writes moves the window only once.
+    // Ignore the refusal if the window has moved since the write was sent. A whole batch of refused writes should move
+    // it only once.
     if (lowestUnanswered < this.#lowest) return;
     if (!this.#hasCapacity(0) || this.#states.includes(ABANDONED_UNCOUNTED)) this.#giveUpLowest();
   }
 
-  /** False once the window has moved past the write. Such numbers still occur, because callers can retry by request ID. */
+  /** False once the window has moved past the write. A caller can still retry such a write by its request ID. */
   #isInWindow(sequence: number): boolean {
     return sequence >= this.#lowest && sequence < this.#next;
   }

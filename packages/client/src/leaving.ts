@@ -1,7 +1,7 @@
 /**
  * Decides which pending requests are resent when a client leaves a node. The others finish on the old connection, which then
- * closes. A healthy node keeps its requests, because resending a write doubles the work. It also turns a later refusal
- * into an unknown outcome, since the first attempt may still be applied.
+ * closes. A healthy node keeps its requests, because resending a write doubles the work. Also, if the resent write is
+ * refused, its outcome is unknown, since the first attempt may still be applied.
  *
  * | Reason    | The node                                             | Resent requests                                 |
  * | --------- | ---------------------------------------------------- | ----------------------------------------------- |

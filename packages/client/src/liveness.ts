@@ -13,7 +13,7 @@ const SAMPLE_WEIGHT = 1 / 8;
 /** Caps a round-trip sample, because a slow script or an election says little about the next request. */
 const SAMPLE_MS_MAX = 2 * timeouts.client.lagMs;
 export const lagMs = new Threshold('client.lagMs', timeouts.client.lagMs, [2, 100]);
-/** A connection lags when every reply has been slow for this many times `lagMs`. */
+/** A connection lags once every reply has taken `lagMs` or more, for a period of `LAG_PERIODS * lagMs`. */
 const LAG_PERIODS = 4;
 /** The client leaves a lagging connection only for one that is this many times faster. */
 const LAG_FACTOR = 4;
@@ -25,7 +25,10 @@ export class Liveness {
   heardAtMs: number;
   /** When the node last showed that it reaches a quorum, or was sending a large reply. */
   servedAtMs = Number.NEGATIVE_INFINITY;
-  /** Since when the node has answered no pending write or lookup, including abandoned ones. Infinity if none is due. */
+  /**
+   * When the client sent the first write or lookup after the node's last reply, even if its caller has since given up.
+   * Infinity if there is no such request.
+   */
   owedSinceMs = Number.POSITIVE_INFINITY;
   /** The end of a stall that the node has announced in advance. */
   stalledUntilMs = Number.NEGATIVE_INFINITY;
@@ -53,8 +56,9 @@ export class Liveness {
   }
 
   /**
-   * Whether the last reply was slow, and took over `LAG_FACTOR` times as long as another connection's (`otherMs`).
-   * @param probeMs this node's probe time. It must exceed the same bound, since a slow write may just have been queued.
+   * Whether this node is much slower than another, whose reply took `otherMs`.
+   * @param probeMs the duration of a probe of this node. Both the probe and the last reply must be slow, because a slow
+   *   write alone may just have waited in a queue.
    */
   isOutrunBy(otherMs: number, probeMs = Number.POSITIVE_INFINITY): boolean {
     return this.#lag !== undefined && Math.min(this.#lag.tookMs, probeMs) > LAG_FACTOR * otherMs;
@@ -95,8 +99,9 @@ export class Liveness {
   }
 
   /**
-   * Discounts a pause of this process from the measured lag. To a CPU-starved process every node seems slow, and
-   * dialling others would starve it further. If pauses are rare, the client still leaves a slow node, only later.
+   * Called after this process was paused, to delay or cancel the verdict that the node lags. To a process that is short
+   * of CPU, every node seems slow, and dialling others would cost even more CPU. Occasional pauses only postpone
+   * leaving a node that really is slow.
    */
   onOwnPause(pauseMs: number): void {
     if (this.#lag === undefined) return;

@@ -8,6 +8,8 @@
  * | distance | spreading has picked a distant node      | be much nearer                              |
  * | balance  | spreading prefers another node           | be that node, and not be much further away  |
  *
+ * Spreading is the `spread` option, with which each client ranks the nodes in a random order.
+ *
  * Candidates are tried in the order of `NodeList`, skipping any that reports itself slow, draining or full. Every move is
  * made by `Connector.move`, which `FailureDetector` also uses for a node that no longer serves.
  */
@@ -20,7 +22,10 @@ import { isOnLoopback } from './node-addresses.ts';
 import { Backoff, jittered, withAttemptTimeout } from './waits.ts';
 
 const balanceMs = new Threshold('client.balanceMs', timeouts.client.balanceMs, [500, 5_000]);
-/** The first search for a nearer node comes early, after this share of `balanceMs`: the initial pick ignores distance. */
+/**
+ * The client picks its first node without regard to distance. It therefore looks for a nearer one early, after
+ * `FIRST_REVIEW_SHARE * balanceMs`.
+ */
 const FIRST_REVIEW_SHARE = 1 / 20;
 /** A node within this round-trip time is never left for a nearer one. Availability zones of one region are this close. */
 const NEAR_MS = 5;
@@ -86,7 +91,8 @@ export class NodeChoice {
     if (this.#isAdvisedToLeave(current))
       return { candidates: others, isBetter: async (other) => Number.isFinite(await this.#readMs(other, 1)) };
     if (!liveness.isLagging) return this.#spreadingMove(current, others);
-    // Probe first. If only the requests are slow, as scripts can be, the fast reply clears `isLagging`.
+    // Probe the current node first. The replies may be slow only because the requests are expensive, such as scripts.
+    // In that case the probe returns quickly, which clears `isLagging`.
     const probeMs = await this.#readMs(current, 1);
     if (!liveness.isLagging) return undefined;
     return {
@@ -147,8 +153,9 @@ export class NodeChoice {
 }
 
 /**
- * Whether even this node's shortest round trip is much longer than a read on another node. Comparing two read times
- * instead would send every client to the leader, which serves reads sooner under load.
+ * Whether this node is much further away than another node, on which a read took `otherReadMs`. This node is judged by
+ * its shortest round trip ever, which reflects distance and not load. Under load the leader serves reads fastest, so
+ * comparing current read times would send every client there.
  */
 function isMuchFurther({ liveness }: Connection, otherReadMs: number): boolean {
   return liveness.shortestMs > DISTANCE_FACTOR * otherReadMs + NEAR_MS;

@@ -15,7 +15,7 @@ export class OpenRequest {
   timeoutMs: number;
   /** The caller set no timeout, so the timeout grows with the cluster's election timeout. */
   hasDefaultTimeout = false;
-  /** Caps the timeout of one attempt, and so how long a node may still propose the write after the client has gone. */
+  /** The maximum timeout of one attempt. It limits how long a node may still propose the write after the client has gone. */
   attemptMsMax = Number.POSITIVE_INFINITY;
   /** On the monotonic clock. Set when the request is submitted. */
   deadlineMs = 0;

@@ -31,7 +31,8 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
       holdUpgrade: options.holdUpgrade,
       slowNodePolicy: options.slowNodePolicy,
       name: options.name,
-      // Replace `localhost` with the current host name: systemd may have expanded %H before DHCP named the host.
+      // systemd passes the host name as %H, which is still `localhost` if DHCP had not yet named the host. In that
+      // case, look the name up again.
       defaultHost: /^localhost(\.|$)/.test(options.defaultHost ?? '') ? hostname() : options.defaultHost,
       backend: options.backend,
       compression: options.compression,
