@@ -3,7 +3,6 @@ import { type Failure, notExecuted, type Operation } from '@holdfast/protocol';
 import { formatRequestId, type Identity } from './identity.ts';
 import type { OpenRequest } from './open-request.ts';
 
-/** The state of the client's connection to the cluster. */
 export interface Connectivity {
   /** The client's current identity. A write that was sent has its own. */
   readonly identity: Identity;

@@ -16,8 +16,8 @@ import type { OpenRequest } from './open-request.ts';
 import { mayHappen } from './outcome.ts';
 
 /**
- * A request is sent only if it has enough time left: this multiple of the latest latency, or `TIMEOUT_SHARE_NEEDED` of
- * its timeout if that is less. Otherwise it is refused.
+ * A request is refused if its remaining time is below
+ * `min(LATENCIES_NEEDED * latest latency, TIMEOUT_SHARE_NEEDED * timeout)`.
  */
 const LATENCIES_NEEDED = 3;
 const TIMEOUT_SHARE_NEEDED = 0.25;
@@ -49,8 +49,8 @@ export class ReadyQueue {
   /** Estimates the latency of a write without queueing: the minimum since the last `#unqueuedWrite` completed. */
   #fastestWriteMs = 0;
   /**
-   * A write in flight that had no queue ahead of it. Only its latency can raise `#fastestWriteMs`, because other writes
-   * also measure this client's own load.
+   * A write that was sent while few others were in flight. Its latency replaces `#fastestWriteMs`. Other writes can
+   * only lower that estimate, because they may have queued behind this client's earlier writes.
    */
   #unqueuedWrite: OpenRequest | undefined;
   /**
@@ -144,8 +144,9 @@ export class ReadyQueue {
   }
 
   /**
-   * While the node is overloaded and the queue grows, the newest writes go first (adaptive LIFO), since FIFO would make
-   * all slow. Deletions, retries and writes past half their timeout stay ahead, so a burst still completes.
+   * While the node is overloaded and the queue grows, the newest writes go first (adaptive LIFO). In FIFO order, every
+   * write would wait through the whole backlog. Deletions, retries and writes past half their timeout still go before
+   * the newest, so that the old writes of a short burst complete too.
    */
   #inSendingOrder(capacity: number, nowMs: number): OpenRequest[] {
     const isOverloaded = Number.isFinite(this.#window) && (this.#shedder.isGrowing || this.#shedder.isShedding);
@@ -163,7 +164,8 @@ export class ReadyQueue {
 
   #capacityWhileShedding(connection: Connection): number {
     if (!this.#shedder.isShedding || this.#requests[0]?.isWrite !== true) return Number.POSITIVE_INFINITY;
-    // Allow at least one round trip's worth of writes. Fewer would lower the throughput, and with it this limit again.
+    // The limit is derived from the throughput, so it must allow at least the writes of one round trip. A smaller limit
+    // would reduce the throughput, which would reduce the limit further.
     const served = this.#shedder.servedPerSample * Math.max(1, this.#fastestWriteMs / sampleMs.value);
     return Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_WAITING * served) - connection.writesInFlight;
   }

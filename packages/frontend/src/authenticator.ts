@@ -38,7 +38,7 @@ export interface Grant {
 
 /** How a listener authenticates its callers. A proxy's implementation delegates the decision to the nodes. */
 export interface Authentication extends Pick<Authenticator, 'clock' | 'anonymous' | 'authenticate' | 'watch'> {
-  /** Present if `anonymous` may admit more callers after a check with the cluster. */
+  /** Lets a proxy ask the cluster whether a caller needs credentials. After `run`, `anonymous` may admit the caller. */
   readonly anonymousCheck?: {
     appliesTo(caller: Caller): boolean;
     /** Rejects if the cluster is unreachable. */
@@ -185,7 +185,7 @@ export class Authenticator {
 
   /**
    * Whether to sync the token table with the leader even without clients. The grace period for stale reads counts from
-   * the last sync, and the first client may arrive during an outage.
+   * the last sync. If an idle node did not sync, that period could be over before an outage even begins.
    */
   get #confirmsWhileIdle(): boolean {
     return this.#staleReadGraceMs > 0 && this.#tokens !== undefined;

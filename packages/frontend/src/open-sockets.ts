@@ -14,9 +14,9 @@ interface OpenSocket {
 }
 
 /**
- * Tracks all connections of a server, and their slots in the connection limit. That includes sockets still in their TLS
- * handshake, which no listener has seen, so that only this class can destroy them at shutdown. Otherwise `server.close`
- * would wait for them, forever if the server allows half-open sockets.
+ * Tracks all connections of a server, and their slots in the connection limit. Listeners do not see a socket until its
+ * TLS handshake is done, so this class must destroy such sockets at shutdown. Otherwise `server.close` would wait for
+ * them, forever if the server allows half-open sockets.
  */
 export class OpenSockets {
   readonly #sockets = new Set<Socket>();

@@ -34,7 +34,10 @@ export class TokenView {
     return this.ageMs < timeouts.tokenGraceMs;
   }
 
-  /** The table is stale and a confirmation has failed. Age alone is not enough, since the process may have been paused. */
+  /**
+   * Whether the table is stale and the last sync with the leader failed. A stale table alone does not prove a
+   * partition: the process may have been paused, with no chance to sync.
+   */
   get isCutOff(): boolean {
     return this.#hasFailed && !this.isRecent;
   }

@@ -3,8 +3,8 @@ import { type Clock, Threshold } from '@holdfast/base';
 import { MovingAverage, sampleMs } from '@holdfast/protocol';
 
 /**
- * The minimum window. Normally the window is the write cost completed per `sampleMs`, less writes that followers
- * forward.
+ * The minimum window. Under load, the window is the cost of the writes that complete in `sampleMs`, reduced by up to
+ * half to leave capacity for writes that followers forward.
  */
 const windowMin = new Threshold('frontend.admissionWindow', 1_024, [1, 8]);
 /** A write costs 1, plus 1 for every `COST_BYTES` of its size. */
@@ -59,8 +59,9 @@ export class Admission {
   }
 
   /**
-   * The write cost that a connection may start now: the rest of its equal share of the window or, if larger, its share
-   * of the unused window. One write may exceed the result.
+   * The write cost that a connection may start now. Its last write may overshoot this. It is the larger of:
+   * - window / active connections - this connection's cost in flight
+   * - unused window / waiting connections
    */
   capacityOf({ inFlight }: Share): number {
     // Leave capacity for forwarded writes. The leader's own writes complete sooner, and would crowd them out.

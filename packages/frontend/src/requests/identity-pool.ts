@@ -39,7 +39,8 @@ export class IdentityPools {
     pool.usedAtMs = nowMs;
     for (let i = 0; i < IDENTITIES_MAX; i += 1) {
       let identity = pool.identities[i];
-      // Replace an idle identity: the cluster may have forgotten it, which would leave a retry's outcome unknown.
+      // Replace a client ID that has long been idle. The cluster forgets idle IDs, and if it did so between two
+      // attempts of a write, the write's outcome would be unknown.
       if (identity === undefined || quietMs.isReachedBy(nowMs - (identity.usedAtMs ?? nowMs)))
         identity = this.#newIdentity();
       identity.usedAtMs = nowMs;

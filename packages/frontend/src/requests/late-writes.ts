@@ -28,12 +28,18 @@ export const lateWrite: Failure = {
  * The client's waiting time counts from the arrival of its request, and restarts with each `onProgress`.
  */
 export class Sender implements WriteSender {
-  /** Lets a proxy cancel the abandoned write, before the client's next write arrives by another route. */
+  /**
+   * Called when the client gives up. A proxy then cancels the abandoned write, before the client can send a newer write
+   * through another proxy or node.
+   */
   onGiveUp: (() => void) | undefined;
   readonly #pauses: PauseWatch;
   /** When the node last saw a new request of this client, or progress on one. */
   #seenAtMs = 0;
-  /** The earliest time at which the wait may have begun. A pause of this process puts it before `#seenAtMs`. */
+  /**
+   * The earliest time at which the client may have begun to wait. It can precede `#seenAtMs`, because a request sits
+   * unread while this process is paused.
+   */
   #sinceMs = Number.NEGATIVE_INFINITY;
   /** The node's total time in long computations (`PauseWatch.computedMs`), as of `#seenAtMs`. */
   #computedMs = 0;
@@ -85,7 +91,7 @@ export class Sender implements WriteSender {
     return this.#state === 'gave up' || (this.#state !== 'open' && lateMs.isExceededBy(nowMs - this.#seenAtMs));
   }
 
-  /** Whether a write must wait: the client may have given up during a process pause, with its close still unread. */
+  /** Whether a write must wait after a process pause. Its client may have closed the connection without our noticing yet. */
   awaitsCatchUp(nowMs: number): boolean {
     return this.#pauses.delayMs(nowMs) > 0 && nowMs - this.#sinceMs > gaveUpMs.value;
   }
@@ -102,9 +108,12 @@ export class Sender implements WriteSender {
 }
 
 /**
- * Returns the expiry of a proposal made now, or `later` if the write must wait. Many clients give up after waiting
- * `timeouts.shortClientMs`, so earlier proposals expire before then. Afterwards a client may give up at any time, so
- * proposals are short-lived. Their lifetime grows with the wait, so that the write gets through even a slow network.
+ * Returns when a Raft proposal made now expires, or `later` if the write must wait. The aim is that no proposal stays
+ * valid long after its client gives up. The result depends on how long the client has waited since `sinceMs`:
+ * - Less than `timeouts.shortClientMs`, when many clients give up: the proposal expires just before that time.
+ * - About that long: the write waits, to see whether the client closes its connection.
+ * - Longer: the client may give up at any moment, so the proposal lasts only `renewalMs`. That lifetime grows as the
+ *   wait goes on, so that the write gets through even a slow network.
  */
 export function proposalValidity(sinceMs: number, nowMs: number): number | 'later' {
   const waitedMs = nowMs - sinceMs;

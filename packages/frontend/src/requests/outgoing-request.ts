@@ -97,7 +97,8 @@ export class OutgoingRequest implements WriteSender {
       return;
     }
     this.onEnd?.();
-    // An `execute` batch may have run only some clients' commands, so its caller reports progress after decoding it.
+    // An `execute` batch may have run the commands of only some clients. Only the code that decodes the result knows
+    // which, so that code calls `onProgress`.
     if (this.request.type !== 'execute') for (const sender of this.senders) sender.onProgress(nowMs);
     if (response === undefined) this.#target.fail(0, { code: 'NOT_FOUND', id: '' });
     else this.#target.reply(0, operation, response);

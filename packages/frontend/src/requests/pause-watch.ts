@@ -24,7 +24,7 @@ const NEAR_TIMEOUT_MS = 150;
 /** If proxies deliver this much in one tick, more of their input is probably waiting, so the catch-up continues. */
 const proxyBacklogBytes = new Threshold('frontend.proxyBacklogBytes', 65_536, [16, 1_024]);
 
-/** Whether a client with a short timeout is about to close its connection after this wait, or has only just closed it. */
+/** Whether `waitedMs` is close to the shortest supported client timeout, so the client may be disconnecting right now. */
 export function isNearTimeout(waitedMs: number): boolean {
   return Math.abs(waitedMs - timeouts.shortClientMs) < NEAR_TIMEOUT_MS;
 }
@@ -47,14 +47,14 @@ interface CatchUp {
 }
 
 /**
- * Detects that the process was paused, as by SIGSTOP, swapping or a suspended machine. Time spent computing is no
- * pause.
+ * Detects that the process was paused, as by SIGSTOP, swapping or a suspended machine. It measures the gaps between the
+ * ticks of a timer, less the time spent computing.
  *
- * After a pause, the sockets hold old requests, followed by the closes of clients that gave up. So the node first
- * catches up: it reads all waiting input before it proposes a write whose client may have given up.
+ * During a pause, a client may send a write, time out, and close its connection. The node sees the write before it sees
+ * the close. So it first catches up: it holds such writes back until it has read all waiting input.
  *
- * If some clients did give up, others may be about to. They could log a user out through a peer, and their held write
- * would then bring the session back. So in that case, all held writes that have not started are refused.
+ * If some clients did give up, others may be about to. Such a client could log a user out through another node, and its
+ * held write would then recreate the session. In that case, all held writes that have not started are refused.
  */
 export class PauseWatch {
   /** The total time for which long computations have kept the node from reading its sockets. */
@@ -118,7 +118,10 @@ export class PauseWatch {
     this.#backlogs.push(hasBacklog);
   }
 
-  /** Counts a proxy's input. After a pause, heavy input keeps writes waiting, as it may contain their cancellations. */
+  /**
+   * Counts the bytes received from a proxy. The catch-up continues while many arrive, because the proxy's cancellation
+   * of a held write may still be among the unread input.
+   */
   onProxyInput(sizeBytes: number): void {
     if (this.#catchUp !== undefined) this.#catchUp.proxyBytes += sizeBytes;
   }
@@ -182,7 +185,8 @@ export class PauseWatch {
     const backlogs = this.#backlogs.filter((hasBacklog) => hasBacklog());
     if (backlogs.length === 0 && !proxyBacklogBytes.isReachedBy(catchUp.proxyBytes)) catchUp.quietTicks += 1;
     catchUp.proxyBytes = 0;
-    // Wait to see whether the oldest clients time out, since that decides whether the held writes are refused.
+    // The clients that have waited since the pause began may be timing out right now. Wait and see, because if one
+    // gives up, the held writes must be refused.
     const isUndecided = isNearTimeout(delayMs) && this.#held.length > 0 && this.hasPeers();
     if ((catchUp.quietTicks < CATCH_UP_TICKS || isUndecided) && nowMs < catchUp.untilMs) return;
     this.#release();

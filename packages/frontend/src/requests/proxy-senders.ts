@@ -31,8 +31,8 @@ export class ProxySenders {
         // A leader change restarts the waiting time, so that the new leader gets the write at once, as if resent.
         const validity = proposalValidity(Math.max(nowMs, leaderSinceMs), atMs);
         if (validity !== nowMs + timeouts.firstValidityMs || unreadMs > timeouts.gaveUpMs) return validity;
-        // The client's timeout kept running while this node was paused, so shorten the first proposal's validity, but
-        // never so much that it cannot be sent.
+        // The write may have sat unread for `unreadMs` during a pause, while its client's timeout ran. Let the first
+        // proposal expire that much sooner, but leave it `renewalMs` to reach the leader.
         firstUntilMs ??= Math.min(validity, Math.max(validity - unreadMs, atMs + renewalMs.value));
         return atMs < firstUntilMs ? firstUntilMs : 'later';
       },

@@ -25,7 +25,10 @@ import type { RequestService } from './request-service.ts';
 const resumed: Failure = { code: 'NOT_READY', problem: 'the write waited while this node was paused' };
 const expired: Failure = { code: 'NOT_READY', problem: 'this node was paused or busy, and the write has timed out' };
 const windowsFull: Failure = { code: 'OVERLOADED', problem: 'too many writes are in progress for this token' };
-/** Reported if the cluster rejects the client ID. The caller could not act on that error, as this node chose the ID. */
+/**
+ * Replaces the error with which the cluster rejects a client ID's creation time. That error would mean nothing to the
+ * caller, because this node created the ID.
+ */
 const clockUnsettled: Failure = { code: 'NOT_READY', problem: "this node does not know the cluster's time yet" };
 
 /** A node's route: requests go to its own replica, or to a peer while the replica is unavailable. */
@@ -94,7 +97,7 @@ class RetriedRequest implements ReplyTarget {
       this.#retireIdentity(createdInFutureMs(failure));
       this.#retry(clockUnsettled);
     } else if (step === 'retry') {
-      // A starting node's cluster time is stale, so the next attempt gets a client ID with a fresh creation time.
+      // The node may be starting, and may have created the client ID with a stale cluster time. Retry with a new ID.
       if (failure.code === 'NOT_READY' && this.#isSubmitting && !this.inDoubt && !this.isRepeat) this.#retireIdentity();
       this.#retry(failure);
     } else this.#finish(failure, step === 'unknown');

@@ -15,12 +15,12 @@ import type { Admission, Share } from './admission.ts';
 
 /** Limits the queued writes of all connections together. Further writes are refused, and their clients retry them. */
 const waitingBytesMax = new Threshold('frontend.waitingBytes', 16 * 1_048_576, [1_024, 16_384]);
-/** The share of `waitingBytesMax` that is the limit for a connection whose writes already wait long: see `#isFull`. */
+/** For a connection whose queue is moving slowly, the limit is `CROWDED_SHARE * waitingBytesMax`: see `#isFull`. */
 const CROWDED_SHARE = 1 / 16;
 /** The approximate memory overhead of a queued write. */
 const OVERHEAD_BYTES = 512;
 /**
- * A queued write is refused when it has only this many `sampleMs` left, or half its timeout if that is less. The margin
+ * A queued write is refused once its remaining time falls to `min(MARGIN_SAMPLES * sampleMs, timeout / 2)`. The margin
  * allows for latency that varies under load.
  */
 const MARGIN_SAMPLES = 5;
@@ -77,7 +77,7 @@ export class WriteQueue implements Share {
     const { admission } = this.#ports;
     // The connection may have closed while the write was being prepared.
     if (this.#isClosed) write.target.fail(write.number, closed);
-    // A write with a short timeout skips the queue, which may be checked only once per sample interval.
+    // A write with a short timeout skips the queue. It could expire there, as checks may be `sampleMs` apart.
     else if (this.hasCapacity || write.timeoutMs <= 2 * sampleMs.value) {
       if (write.timeoutMs < admission.latencyMs) write.target.fail(write.number, tooLate);
       else this.#start(write, write.timeoutMs);

@@ -74,7 +74,10 @@ export class ConnectionLimits {
     );
   }
 
-  /** Only memory and descriptors limit native connections, because the leader needs one for every client that writes. */
+  /**
+   * With a memory budget, only memory and descriptors limit native connections. A fixed limit would not suit the
+   * leader, which needs a connection for every client that writes.
+   */
   nativeListener(): ListenerSlots {
     return this.#listener('native', this.#nativeBound, NATIVE_BYTES);
   }

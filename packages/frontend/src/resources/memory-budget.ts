@@ -14,11 +14,14 @@ const SHRINK_AT = 0.75;
 const DISCONNECT_AT = 0.8;
 const REFUSE_AT = 0.85;
 const ACCEPT_BELOW = 0.8;
-/** Above this share of the limit, large reads get no memory, and `CLIENT_SHARE_MIN` drops to a quarter. */
+/** Above this share of the limit, large reads get no memory, and `CLIENT_SHARE_MIN` is divided by 4. */
 const CRITICAL_AT = 0.88;
-/** No client is disconnected while all client buffers fit in this share, so that reads continue on a node full of data. */
+/**
+ * Client buffers may total this share of the limit without any client being disconnected. This allowance lets a node
+ * that is full of data still serve reads.
+ */
 const CLIENT_SHARE_MIN = 1 / 16;
-/** If client buffers total more than this many bytes, `CLIENT_SHARE_MIN` no longer protects clients from disconnection. */
+/** Caps the allowance of `CLIENT_SHARE_MIN`, in bytes. */
 const clientBytesMin = new Threshold('frontend.clientBytesMin', 256 * 1_048_576, [1, 2_048]);
 /** Allocating this share of the limit triggers a check, as sockets can fill memory within one turn of the event loop. */
 const CHECK_SHARE = 1 / 128;
@@ -31,7 +34,10 @@ const FREQUENT_FROM = 0.65;
 const FREQUENT_CHECK_MS = 25;
 /** The time between shrinks. The session cache releases its memory only after a checkpoint. */
 const SHRINK_INTERVAL_MS = 2_000;
-/** The minimum time before caches grow or are trimmed at their minimum size, and between disconnection warnings. */
+/**
+ * After a resize, caches wait this long before they grow, or before they are trimmed again if already at their minimum
+ * size. Also the minimum time between warnings about disconnected clients.
+ */
 const QUIET_MS = 10_000;
 
 export interface MemoryGauge {

@@ -5,8 +5,8 @@
 const ACCEPT_BELOW = 0.6;
 const REFUSE_AT = 0.7;
 /**
- * Writes may resume at a resident size up to the earlier peak, or up to this share of the limit if that is more. That
- * leaves the process some space to grow, because not every new allocation can reuse freed memory.
+ * Writes may resume only if the resident size is at most `max(earlier peak, CEILING_MIN * limit)`. The second term lets
+ * the process grow a little, because not every new allocation can reuse freed memory.
  */
 const CEILING_MIN = 0.9;
 const CEILING_MARGIN = 0.01;
