@@ -152,8 +152,8 @@ async function start(
   const listen = config.listen ?? known?.listen ?? defaults.listen;
   checkToken(config, listen, known?.hasToken === true);
   const { handshakesMax, connectionsMax } = gateways.requests.resources.connections;
-  // The transport drops a connection if opening a stream on it times out. Scale that timeout with the election timeout,
-  // which determines how long a busy leader may be silent.
+  // The transport drops a connection if opening a stream on it times out. A longer election timeout allows a busy
+  // leader to be silent for longer. Raise the stream timeout in proportion, so that such a leader stays connected.
   const slowness = Math.max(1, electionTimeoutMs(config.tickMs) / electionTimeoutMs());
   const streamTimeoutMs = Math.round(slowness * defaultHostLimits.streamTimeoutMs);
   const limits = { pendingConnectionsMax: handshakesMax, connectionsMax, streamTimeoutMs };

@@ -18,8 +18,9 @@ export function duplicateCheck(
     const other = await queries.query(refusedBy, query).catch(() => null);
     if (other === null) return;
     const { address } = other.member;
-    // If both processes already serve, only the one with the copied data directory must stop. That is this process if
-    // the other's address is among its stored addresses, because a copy inherits the original's address list.
+    // If both processes already serve, only the one on the copied data directory must stop. A copy inherits the
+    // addresses that the original had stored, including the original's own. So if this process has the other's address
+    // stored, it takes itself for the copy.
     if (!isServing() || parts.addresses.remembered.includes(address)) await parts.copyGuard.check([address]);
   }
 

@@ -25,7 +25,8 @@ export function identifyPeer(
     const { peerId } = stream.channel.remote;
     if (peerId === host.peerId) return undefined;
     try {
-      // The result is irrelevant: the peer checks the cluster ID first, and reveals its own on a mismatch.
+      // The query is sent only to learn the peer's cluster ID. A peer of another cluster refuses it with WRONG_CLUSTER,
+      // which names that cluster. Any other response means that the peer is in our cluster.
       await stream.call(queryMethods['confirm-member'], { clusterId, query });
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;

@@ -88,7 +88,6 @@ export const member: Part<Member> = members({
   name: shortText,
 });
 
-/** The fields of `head`, then those of the joiner. */
 function withJoiner<T extends object>(head: { [K in keyof T]: Part<T[K]> }): Part<T & Joiner> {
   const own = {
     nonce: shortText,

@@ -11,7 +11,10 @@ import { memberFields } from './known-members.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
 
 const TIMEOUT_MS = 5_000;
-/** How long a joiner's name stays reserved. Until the joiner connects it looks down, so another node could take the name. */
+/**
+ * How long a joiner's name stays reserved. A new node may take the name of a member that is down, and a joiner appears
+ * to be down until it has connected.
+ */
 const CONNECT_WITHIN_MS = 3_000;
 
 export interface MemberAdmissionPorts {
@@ -58,7 +61,8 @@ export class MemberAdmission {
   async #admitHere(request: JoinRequest): Promise<JoinReply> {
     const { clusterId, raft, machine, commands, membership, directory } = this.#ports;
     if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'the leader changed during the join' });
-    // Also checked before the commit below, so that a copy of a running member is detected without a quorum.
+    // The commit below needs a quorum. Check for conflicts before it as well as after it, so that a copy of a running
+    // member is detected even while there is no quorum.
     this.#refuseConflicts(request);
     // Commit an entry first, because a new leader may not have applied an earlier removal or version upgrade yet.
     await commands.passTime(TIMEOUT_MS);
@@ -92,8 +96,9 @@ export class MemberAdmission {
   }
 
   /**
-   * Keeps a removed node from rejoining automatically after data loss. A joiner with a current member's key is exempt:
-   * it may be that member, restored from an old disk image, and so report an earlier ID that has since been removed.
+   * Keeps a removed node from rejoining automatically after data loss. A joiner with a current member's key is exempt.
+   * For example, node 2 was replaced by node 5 with the same key, and is then restored from an old disk image. It
+   * reports the removed ID 2, although it is still a member.
    */
   #refuseRemoved({ peerId, formerNodeId: formerId }: JoinRequest): void {
     const { directory } = this.#ports;
@@ -102,8 +107,8 @@ export class MemberAdmission {
   }
 
   /**
-   * Refuses a joiner with the key or address of a running member. With the key of a member that is down, the joiner
-   * replaces that member, and must not take the name of a different one.
+   * Refuses a joiner that has the key or address of a running member. A joiner that has the key of a stopped member may
+   * replace that member, but is refused if it asks for another member's name.
    * @throws {RequestError} NOT_READY for the key of a running member; VALIDATION
    */
   #refuseConflicts({ peerId, name, address }: JoinRequest): void {
@@ -144,7 +149,6 @@ export class MemberAdmission {
   }
 }
 
-/** The voters and learners that are named `name`, except those with `peerId`. */
 export function othersOfName(
   machine: SessionMachine,
   name: string,

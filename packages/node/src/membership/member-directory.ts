@@ -21,11 +21,12 @@ const PROVISIONAL_MAX = 64;
 const REMOVED_IDS_MAX = 100_000;
 
 /**
- * Node ids, peer ids and addresses of the members, and the ids that were removed for good.
+ * The members' node IDs, peer IDs and addresses, and the IDs that were removed. Removed IDs never come back.
  *
- * Replicated state fills it with {@link replace}. A node whose log lags would not know a leader that joined after it,
- * so members named by a join reply or confirmed by another member count too, until replicated state has reached the
- * configuration in which they were seen. Removed ids never come back.
+ * The members come from the replicated state, through {@link replace}. But if this node's log lags, that state lacks
+ * the newest members, and one of them may be the leader. So the directory also holds provisional members, which a join
+ * reply has named or another member has confirmed. A provisional entry is dropped when the replicated state reaches the
+ * configuration in which that member was seen.
  */
 export class MemberDirectory {
   #replicated = new Map<NodeId, Member>();

@@ -40,9 +40,10 @@ export interface MemberFinderPorts {
 
 /**
  * All nodes may restart at new addresses, in any order, and even swap addresses. While a member is missing, this node
- * probes every address that is configured, remembered, or reported by a connected member. A responder counts only if it
- * authenticates with a member's key. Raft then reconnects to it, and the handshake gives it this node's address. So all
- * members find each other, as long as the correct addresses that they know form a connected graph.
+ * probes every address that is configured, remembered, or reported by a connected member. If the responder
+ * authenticates with a member's key, Raft reconnects to it, and the handshake tells it this node's address.
+ *
+ * No node needs to know every new address. If A can find B, and B can find C, then A learns C's address from B.
  */
 export class MemberFinder {
   readonly #ports: MemberFinderPorts;
@@ -137,7 +138,8 @@ export class MemberFinder {
     const responder = await identifyPeer(address, { host, clock, clusterId: qualifiedClusterId(self) });
     if (responder === undefined || this.#isClosed) return;
     const relation = compareEpoch(responder.clusterId, self);
-    // A newer recovery epoch stops this node, so believe it only from a member that is authenticated by its key.
+    // A newer recovery epoch means that the cluster was recovered without this node, which must then stop. Any
+    // responder could claim that, so believe it only if the responder has a member's key.
     if (relation === 'newer' && directory.byPeerId(responder.peerId) !== undefined) {
       this.#ports.onSuperseded(address);
       return;

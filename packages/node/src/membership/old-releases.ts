@@ -1,6 +1,7 @@
 /**
- * Keeps this node apart from nodes older than 0.6.0, whose requests and replies lack fields that guard access and expiry.
- * The state machine version does not tell 0.5.0 from 0.6.0, so an old node is recognized by its lack of the ping protocol.
+ * Refuses to run with nodes older than 0.6.0. Their requests and replies lack fields that are needed to enforce access
+ * rules and expiry. An old node is recognized by its lack of the ping protocol, because the state machine version does
+ * not distinguish 0.5.0 from 0.6.0.
  */
 import type { Clock, Logger } from '@holdfast/base';
 import { encodeArray, encodeFailure, invalid, RequestError } from '@holdfast/protocol';

@@ -180,8 +180,8 @@ export class PeerConnection {
       this.#down();
       return;
     }
-    // Allow `onDown` to fire again: a dead leader's last messages can arrive after it was reported down, and make Raft
-    // follow it again.
+    // A dead leader's last messages can arrive after `onDown` has reported it, and they make Raft follow that leader
+    // again. Forget the earlier report, so that `onDown` can fire a second time.
     if (this.#announced === 'down') this.#announced = 'nothing';
     this.#ports.onMessages(this.#member.nodeId, decoded.messages, decoded.header);
   }

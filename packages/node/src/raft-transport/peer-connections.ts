@@ -64,8 +64,8 @@ export interface PeerConnectionsOptions extends Pick<PeerConnectionPorts, 'isOld
   readonly isStalled?: (nodeId: NodeId) => boolean;
   readonly log: Logger;
   /**
-   * Asks the known members whether an unknown caller joined after the end of the local log. Resolves once the directory
-   * has the result. See `confirmByMembers`.
+   * Asks the known members whether an unknown caller is a member. The entry that added it may not be in the local log
+   * yet. Resolves once the directory has the result. See `confirmByMembers`.
    */
   readonly confirm?: (nodeId: NodeId, peerId: string) => Promise<boolean>;
   /** Checks a peer in every handshake, incoming or outgoing. Refuses one that is removed, duplicated or rolled back. */
@@ -170,8 +170,8 @@ export class PeerConnections {
     let batch: Message[] = [];
     let size = FRAME_HEADER_BYTES;
     for (const message of messages) {
-      // Do not relay another node's request: the peer would reset the channel for a wrong sender, and the origin
-      // resends it to the new leader anyway.
+      // A node that is no longer the leader may try to pass a follower's request on to the new leader. Drop it: the
+      // peer resets a channel that carries a third node's message. The follower resends the request itself.
       const isRequest = message.type === 'MsgProp' || message.type === 'MsgReadIndex';
       if (isRequest && message.from !== this.#options.self.nodeId) continue;
       const messageSize = encodedMessageBytes(message);

@@ -8,9 +8,11 @@ import type { RpcStream } from '../rpc/stream.ts';
 import { qualifiedClusterId } from './epoch.ts';
 
 /**
- * Prevents a split cluster after `holdfast recover` was run on two nodes. Each answers probes before it probes the
- * other, so of two simultaneous starts at least one is refused. The refusal is persisted: otherwise a supervisor would
- * restart this node until it happened to find the other one down.
+ * Prevents a split cluster after `holdfast recover` was run on two nodes. A recovered node probes the former members,
+ * and refuses to start if one of them was recovered too. It begins to answer probes before it sends its own, so if two
+ * nodes start at the same time, at least one finds the other.
+ *
+ * The refusal is persisted. Otherwise a supervisor would restart this node until the other happened to be down.
  * @param join more addresses to probe
  * @throws {RequestError} VALIDATION
  */

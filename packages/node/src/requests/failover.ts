@@ -69,8 +69,8 @@ export class Failover implements FailoverSink {
       sinceMs: target.sinceMs,
       sender: target.sender,
       reply: (_number, operation, response) => target.reply(number, operation, response),
-      // A peer also returns OVERLOADED if it has applied the write, but its reply queue is full. So once the write was
-      // sent, that error means an unknown outcome.
+      // OVERLOADED normally means that the write was not applied. But a peer also returns it for an applied write whose
+      // reply does not fit its queue. So once the write was sent, report that error as an unknown outcome.
       fail: (_number, failure) => target.fail(number, isSent && failure.code === 'OVERLOADED' ? unknown : failure),
     };
     remote.submitWrite(identity, operationCode, body, timeoutMs, forwarded, number);

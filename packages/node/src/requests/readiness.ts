@@ -79,7 +79,8 @@ export class Readiness {
     if (mustVote && !isVoter()) return 'this node is not a voter';
     // A drain is ignored if no other node could take the requests.
     if (this.drainedUntilMs !== null && hasOthers()) return 'this node is drained in preparation for shutdown';
-    // Fail at once if a majority is unreachable. A mere election ends within a second, so the probe below waits for it.
+    // Skip the test request if a majority is unreachable, since it cannot succeed. During a normal election it is still
+    // sent, because the election should end within the request's one-second timeout.
     const { title, findings } = verdict();
     if (findings[0]?.code === 'no-majority') return title;
     const nowMs = clock.monotonicMs();

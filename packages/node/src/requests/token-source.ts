@@ -13,9 +13,15 @@ import type { Failover } from './failover.ts';
 
 const lagging: Failure = { code: 'NOT_READY', problem: 'this node lags too far behind the leader to verify tokens' };
 
-/** The replica's token table, confirmed by a linearizable read. A peer serves that read while the replica lags. */
+/**
+ * Looks up tokens in the local replica, which may be stale. `sync` therefore lists the valid tokens with a linearizable
+ * read. While the replica lags, a peer serves that read.
+ */
 export function tokenSourceOf({ replica }: MemberContext, failover: Failover): TokenSource {
-  /** Token IDs from the latest `sync`: `valid` is what its read returned, `before` what the replica held at its start. */
+  /**
+   * The result of the latest successful `sync`. `valid` holds the token IDs that its read returned. `before` holds the
+   * IDs that the local replica had when that `sync` began.
+   */
   let confirmed: { readonly number: number; readonly valid: Set<string>; readonly before: Set<string> } | undefined;
   let started = 0;
   const localIds = (): Set<string> => new Set(replica.machine.tokens.list().map(idOf));
@@ -23,8 +29,9 @@ export function tokenSourceOf({ replica }: MemberContext, failover: Failover): T
     find(name) {
       const token = replica.machine.tokens.get(name);
       if (token === undefined || confirmed === undefined || confirmed.valid.has(idOf(token))) return token;
-      // The last `sync` did not list this token, so it is new or revoked. Hide it until a `sync` lists it. A monitor
-      // token that arrived after the last `sync` began is accepted, because monitoring must work even if syncs fail.
+      // The replica has this token, but the last `sync` did not list it. Either it was created since, or the replica
+      // has not applied its revocation yet. Hide it until a `sync` lists it.
+      // Monitoring must work even if syncs fail, so accept a monitor token that arrived after the last `sync` began.
       return token.role === 'monitor' && !confirmed.before.has(idOf(token)) ? token : undefined;
     },
     nowMs: () => replica.clusterClock.nowMs(),
@@ -36,7 +43,8 @@ export function tokenSourceOf({ replica }: MemberContext, failover: Failover): T
       });
       if (number > (confirmed?.number ?? 0)) confirmed = { number, valid, before };
       const after = localIds();
-      // Fail with NOT_READY if the replica lacks a valid token, which would otherwise be refused as invalid.
+      // The read may list a token that the lagging replica does not have yet. Fail with NOT_READY, so that the token's
+      // holder is not told that it is invalid.
       for (const id of valid) if (!before.has(id) && !after.has(id)) throw new RequestError(lagging);
     },
   };

@@ -26,7 +26,6 @@ function refused<T>(): Part<T> {
   );
 }
 
-/** Encodes any error. */
 export const refusal = message<unknown>(
   'the refusal',
   1_048_576,

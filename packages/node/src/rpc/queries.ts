@@ -90,9 +90,8 @@ export const queries = {
   facts: query(2_000, empty, members({ json: text })),
   /** Tests whether large packets pass in both directions. */
   echo: query(2_000, members({ padding: bytes }), members({ padding: bytes })),
-  /** Tells the peer that `echo` queries to it time out. The peer answers whether it can echo with a third member. */
+  /** Tells the peer that `echo` queries to it time out. The peer answers whether its own `echo` to a third member works. */
   'packet-loss': query(4_000, members({ isOutOfService: boolean }), members({ hasWorkingPath: boolean })),
-  /** The peer's own slow log. */
   slowlog: query(1_000, members({ limit: integer, token: parts.textOrNull, reset: boolean }), members({ json: text })),
   /** A join, forwarded to the leader. */
   'allocate-member': query(12_000, joinRequest, mapped(bytes, joinReply.encode, joinReply.decode)),
@@ -102,7 +101,10 @@ export const queries = {
   'redis-port': query(1_000, empty, otherPort),
   /** Exchanges Redis and Sentinel addresses, and the choice of the master. */
   'redis-endpoints': query(1_000, sentinelReport, sentinelReport),
-  /** Messages for the peer's Redis subscribers. A stopping sender ends with an empty list, to show that none is lost. */
+  /**
+   * Pub/sub messages for the peer's Redis subscribers. A node that shuts down sends an empty list last, which tells the
+   * peer that it has received all of that node's messages.
+   */
   'publish-numbered': query(3_000, members({ messages: each(numbered) }), empty),
   /** The peer responds when it has forwarded the messages that it has accepted so far. */
   'flush-messages': query(2_000, empty, empty),

@@ -67,7 +67,6 @@ export function orNull<T>(part: Part<T>): Part<T | null> {
   };
 }
 
-/** An array of records. */
 export function list<T>(record: Part<T>): Part<readonly T[]> {
   return nested(each(nested(record)));
 }

@@ -21,7 +21,6 @@ export interface ServerPorts<Request, C extends Callers> {
   readonly onError?: (error: unknown, remote: Remote, request: Request | undefined) => void;
 }
 
-/** The current member that has this peer ID. */
 export function memberOf(directory: MemberDirectory | undefined, peerId: string): Member | undefined {
   const member = directory?.byPeerId(peerId);
   return member === undefined || directory?.isRemoved(member.nodeId) ? undefined : member;

@@ -7,7 +7,10 @@ import { type OwnWaits, slowWaitMs } from './slow-rule.ts';
 
 /** Ping intervals. Pings cost CPU, so the shortest is used only while some member sees delayed pings. */
 const intervalsMs = { idle: 1_000, serving: 250, delayed: 100 } as const;
-/** A late timer is blamed on the node's own work if the process used at least this share of a core meanwhile. */
+/**
+ * If the process used at least this share of a core while a timer was pending, the timer's lag is attributed to the
+ * node's own work, and not to CPU starvation.
+ */
 const BUSY_SHARE = 0.25;
 const TIMER_RESOLUTION_MS = 1;
 
@@ -60,7 +63,8 @@ export class LatencyMonitor {
       pinger.send();
       intervalMs = Math.min(intervalMs, pinger.report?.intervalMs ?? intervalMs);
     }
-    // Keeps a node's total ping rate from growing with the cluster, since pings add to the delays that they measure.
+    // With more than two peers, lengthen the interval in proportion: four peers are each pinged half as often. A higher
+    // total ping rate would add to the delays being measured.
     intervalMs = Math.min(intervalsMs.idle, intervalMs * Math.max(1, this.pingers.size / 2));
     // Randomize the interval. A fixed one could align with the period of a cgroup CPU quota, and bias the measurement.
     const waitMs = Math.round(intervalMs * (0.5 + random()));
@@ -80,9 +84,9 @@ export class LatencyMonitor {
     this.#secondTimer = clock.after(1_000, () => this.#endSecond());
     this.#followPeers();
     for (const waits of [this.#syncs, this.#lag, this.#busyLag, ...this.pingers.values()]) waits.endSecond();
-    // A node judges itself by the lower of its median and latest fsync latency, but reports the higher to its peers.
-    // Reports are a second old, so without this margin a node could seem to be the only slow one when all disks slow
-    // down or recover together.
+    // A node compares its own fsync latency with its peers' reports, which are a second old. If all disks slow down or
+    // recover together, it could briefly seem to be the only slow node. To prevent that, it uses min(median, latest)
+    // for itself, but reports at least max(median, latest) to its peers.
     const { isFresh, medianMs, latestMs } = this.#syncs;
     const diskMs = isFresh ? Math.min(medianMs, latestMs) : 0;
     onMeasured({ diskMs, lagMs: this.#lag.meanMs, busyLagMs: this.#busyLag.meanMs });

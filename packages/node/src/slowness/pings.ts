@@ -13,13 +13,13 @@ import { RecentWaits } from './recent-waits.ts';
 const SILENCE_MS = 4_000;
 /** The shortest round trip in this window is the baseline, which is attributed to distance and not to slowness. */
 const DISTANCE_SECONDS = 60;
-/** Only time beyond this multiple of the baseline round trip counts as delay, because distant members have more jitter. */
+/** A ping's delay is `round trip - JITTER_FACTOR * baseline`. The factor allows distant members more jitter. */
 const JITTER_FACTOR = 1.5;
 
 export interface PingReport {
   /** The sender's fsync latency. */
   readonly diskMs: number;
-  /** How much the sender's pings to each peer exceed the baseline round trip. */
+  /** The sender's ping delay to each peer; see `JITTER_FACTOR`. */
   readonly delays: readonly { readonly nodeId: NodeId; readonly delayMs: number }[];
   readonly canLead: boolean;
   /** How often the sender wants all members to ping. */

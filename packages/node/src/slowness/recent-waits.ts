@@ -1,4 +1,4 @@
-/** With five one-second samples, the median ignores a stall that affects only two. */
+/** The number of seconds to keep. With five, a stall must affect three of them to raise the median. */
 const WINDOW_SECONDS = 5;
 
 /**

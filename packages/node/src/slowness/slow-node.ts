@@ -106,8 +106,8 @@ export class SlowNode {
     if (target === undefined || !this.#limit.take(replica.clusterClock.nowMs())) return;
     log('warn', 'transferring leadership because this node is slow', { to: directory.get(target)?.name ?? target });
     const outcome = await replica.transferLeadership(target, electionTimeoutMs);
-    // A timeout with the target still connected means that this node is too slow to bring it up to date. A retry would
-    // fail too, so step down instead.
+    // If the transfer timed out although the target is connected, this node is too slow to replicate its log to the
+    // target in time. A retry would fail too, so step down instead.
     if (outcome !== 'timeout' || !replica.raft.isLeader || !this.#ports.peers().includes(target)) return;
     log('warn', 'leadership transfer timed out: stepping down');
     // `stepDown` tells the target to campaign. Entries already sent usually reach it before that message, so its log is

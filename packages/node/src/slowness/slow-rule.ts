@@ -1,8 +1,13 @@
 /**
- * Decides whether this node is slow. A voter's wait for a node is its ping delay to that node plus that node's fsync
- * latency. Each other voter has a limit: `SLOW_FACTOR` times its wait for a quorum that includes itself but not this
- * node, and at least `slowWaitMs`. This node is slow if, on average over a majority of the voters, the wait for it
- * reaches the limit. So only a minority can be slow, and if all nodes are equally slow, none is flagged.
+ * Decides whether this node is slow, by comparing it with the rest of the cluster. For each other voter V:
+ *
+ * - wait(V, N) = V's ping delay to node N + N's fsync latency
+ * - quorumWait(V) = the longest wait(V, N) in the fastest quorum that includes V but not this node
+ * - limit(V) = max(slowWaitMs, SLOW_FACTOR * quorumWait(V))
+ * - excess(V) = wait(V, this node) / limit(V)
+ *
+ * This node is slow if the mean excess of a majority of the voters is at least 1. That requires a much faster quorum,
+ * so only a minority can be slow. If all nodes are equally slow, none is flagged.
  */
 import { Threshold } from '@holdfast/base';
 import type { SlowCause } from '@holdfast/protocol';
@@ -12,13 +17,13 @@ import type { PingReport } from './pings.ts';
 export const slowWaitMs = new Threshold('node.slowWaitMs', 20, [10, 20]);
 const SLOW_FACTOR = 4;
 /**
- * A voter counts toward that majority only if its wait for this node reaches this share of the limit. Otherwise one bad
- * link could raise the average enough to make a node slow.
+ * A voter counts toward the majority only if its excess is at least this high. Otherwise one bad link could raise the
+ * mean enough to make a node slow.
  */
 const LIMIT_SHARE_MIN = 0.4;
 /**
- * Multiplies timer lag to estimate the ping delay that a busy event loop causes. A ping waits for several iterations of
- * the loop, whereas a timer waits for half an iteration on average.
+ * A busy event loop delays a ping about this many times as much as a timer. A ping waits for several iterations of the
+ * loop, whereas a timer waits for half an iteration on average.
  */
 const BUSY_FACTOR = 4;
 
@@ -55,7 +60,6 @@ export function slownessOf(
     from === to ? 0 : reportOf(from)?.delays.find(({ nodeId }) => nodeId === to)?.delayMs;
   const ownDelayMs = (from: NodeId): number =>
     Math.max(0, (delayMs(from, self.nodeId) ?? 0) - BUSY_FACTOR * self.busyLagMs);
-  /** This node's latency as the voter `from` sees it, divided by the latency at which a node counts as slow. */
   const excessOf = (from: NodeId): number => {
     const waitMs = (to: NodeId): number => (delayMs(from, to) ?? Number.MAX_VALUE) + (reportOf(to)?.diskMs ?? 0);
     const quorumMs = others.map(waitMs).sort((a, b) => a - b)[quorum - 1] ?? Number.MAX_VALUE;
