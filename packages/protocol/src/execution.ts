@@ -64,9 +64,15 @@ export interface QueryView extends StateView {
 export interface LeaderView {
   /** Disks are nearly full: data must not grow. */
   readonly isFull: boolean;
-  /** If true, a write to a missing key must be logged as a deletion, so that a pending restore cannot revive the key. */
+  /**
+   * If true, a write command that leaves a key missing, such as DEL of an absent key, must still log a deletion.
+   * Otherwise a pending restore could bring that key back from the backup.
+   */
   readonly recordsMisses?: boolean;
-  /** The size of the log entries and execution results that this request has queued behind, even if applied by now. */
+  /**
+   * How busy the log is: the bytes of log entries and execution results that are ahead of this request. Entries that
+   * the request has waited for still count after they are applied.
+   */
   backlogBytes?(): number;
   /** Why the active state machine version cannot write this ID; undefined if it can. */
   refuseId?(id: string): Failure | undefined;
@@ -75,8 +81,9 @@ export interface LeaderView {
   /** Why a quota would refuse these changes; undefined if none would. */
   refuseQuota?(operations: Effects['operations']): Failure | undefined;
   /**
-   * Whether an unapplied log entry may change this session. If this returns true, or the request reads such a session,
-   * the result is discarded and the request is executed again later. Present only while there are unapplied entries.
+   * Whether an unapplied log entry may change this session. The method is present only while there are such entries. If
+   * it returns true, or the request reads such a session, the request's result may rest on outdated data. The leader
+   * then discards the result, and executes the request again later.
    */
   isPending?(id: string): boolean;
   /** Defers a statistics update, `count`, and skips it if the result is discarded. Present whenever `isPending` is. */
@@ -94,7 +101,8 @@ export interface LeaderView {
 
 /**
  * Computes the effects of an `execute` request. It may run repeatedly for one request, so it must have no side effects.
- * If it would have to wait while `LeaderView.isPending` is present, it returns undefined and is called again later.
+ * While the log has unapplied entries (`LeaderView.isPending` is present), it must finish synchronously. If it cannot,
+ * it returns undefined and is called again later.
  */
 export type Executor = (input: Uint8Array, view: StateView) => Effects | Promise<Effects> | undefined;
 
@@ -162,8 +170,8 @@ export interface LocalState {
   /** Replaces the observer, which gets every change after the returned revision. Pass undefined to remove it. */
   observe(observer: ChangeObserver | undefined): number;
   /**
-   * Removes the sessions that have expired by `untilMs`. False if too many to remove now; reads still treat them as
-   * absent.
+   * Removes the sessions that have expired by `untilMs`. Resolves to false if there are too many to remove now. Reads
+   * treat an expired session as absent either way.
    */
   removeExpired(untilMs: number): Promise<boolean>;
   /** The size of a session's record, without the pages of a collection. It loads no data, and is 0 if unknown. */

@@ -1,7 +1,7 @@
 /**
- * The only place that recognizes a failure by its text. Two sources cannot send a `reason`: nodes of earlier releases, and the
- * state machine, whose failures are stored and must have the same bytes in every release. Earlier releases recognize these
- * texts too, so they must not change.
+ * The only place that recognizes a failure by its message, which is needed when the failure has no `reason` field.
+ * Nodes of earlier releases do not send that field. The state machine cannot add it, because its failures are stored
+ * and must have the same bytes in every release. Do not change these messages: earlier releases match on them too.
  */
 import { describe, type Failure, type FailureCode, type FailureReason } from './errors.ts';
 

@@ -76,9 +76,10 @@ export function createMember(
 }
 
 /**
- * Whether this start creates a new cluster with one node. `holdUpgrade` is then ignored: such a cluster begins at the
- * oldest state machine version and would stay there, although it has no release to roll back to. Nodes that bootstrap
- * together need no exception, because they begin at a version that they all support.
+ * Whether this start creates a new cluster with one node. Such a cluster begins at the oldest state machine version and
+ * then upgrades. `holdUpgrade` would keep it there for nothing, since a new cluster has no release to roll back to, so
+ * the option is ignored. Nodes that bootstrap together need no such exception, because they begin at a version that
+ * they all support.
  */
 function isLoneBootstrap({ bootCounter, configurationIndex }: NodeRecord): boolean {
   return bootCounter === 1 && configurationIndex === 0;

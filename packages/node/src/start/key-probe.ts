@@ -7,9 +7,9 @@ import { isMatch, probeProtocol, serveProbe } from '../rpc/probe.ts';
 const protocol = probeProtocol('/holdfast/process/2');
 
 /**
- * Detects another process that holds this node's key. It dials with a throwaway key and sends this process's random ID.
- * A responder with our key but a different ID is another process. The ID is needed because several addresses may lead
- * to this process.
+ * Detects another process that holds this node's key. The probe dials an address with a throwaway key. A responder with
+ * this node's key may be this very process, since several addresses can lead to it. So each process has a random ID,
+ * and the probe asks whether the responder's ID equals ours.
  */
 export class KeyProbe {
   readonly #platform: Platform;

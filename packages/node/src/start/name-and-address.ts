@@ -15,8 +15,9 @@ type Settings = Pick<NodeConfig, 'name' | 'advertise' | 'defaultHost' | 'join' |
 type Stored = Pick<NodeRecord, 'name' | 'advertise' | 'nodeId' | 'members'>;
 
 /**
- * Until DHCP has named a host, it calls itself localhost. A node whose peers are on other hosts avoids that name and
- * address, because they could not reach it there. An address such as 127.0.0.1 is taken as the operator's choice.
+ * A host calls itself `localhost` until DHCP has named it, so a setting derived from the host name may be `localhost`
+ * by accident. If the peers are on other hosts, they could not reach that address, so this node avoids `localhost` as
+ * its name or address. A numeric address such as 127.0.0.1 is taken as deliberate.
  * @param onIgnored is told of a setting that does not take effect
  * @throws {RequestError} VALIDATION for a new node on a host that has no usable name
  */

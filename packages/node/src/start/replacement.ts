@@ -33,7 +33,6 @@ const losses: ReadonlySet<string> = new Set(['LOG_DAMAGED', 'LOG_MISSING', 'LOG_
 
 export interface SelfReplacementPorts {
   readonly disk: Disk;
-  /** The data directory. */
   readonly directory: string;
   readonly config: Pick<NodeConfig, 'join' | 'token' | 'nextToken' | 'signal' | 'log'>;
   readonly copyGuard: CopyGuard;
@@ -45,7 +44,7 @@ export interface SelfReplacementPorts {
 /** Evidence of data loss, from the local disk or from a peer. */
 export type DataLoss = Pick<Replacement, 'cause' | 'problem'>;
 
-/** The loss that a startup error reveals, if nothing on this disk can rebuild the data. Undefined for other errors. */
+/** Returns a `DataLoss` if a startup error means that the data cannot be rebuilt from this disk; otherwise undefined. */
 export function lossShownBy(error: unknown): DataLoss | undefined {
   if (error instanceof RequestError && error.code === 'CORRUPT') return { cause: 'damaged', problem: error.message };
   if (!(error instanceof StorageError)) return undefined;
@@ -77,7 +76,10 @@ export class SelfReplacement {
     return this.#complete({ ...begun, granted: begun.granted });
   }
 
-  /** The recorded data loss, if peers detected it. Opening a rolled-back directory would not reveal that loss. */
+  /**
+   * Returns the recorded loss if peers have found that this data directory was rolled back to an older state. Such a
+   * directory opens without errors, so the record is the only local evidence.
+   */
   async reportedLoss(): Promise<DataLoss | undefined> {
     const { disk, directory } = this.#ports;
     const begun = await readReplacement(disk, directory);

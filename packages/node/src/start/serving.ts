@@ -32,7 +32,7 @@ export async function untilServing(ports: ServingPorts, signal: AbortSignal): Pr
     return isCommitted;
   };
   const reportWait = () => {
-    // After a commit, the node waits only for its promotion, so there is no missing peer to report.
+    // `onLong` logs why no write can commit. Skip it after a commit, when the node only waits to become a voter.
     if (!isCommitted) ports.onLong();
     long = ports.clock.after(SILENCE_MAX_MS, reportWait);
   };
@@ -58,8 +58,8 @@ async function attempts({ clock, commit, isVoter }: ServingPorts, signal: AbortS
 }
 
 /**
- * Settles like `work`, but rejects once the signal aborts. `work` then keeps running, so it must not be a disk write,
- * which shutdown has to await.
+ * Settles like `work`, but rejects once the signal aborts. `work` then keeps running with nothing waiting for it. Do
+ * not pass a disk write, because shutdown must wait for all disk writes.
  * @throws {RequestError} NOT_READY
  */
 export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {

@@ -27,7 +27,6 @@ export function backendName(backend: string): string {
   return isBuiltIn(backend) ? backend : engineModuleName(backend);
 }
 
-/** The address to advertise. */
 export function addressOf(advertise: string | undefined, host: Host): string {
   const address = advertise ?? host.address ?? '';
   if (/^(0\.0\.0\.0|\[::\]):/.test(address)) {

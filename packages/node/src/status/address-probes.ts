@@ -85,7 +85,7 @@ export class AddressProbes {
       channel.abort(new Error('the probe is complete'));
       return null;
     } catch (error) {
-      // The responder has another peer key. It may be this member with a wiped data directory, which held the key.
+      // The responder has another peer key. It may still be this member, since wiping a data directory deletes its key.
       if (Object(error).code === 'WRONG_PEER') return 'other-node';
       return isUnsupported(error) ? 'starting' : null;
     }

@@ -7,7 +7,10 @@ import { Since } from './since.ts';
 
 /** Shorter disconnections are not reported. */
 const DOWN_REPORTED_AFTER_MS = 2_000;
-/** A backup that was never seen running is reported only if it is this recent. Startup may find older ones on disk. */
+/**
+ * If this node did not see a backup run, it reports the backup only if it is at most this old. A starting node may find
+ * old backups on disk, and those are not new events.
+ */
 const NEW_BACKUP_MS = 60_000;
 
 export interface ClusterWatchPorts {
@@ -31,7 +34,7 @@ export class ClusterWatch {
   /** Since when each node has been down, in wall clock time. */
   readonly down = new Since();
   readonly #downReported = new Since();
-  /** Nodes that have been seen up. Only they are reported as unreachable, because startup logs the others. */
+  /** Nodes that have been seen up. Only these can be reported as unreachable. Startup logs nodes that never connected. */
   readonly #met = new Since();
   #seen: ReadonlyMap<NodeId, SeenNode> = new Map();
   #leader: { readonly nodeId: NodeId; readonly term: number } | undefined;

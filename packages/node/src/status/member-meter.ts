@@ -93,7 +93,10 @@ export class MemberMeter {
     return view.members().items.filter(({ nodeId }) => nodeId !== self.nodeId);
   }
 
-  /** A replacement shares the lost member's name. Metrics identify peers by name, so only the newest is listed. */
+  /**
+   * The other members by name, which is how metrics identify peers. A member and its replacement can share a name. The
+   * one with the higher ID is then listed.
+   */
   get #newestOfNames(): ReadonlyMap<string, MemberInfo> {
     return new Map([...this.#others].sort((a, b) => a.nodeId - b.nodeId).map((member) => [member.name, member]));
   }
@@ -112,7 +115,10 @@ export class MemberMeter {
     };
   }
 
-  /** The round trip to the slowest voter of the fastest quorum. 0 for a single voter, or if too few are measured. */
+  /**
+   * The round trip needed to reach a quorum. With five voters, it is the round trip to the second nearest other voter.
+   * 0 for a single voter, or if too few are measured.
+   */
   #majorityRoundTripMs(): number {
     const others = this.#others.filter(({ role }) => role === 'voter');
     const needed = Math.ceil(others.length / 2);

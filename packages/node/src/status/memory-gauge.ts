@@ -15,7 +15,10 @@ import { anonymousMemoryBytes, residentMemoryBytes } from './process-gauges.ts';
  * allows 64 MiB of dead buffers, and lets the heap grow to a multiple of its live size.
  */
 const GARBAGE_SHARE = 1 / 16;
-/** Replaces `GARBAGE_SHARE` while the process is not growing, since garbage then only reuses resident memory. */
+/**
+ * A higher garbage limit, used while resident memory has grown by at most `GROWTH_SHARE` since the last full
+ * collection. The garbage then occupies pages that the process already had, so it does little harm.
+ */
 const REUSING_GARBAGE_SHARE = 1 / 8;
 const GROWTH_SHARE = 1 / 128;
 /** Below this share of the limit, no collection is forced. */
@@ -30,7 +33,10 @@ const CRITICAL_FROM = 0.88;
 const PAUSE_PER_COLLECTION_MS = 20;
 /** With a memory limit below this, large buffers use mmap, which returns freed memory at once but costs page faults. */
 const SMALL_LIMIT_BYTES = 1_024 * 1_048_576;
-/** Above this share of the limit, malloc's free pages go back to the system after each growth by `GARBAGE_SHARE / 2`. */
+/**
+ * Above this share of the limit, malloc's free pages are returned to the system. This is repeated each time resident
+ * memory has grown by `GARBAGE_SHARE / 2` of the limit.
+ */
 const RELEASE_FROM = 0.65;
 /** An estimate of the memory outside V8, such as the storage engine's buffers and the compression threads. */
 const NATIVE_BYTES = 48 * 1_048_576;
@@ -81,8 +87,8 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
     survivedBytes = Math.min(survivedBytes, sizeBytes);
     return sizeBytes - liveBytes > garbageBytesMax && sizeBytes - survivedBytes > garbageBytesMax / 4;
   };
-  // A full V8 heap also ends the process. So if the heap is closer to its own limit than the process is to
-  // `limitBytes`, report the heap's fill ratio times `limitBytes`.
+  // V8 ends the process when its heap is full, even below `limitBytes`. So report whichever is closer to its limit: if
+  // the heap is 90% full, report at least 90% of `limitBytes`.
   const orHeapShare = (sizeBytes: number): number =>
     Math.max(sizeBytes, Math.floor((limitBytes * getHeapStatistics().used_heap_size) / heapLimitBytes));
   return {
@@ -103,8 +109,9 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
 }
 
 /**
- * Measures resident memory without mapped files. If the system does not report that, the estimate is V8's current
- * memory, plus `NATIVE_BYTES`, plus the memory outside V8 at startup, before the storage engine mapped its files.
+ * Measures resident memory without mapped files. If the system does not report that, it is estimated as `V8's memory
+ * now + memory outside V8 at startup + NATIVE_BYTES`. The startup figure is used because the storage engine had not
+ * mapped its files yet.
  */
 function processMeter(): () => number {
   const managedBytes = (): number => {

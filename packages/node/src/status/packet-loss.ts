@@ -2,9 +2,9 @@
  * Finds network paths that carry small packets but drop large ones, as after an MTU mismatch. Heartbeats and readiness
  * probes still pass there, so the node looks healthy while its larger writes time out.
  *
- * After a write has timed out, the node exchanges a large message with each other member. It leaves service if that keeps
- * failing with all of them, and one of them confirms that the same exchange works with a third member. Those two members
- * stay in service, so neither overload nor a fault of the whole network can take every node out.
+ * After a write has timed out, node A exchanges a large message with each other member. A starts to refuse requests if
+ * the exchange keeps failing with all of them, and some member B confirms that it works between B and C. Since B and C
+ * stay in service, neither overload nor a fault of the whole network can take every node out.
  */
 import type { Clock, Logger, Timer } from '@holdfast/base';
 import type { Meters } from '@holdfast/monitoring';
@@ -37,7 +37,10 @@ export class PacketLoss {
   readonly #ports: PacketLossPorts;
   /** For each peer whose last large `echo` query timed out, the number of consecutive timeouts. */
   #failures = new Map<NodeId, number>();
-  /** The packet loss that peers have reported directly. Their `NodeInfo` has it too, but may be too large to arrive. */
+  /**
+   * The packet loss that peers have reported with the small `packet-loss` query. A peer's `NodeInfo` has the same
+   * information, but may be too large to cross the faulty path.
+   */
   readonly #reports = new Map<NodeId, { readonly isOutOfService: boolean; readonly untilMs: number }>();
   #isOutOfService = false;
   #timeouts: number;

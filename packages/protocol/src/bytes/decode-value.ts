@@ -82,7 +82,7 @@ class ValueUnpacker extends Unpacker {
     const packed = size === 1 && this.#mayHaveEscapes ? this.#packedValue() : undefined;
     if (packed !== undefined) return decodePacked(packed, this.#packings + 1);
     const object: Record<string, unknown> = {};
-    /** Replaces `object` from the first key that is `__proto__` or not a string. */
+    /** A key that is `__proto__` or not a string cannot be assigned to `object`. Once one occurs, all fields go here. */
     let entries: [unknown, unknown][] | undefined;
     for (let left = size; left > 0; left -= 1) {
       const key = this.#key();

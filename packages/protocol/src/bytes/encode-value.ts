@@ -9,7 +9,7 @@ import { fieldPath } from './text.ts';
 /** Must be given only results of `copyOf`: msgpackr encodes other classes wrongly, or leaks unrelated memory. */
 const packer = new Packer({ useRecords: false, moreTypes: false, encodeUndefinedAsNil: true, useToJSON: false });
 
-/** msgpackr can encode more fields than this only from a Map. */
+/** The most fields that msgpackr can encode from a plain object. A larger object must be passed as a Map. */
 const OBJECT_FIELDS_MAX = 0xffff;
 /**
  * The nesting levels that are encoded directly. A deeper subtree is embedded as bytes in a wrapper object. Two levels

@@ -104,7 +104,6 @@ export class Fields {
     return this.skipNull() ? null : this.list(name);
   }
 
-  /** A string that must be one of `choices`. */
   choice<const T extends string>(name: string, choices: readonly T[]): T {
     const value = this.text(name);
     const found = choices.find((choice) => choice === value);

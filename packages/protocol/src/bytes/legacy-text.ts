@@ -14,7 +14,7 @@ export function isAmbiguousText(text: string): boolean {
   return text.startsWith(BYTE_ORDER_MARK) && utf8Bytes(text) > EXACT_BYTES_MAX;
 }
 
-/** A quick test that rules out ambiguous strings in most bodies. */
+/** A quick check before decoding: without a byte order mark, no string in the body can match `isAmbiguousText`. */
 export function containsByteOrderMark(bytes: Uint8Array): boolean {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(encodedMark);
 }

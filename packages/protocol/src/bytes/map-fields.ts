@@ -10,7 +10,7 @@ import { textAt } from './in-place.ts';
 import { type ParseCount, readLength, scan, scanValue } from './pack.ts';
 import { pooledBytes } from './pooled-bytes.ts';
 
-/** One level less than session data may have: the map around the fields is a level too. */
+/** A field's value may nest one level less than session data, because the session's own map uses one level. */
 const fieldLimits = { depthMax: limits.valueDepthMax - 1, itemsMax: limits.valueItemsMax, anyValue: true };
 
 /** The byte offsets of a field within the data. */

@@ -1,8 +1,9 @@
 /**
  * Reversibly escapes any JavaScript string as well-formed Unicode. A lone surrogate, such as `'🎉'.slice(0, 1)`, has no
- * UTF-8 form. It is stored as U+FFFD, which programs display for it anyway, plus a private-use character that
- * identifies it: U+D83C becomes U+FFFD U+10D83C. The escape U+FFFD U+10E000 decodes to nothing, and only marks special
- * keys.
+ * UTF-8 form, so it is stored as two characters. The first is U+FFFD, which programs display for a lone surrogate
+ * anyway. The second is the private-use character 0x100000 + surrogate. So U+D83C becomes U+FFFD U+10D83C.
+ *
+ * The escape U+FFFD U+10E000 decodes to an empty string. It marks special keys: see `DEEPER_KEY` and `storedName`.
  */
 
 const REPLACEMENT_CHARACTER = '\ufffd';
@@ -11,7 +12,7 @@ const ESCAPE_BASE = 0x10_0000;
 /** A byte that occurs in every escape and rarely elsewhere. Data without it needs no unescaping. */
 export const ESCAPE_BYTE = 0xf4;
 
-/** The only key of a wrapper object whose value is an encoded subtree that would exceed the depth limit. */
+/** A subtree that would exceed the depth limit is encoded separately, and stored as `{ [DEEPER_KEY]: bytes }`. */
 export const DEEPER_KEY = EMPTY_ESCAPE;
 
 /** Matches lone surrogates, and characters that would be mistaken for the second half of an escape. */

@@ -36,8 +36,8 @@ const failureFields: { readonly [C in FailureCode]: Readonly<Record<string, Fiel
 };
 
 export function encodeFailure(failure: Failure): Uint8Array {
-  // Sent as VALIDATION with the real code appended, which older clients ignore. They would report an unknown code as
-  // INTERNAL, which suggests that the write may have been applied.
+  // Older clients do not know QUOTA_EXCEEDED. They would report it as INTERNAL, which suggests that the write may have
+  // been applied. So send VALIDATION, and append the real code as an extra value that only newer clients read.
   if (failure.code === 'QUOTA_EXCEEDED')
     return encodeArray(['VALIDATION', failure.problem.toWellFormed(), hintFor(failure), failure.code]);
   const values: Packed[] = [failure.code];
