@@ -1,10 +1,16 @@
-/** The last step of a restore. If the restore is a blocking one, nodes serve no requests during it, possibly for minutes. */
+/**
+ * The last step of a restore. If the cluster applies the backup in place instead of switching to a staged copy, the
+ * commit blocks all requests, possibly for minutes.
+ */
 import { describe, type Failure, isRequestError, RequestError, type RestoreOutcome } from '@holdfast/protocol';
 import type { BackupClient, ProgressSink, RestoreHost } from './ports.ts';
 
 const POLL_MS = 5_000;
 const PAUSE_MS = 100;
-/** Give up after this many consecutive polls without an `isPending` error: two minutes, if each poll times out. */
+/**
+ * Give up after this many consecutive polls with no sign that the commit is in progress (see `isPending`). That takes
+ * two minutes if every poll times out.
+ */
 const UNANSWERED_POLLS_MAX = 120_000 / POLL_MS;
 const POLLS_MAX = (6 * 3_600_000) / POLL_MS;
 

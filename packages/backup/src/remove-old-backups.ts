@@ -45,8 +45,8 @@ export async function removeOldBackups(options: RemovalOptions, progress: Progre
     const backup = await ofCluster(path, clusterId, options);
     if (backup === undefined) continue;
     const chain = linksOf(backup, path);
-    // `holdfast recover` raises the revision by `RECOVERY_REVISION_GAP`, so a jump between chains reveals a recovery.
-    // The jump is smaller if the backup was ahead of the recovered node, so the threshold is half the gap.
+    // `holdfast recover` adds `RECOVERY_REVISION_GAP` to the revision, so a jump between two chains reveals a recovery.
+    // Half the gap is enough evidence: the jump is smaller if the recovered node was behind the older chain.
     const precedesRecovery = keptRevision - (chain.at(-1) ?? chain[0]).revision > RECOVERY_REVISION_GAP / 2;
     const isKept = whole < keep || (precedesRecovery && (await salvageRevisionOf(client)) !== 0);
     if (!isKept) old.unshift(path);

@@ -24,7 +24,10 @@ import { wrongCount } from './verify-parts.ts';
 export interface BackupLoss {
   /** Damaged sessions and Redis keys. */
   readonly dropped: readonly DroppedSession[];
-  /** Reports that the replay stopped early or differs from a manifest, or that sessions with unknown IDs are missing. */
+  /**
+   * Messages about other damage: the replay stopped early, its result differs from a manifest, or sessions are missing
+   * whose IDs are unknown.
+   */
   readonly problems: readonly string[];
   /** The writes that were not replayed: those in the first log entry that failed to apply, and in all later entries. */
   readonly lostWrites: readonly LoggedWrite[];

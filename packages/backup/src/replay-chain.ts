@@ -42,7 +42,8 @@ export async function replayChain(source: ReplaySource, point: RestorePoint, pro
   let hasExactText = false;
   let replay = await run(point, { hasExactText });
   // Before state machine version 4, nodes without msgpackr's native addon stripped a leading byte order mark from
-  // strings. The backup does not say whether its node did. Keep the marks if a replay with them matches the manifests.
+  // strings. The backup does not record whether its node had the addon. To find out, replay the whole chain with the
+  // marks kept, and see whether the result matches the manifests.
   if (point.full.machineVersion < sinceVersion.exactText && replay.hasByteOrderMark && !(isWhole && isExact(replay))) {
     await replay.close();
     const whole = { ...point, timeMsMax: Number.POSITIVE_INFINITY, revisionMax: Number.POSITIVE_INFINITY };

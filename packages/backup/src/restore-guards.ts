@@ -12,8 +12,9 @@ export async function isInDoubt(client: BackupClient, { revision, index }: Backu
 }
 
 /**
- * Like `isInDoubt`, for another cluster's backup. Nodes before 0.6.0 would answer as if it were their own cluster's.
- * The query sets `withSalvage` only so that those nodes reject it, in which case this returns false.
+ * Like `isInDoubt`, for another cluster's backup. Nodes before 0.6.0 would mistake it for a backup of their own cluster
+ * and answer wrongly. The query therefore sets `withSalvage`, a field that those nodes reject. A rejected query returns
+ * false.
  */
 export async function isOtherClusterInDoubt(client: BackupClient): Promise<boolean> {
   return (await statusOf(client, { backup: positionOfOtherCluster, withSalvage: true }))?.isInDoubt === true;

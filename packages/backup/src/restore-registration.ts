@@ -1,7 +1,9 @@
 /**
- * A restore registers with the cluster before it reads the backup. From then on, the cluster records deletions even of
- * sessions that it does not hold, so that the restore cannot undo those logouts. An idle registration times out, so it
- * is renewed while the backup is verified and replayed.
+ * A restore registers with the cluster before it reads the backup. A user may log out while their session exists only
+ * in the backup, and the restore must not bring it back. So from the registration on, the cluster records every
+ * deletion, even of a session that it does not hold.
+ *
+ * An idle registration times out, so it is renewed while the backup is verified and replayed.
  */
 import { type FailureCode, invalid, isRequestError, type RestoreBeginCommand } from '@holdfast/protocol';
 import { restoreIdleMs } from '@holdfast/sessions';
@@ -82,9 +84,12 @@ export class Registration {
   }
 
   /**
-   * Sends `restore-begin` again with the exact revision of the restore point, which for a point in time is known only
-   * after the replay. State machine version 6 and later accept it at once. Version 5 refuses until the first
-   * registration has been idle for a minute; dropping that registration instead would leave deletions unrecorded.
+   * Corrects the registered revision by sending `restore-begin` again. A restore to a point in time learns its exact
+   * revision only from the replay.
+   *
+   * State machine version 6 and later accept the correction at once. Version 5 refuses it until the registration has
+   * been idle for a minute, so this method waits. Dropping the registration and beginning anew would be faster, but
+   * would leave deletions unrecorded.
    * @param onWaiting called while the cluster refuses; it may throw to give up
    */
   async settle(deletedAfter: number | null, onWaiting: () => void): Promise<void> {
@@ -97,7 +102,8 @@ export class Registration {
       } catch (error) {
         if (!isRequestError(error) || attempt === ATTEMPTS_MAX) throw error;
       }
-      // `copy` clears `#isRecorded` if the cluster is too old to record deletions, in which case waiting is pointless.
+      // Use `copy` to test the cluster's version. If the cluster is too old to record deletions, `copy` clears
+      // `#isRecorded`, which ends the wait.
       if (attempt === 1) await this.copy();
       onWaiting();
       await this.#host.sleep(restoreIdleMs.value / 60);

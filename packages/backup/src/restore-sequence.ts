@@ -76,8 +76,8 @@ export interface PendingSalvage {
   /** Backups with a lower revision predate that recovery. */
   readonly revision: number;
   /**
-   * The path of the newest pre-recovery backup beside the requested backup; null if none is newer than the requested
-   * one.
+   * The path of a better backup to restore: the newest one from before the recovery, in the same parent directory as
+   * the requested backup. Null if none is newer than the requested backup.
    */
   readonly backup: string | null;
 }
@@ -116,8 +116,9 @@ export async function runRestore(
   const point = restorePoint(parts, options);
   await requireQuorum(client);
   if (options.mode === undefined) await refuseOverwrite(client);
-  // A session that has expired here may be live in the backup. Remove expired sessions before registering, or the
-  // restore would skip such a session, either as still existing or as deleted during the restore.
+  // A session that has expired in the cluster may be live in the backup, so remove expired sessions before registering.
+  // If one stayed, the restore would skip it as already existing. If it were removed later, the restore would skip it
+  // as deleted during the restore.
   if (options.includeDeleted && !(await sweep(client)))
     options.warn?.('sessions that have expired early may be skipped; if so, run cleanup and repeat the restore');
   const { clusterId } = await client.execute<'status'>({ type: 'status' });
@@ -125,8 +126,9 @@ export async function runRestore(
   const salvageRevision = await salvageRevisionOf(client);
   const pendingSalvage = salvageRevision ? { clusterId, revision: salvageRevision, backup: null } : undefined;
   // After `recover --salvage` drops sessions, the cluster records logouts so that an earlier backup can be merged
-  // safely. Any completed restore ends that recording. So by default, decline a backup that lacks those sessions:
-  // another cluster's, or one begun after the recovery. No chain spans a recovery.
+  // safely. The first completed restore ends that recording, so it should be the one that brings the sessions back. By
+  // default, decline backups that cannot: those of another cluster, and those begun after the recovery. Checking the
+  // full backup is enough, because no chain spans a recovery.
   if (pendingSalvage && (isOtherCluster || point.full.revision >= pendingSalvage.revision)) {
     if (options.mode !== 'replace' && options.abandonDropped !== true) {
       const last = lastPartOf(point);
@@ -159,8 +161,9 @@ function declined(sessions: number): RestoreOutcome {
 }
 
 /**
- * Whether the restore point may be too late: after the nodes restarted with wrong clocks and expired the sessions. The
- * signs are that nothing was restored, or that the Raft term rose within the chain, as it does at every restart.
+ * Nodes that restart with wrong clocks can expire sessions early. Returns whether the restore point may lie after such
+ * a restart, too late to recover those sessions. There are two signs: nothing was restored, or the Raft term rose
+ * within the chain, as it does at every restart.
  */
 function mayFollowWrongStart(point: RestorePoint, outcome: RestoredBackup): boolean {
   if (outcome.isInDoubt) return false;
@@ -230,8 +233,9 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
     onBlocking: () => options.warn?.(blockingWarning(seconds)),
     signal,
   };
-  // Leave the validation of chunks without collections to the cluster, unless it is too old to validate them (`target`
-  // is undefined) or timestamps must be shifted, which is safe only on validated chunks.
+  // The cluster normally validates chunks that have no collections. Validate them here in two cases:
+  // - The cluster is too old to validate them (`target` is undefined).
+  // - Their timestamps must be shifted, which is safe only after validation.
   const chunks = shifted(state.chunks(target !== undefined && shiftMs === 0), shiftMs);
   const nowMs = target?.logTimeMs ?? host.nowMs();
   let hasExpired = state.sessions > 0;

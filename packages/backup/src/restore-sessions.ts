@@ -9,7 +9,7 @@ import type { Registration } from './restore-registration.ts';
 /** The limit on unacknowledged chunk bytes. It keeps the cluster busy, and more would delay other clients' writes. */
 const IN_FLIGHT_BYTES_MAX = 1_500_000;
 const timeout = { timeoutMs: 60_000 };
-/** The timeout of `sweep`. It is under a minute, because a restore that is idle for that long may be replaced by another. */
+/** `sweep` must end within a minute. The restore is idle meanwhile, and after a minute another restore may replace it. */
 const SWEEP_TIMEOUT_MS = 30_000;
 
 interface UploadPorts {
@@ -77,8 +77,8 @@ async function copyExisting(
 }
 
 /**
- * Makes the cluster remove its expired sessions, a side effect of `stats`. A restore treats an expired session as
- * deleted only once it is removed, which matters if the backup holds a live version of it.
+ * Makes the cluster remove its expired sessions, which is a side effect of `stats`. The backup may hold a live version
+ * of such a session. Until the expired one is removed, a restore treats it as existing, not as deleted.
  * @returns false if the request failed or timed out, so expired sessions may remain
  */
 export async function sweep(client: BackupClient): Promise<boolean> {

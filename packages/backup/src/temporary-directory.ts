@@ -30,7 +30,7 @@ export async function temporaryDirectory(prefix: string): Promise<TemporaryDirec
   // The exit hook also covers a forced exit by a second Ctrl-C.
   const removeNow = () => rmSync(path, removal);
   process.once('exit', removeNow);
-  // The lock marks the directory as in use. If locking fails, other processes merely never clean it up.
+  // The lock marks the directory as in use. A failure to lock is safe: cleanups skip directories without a lock file.
   const lock = await acquireLock(path).catch(() => undefined);
   await writeFile(join(path, MARKER_FILE), basename(path)).catch(() => undefined);
   // Best effort, in the background.
@@ -45,7 +45,10 @@ export async function temporaryDirectory(prefix: string): Promise<TemporaryDirec
   };
 }
 
-/** Serializes cleanups, because testing a lock would recreate a directory that another cleanup has just removed. */
+/**
+ * Runs cleanups one at a time. A cleanup tests a lock by acquiring it, which would recreate the directory if another
+ * cleanup had just removed it.
+ */
 let removing: Promise<void> = Promise.resolve();
 
 /** Removes the directories that killed processes have left. */

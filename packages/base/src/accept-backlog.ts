@@ -8,7 +8,7 @@
 const { setImmediate } = globalThis;
 const monotonicMs = performance.now.bind(performance);
 
-/** `afterAccepts` postpones work for at most this long: one heartbeat interval, as heartbeats are postponed too. */
+/** The longest that `afterAccepts` postpones work. That work includes heartbeats, so the limit is one heartbeat interval. */
 const DRAIN_MS_MAX = 100;
 /** After this many consecutive accepted connections, `isAcceptFlood` returns true. */
 const FLOOD_ACCEPTS = 32;
@@ -44,8 +44,8 @@ export function afterAccepts(work: () => void): void {
 }
 
 /**
- * Runs the postponed work once connections stop arriving, or at `untilMs`. The wait is no longer than the time since
- * the previous wait ended, so a connection flood takes at most half of the thread's time.
+ * Runs the postponed work once connections stop arriving, or at `untilMs`. A connection flood gets at most half of the
+ * thread's time: if the previous wait ended 20 ms ago, this one lasts at most 20 ms.
  */
 function drain(untilMs = monotonicMs() + Math.min(DRAIN_MS_MAX, monotonicMs() - drainedAtMs)): void {
   const nowMs = monotonicMs();

@@ -1,4 +1,7 @@
-/** The lowest integer in [low, high) that is wanted, or `high` if none is. Once true, `isWanted` must stay true. */
+/**
+ * Binary search for the lowest integer in [low, high) that satisfies `isWanted`; returns `high` if none does. If
+ * `isWanted(n)` is true, it must be true for all higher integers.
+ */
 export function firstWhere(low: number, high: number, isWanted: (at: number) => boolean): number {
   let from = low;
   let to = high;

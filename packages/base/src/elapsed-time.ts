@@ -17,9 +17,11 @@ const SLEEP_MIN_MS = 200;
 const COARSE_SLEEP_MIN_MS = 2_000;
 
 /**
- * Monotonic time that includes machine sleep, which is measured as uptime minus awake time. A sleep thus appears as a
- * process pause: leases expire and sessions age. The uptime can jump too, as in a container, so a sleep counts only as
- * far as the wall clock confirms it.
+ * Monotonic time that includes machine sleep (suspend). A sleep thus appears as a process pause: leases expire and
+ * sessions age.
+ *
+ * The time asleep is `uptime - awake time`. But the uptime can also jump without a sleep, as in a container. So only
+ * the smaller of the uptime's jump and the wall clock's jump counts as sleep.
  */
 export class ElapsedTime {
   readonly #time: MachineTime;
@@ -61,8 +63,9 @@ export class ElapsedTime {
   }
 
   /**
-   * Measures new machine sleep. `awakeMs` is read both before and after the uptime, so that a process pause is not
-   * taken for sleep.
+   * Measures the machine sleep since the last poll: elapsed uptime minus elapsed awake time. The awake interval starts
+   * before the previous uptime reading and ends after this one, so a process pause between readings cannot look like
+   * sleep.
    */
   #poll(beforeMs: number): number {
     const uptimeMs = this.#time.uptimeMs();

@@ -1,9 +1,9 @@
 const SETS_PER_MAP_MIN = 256;
 
 /**
- * A map for entries that live only milliseconds. A `Map` in V8's old generation leaves its discarded hash tables there,
- * which keep their entries alive until a full GC. This class replaces its `Map` periodically to stay in the young
- * generation.
+ * A map for entries that live only milliseconds. A long-lived `Map` moves to V8's old generation. Each rehash then
+ * leaves a discarded table there, which keeps its entries alive until a full GC. To avoid that, this class periodically
+ * replaces its `Map` with a new one.
  */
 export class TransientMap<Key, Value> {
   #map = new Map<Key, Value>();

@@ -6,8 +6,8 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
  */
 export const YOUNG_GENERATION_MB = 24;
 const v8Flags = [
-  // Let the heap grow more between full collections. With only about 20 MB live, 8 MB of network buffers would
-  // otherwise trigger one every second.
+  // Let the heap grow more between full collections. The live heap is only about 20 MB, so by default 8 MB of new
+  // network buffers trigger a full collection, about once a second.
   '--heap-growing-percent=200',
   // After a burst of long-lived requests, V8 would otherwise allocate all requests in the old generation.
   '--no-allocation-site-pretenuring',
@@ -22,9 +22,11 @@ export function tuneGarbageCollector(): void {
 }
 
 /**
- * Caps a proxy's young generation at `YOUNG_GENERATION_MB`. V8's own limit cannot change after startup, but its growth
- * factor can. After each collection, this sets the factor to 1 at the cap, and to 2 below it, since V8 shrinks an idle
- * generation. Nodes set the limit on a worker thread instead, but a worker would cost each proxy a second heap.
+ * Caps a proxy's young generation at `YOUNG_GENERATION_MB`. V8's size limit cannot change after startup, so this
+ * adjusts the growth factor after each collection. At the cap, a factor of 1 stops the growth. When V8 shrinks an idle
+ * generation, the factor returns to 2 so that it can grow again.
+ *
+ * Nodes set the limit on a worker thread instead, but a worker would cost each proxy a second heap.
  */
 export function limitYoungGeneration(): void {
   let factor = 2;

@@ -38,7 +38,7 @@ export class LocalCluster {
   lastDashboard: string | undefined;
   /** A file with the current leader's process ID, for the printed `kill` commands. Removed if the leader exits. */
   readonly leaderFile: string;
-  /** The shell command that causes a call of `revive`. Windows has no signal for it. */
+  /** The shell command with which the user triggers `revive`. Undefined on Windows, which has no SIGUSR2. */
   readonly reviveCommand = process.platform === 'win32' ? undefined : `kill -USR2 ${process.pid}`;
   readonly #io: Io;
   #leader: { readonly name: unknown; readonly term: number } | undefined;
@@ -71,7 +71,7 @@ export class LocalCluster {
           if (this.#leader?.name === name) this.#writeLeaderFile();
           const running = this.#runningNodes();
           const count = `${running} of ${nodes} nodes running`;
-          // `dev` exits with its last node and then cannot restart it, so suggest `holdfast start` in that case.
+          // When the last node exits, `dev` exits too and can restart nothing. Suggest `holdfast start` in that case.
           const again =
             (running > 0 && this.reviveCommand) || `holdfast start --data ${shellWord(data)} --redis ${child.redis}`;
           if (report !== undefined) this.#reportExit(`${report}; ${count}`, again);

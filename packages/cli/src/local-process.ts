@@ -119,7 +119,7 @@ export class LocalProcess {
         onExit(hasServed && !this.#isStopped ? report : undefined);
         if (hasServed) return;
         const exitCode = code === null || code === 0 ? exitCodes.unexpected : code;
-        // The hint names `start --listen`, whose equivalent in `dev` is --port.
+        // The child's hint may suggest `--listen`, an option of `start`. Users of `dev` need `--port` instead.
         const hint = failureField('hint').replace('--listen HOST:PORT', '--port PORT');
         const reason = failureField('reason');
         reject(new NodeFailed(report, failureField('code') || 'INTERNAL', hint, exitCode, reason));

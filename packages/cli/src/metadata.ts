@@ -7,7 +7,6 @@ import { type Cell, type Output, size, text } from './output.ts';
 
 const none: Cell = { human: 'none', plain: '' };
 
-/** Prints the metadata of one session as `meta` does. */
 export function printMetadata(output: Output, id: string, metadata: SessionMetadata): void {
   if (output.json) {
     output.document(itemDocument({ id, metadata }, output.wallOffsetMs));

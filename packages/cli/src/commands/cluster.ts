@@ -45,7 +45,7 @@ export function statusCommand(io: Io): Command {
 /** Tries a linearizable read, which needs a quorum. Returns its error, or undefined if the cluster serves requests. */
 async function problemOfService(client: SessionClient): Promise<unknown> {
   try {
-    // Try three reads, because tokens have different rights: `stats` suits a monitor token, and `watch` a scoped one.
+    // If the token may not read this session, try `stats` (for monitor tokens), then `watch` (for scoped tokens).
     await client
       .execute<'meta'>({ type: 'meta', id: 'status --check', stale: false })
       .catch(ifForbidden(() => client.execute<'stats'>({ type: 'stats' })))

@@ -13,7 +13,7 @@ import { unknownMember } from './membership.ts';
 
 const DRAINED_MS = 600_000;
 const WAIT_MS = 600_000;
-/** The timeout for querying a voter directly. With `--wait`, a slower voter does not count toward the remaining quorum. */
+/** The timeout for querying a voter directly. With `--wait`, a voter that times out does not count toward the quorum. */
 const VOTER_TIMEOUT_MS = 3_000;
 
 interface DrainOptions extends ClusterOptions {

@@ -107,7 +107,8 @@ function createToken(io: Io, name: string, options: CreateOptions): Promise<void
     const info = await client.execute<'create-token'>(command);
     if (scope !== undefined && hasQuotaOptions(options)) {
       await changeQuota(client, scope, options).catch(async (error: unknown) => {
-        // Setting the quota failed, so revoke the token to free its name. If that fails too, nobody knows the secret.
+        // Setting the quota failed, so revoke the token to free its name. If that fails too, the leftover token is
+        // harmless, because its secret was never printed.
         await client.execute<'revoke-token'>({ type: 'revoke-token', name }).catch(() => undefined);
         throw error;
       });

@@ -71,8 +71,8 @@ export class SafeDrain {
     const { member, waits, report } = this.#request;
     let seen = this.#requireQuorum(await this.#survey());
     if (waits) {
-      // Stagger concurrent drains by peer ID, so that they rarely collide. Marking a node as drained moves its clients
-      // away, even if the drain then backs off.
+      // Stagger concurrent drains by peer ID, so that they rarely collide. A collision is disruptive: the drain that
+      // backs off has already marked its node as drained, which moves the node's clients away.
       await sleep(RETRY_MS * seen.otherVoters.filter(this.#hasPriority).length);
       seen = this.#requireQuorum(await this.#survey());
     }

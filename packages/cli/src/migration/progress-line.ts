@@ -26,7 +26,6 @@ export class ProgressLine {
     // Restart the timer when the phase changes, so that the keys per second refer to the current phase.
     if (this.#phase !== undefined && progress.phase !== this.#phase) this.#startedAtMs = nowMs;
     const isDue = nowMs - this.#shownAtMs >= (isTTY ? REDRAW_MS : LINE_MS);
-    // A change of phase is shown immediately.
     if (!isDue && progress.phase === this.#phase) return;
     this.#shownAtMs = nowMs;
     this.#phase = progress.phase;
