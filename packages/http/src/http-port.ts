@@ -32,7 +32,10 @@ import type { HttpSettings } from './settings.ts';
 const HEAD_TIMEOUT_MS = 10_000;
 /** The time limit for receiving a whole request, including the largest body. */
 const REQUEST_TIMEOUT_MS = 60_000;
-/** Exceeds the idle timeout of load balancers, which could otherwise send a request on a closing connection. */
+/**
+ * How long an idle connection stays open. This exceeds the usual idle timeout of load balancers. If the node closed
+ * first, a balancer could send a request just as the connection closes.
+ */
 const KEEP_ALIVE_MS = 75_000;
 const CHECK_EVERY_MS = 2_000;
 const CONNECTIONS_MAX = 4_096;
@@ -74,7 +77,7 @@ export class HttpPort {
     );
     const accessPolicy: AccessPolicy = {
       authenticator: backend.authenticator,
-      // Names in the certificate belong to this node, so a foreign page cannot use them for DNS rebinding.
+      // Also accept the names in the TLS certificate. They belong to this node, so DNS rebinding cannot use them.
       isOwnName: (name) => names.has(name) || certificate?.current.isFor(name) === true,
       isEncrypted: certificate !== undefined,
       checkCertificate(socket) {
@@ -111,7 +114,6 @@ export class HttpPort {
     return new HttpPort(server, sockets, address);
   }
 
-  /** Closes the listener and all its connections. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#sockets.destroy();

@@ -56,7 +56,6 @@ export function parseHistory(text: string): History {
   };
 }
 
-/** Serializes a history in the format that `parseHistory` reads. */
 export function formatHistory(history: History): string {
   const { seed, skewMs, lateMs } = history;
   const lines: object[] = [

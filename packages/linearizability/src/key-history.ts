@@ -32,8 +32,8 @@ export interface PreparedOperation {
   rev: number | null;
   readonly deleted: number | null;
   /**
-   * The lower of the returned revision and the one that a successful `cas` expected, or null. A write that creates a
-   * higher revision must be ordered after this operation.
+   * An upper bound on the key's revision just before this operation, or null. It is the returned revision or a
+   * successful `cas`'s expected revision, whichever is lower. A write with a higher revision must be ordered later.
    */
   readonly revisionAtMost: number | null;
 }
@@ -74,7 +74,8 @@ export function prepareKey(sources: readonly Operation[], beginNs = -Infinity): 
     .map((source, number) => prepare(source, number, beginNs));
   const numberOf = new Map(operations.map(({ source, number }) => [source, number]));
 
-  // If an operation took effect, so did the write that it observed. Propagate this to a fixed point.
+  // If an operation took effect, so did the write whose value it observed. That write may be a `cas` that observed an
+  // earlier write, so repeat until nothing changes.
   const certain = operations.filter(({ isRequired }) => isRequired);
   for (let reader = certain.pop(); reader !== undefined; reader = certain.pop()) {
     const value = valueRead(reader);

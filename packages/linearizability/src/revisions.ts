@@ -1,6 +1,7 @@
 /**
- * Checks revisions across keys. They come from one counter, so a write must get a higher revision than any returned
- * before its call, and only a transaction's writes share one. This detects two leaders that both acknowledge writes.
+ * Checks revisions across keys, which detects two leaders that both acknowledge writes. All revisions come from one
+ * counter. So a write's revision must exceed every revision returned before the write was called, and two writes may
+ * share a revision only within a transaction.
  */
 import { isWrite, type Operation } from './history.ts';
 
@@ -79,7 +80,7 @@ function findBackward(sightings: readonly Sighting[]): RevisionConflict | undefi
   return undefined;
 }
 
-/** The value at the response's revision, if the operation reveals it. */
+/** The value that a successful operation wrote or returned, if any. */
 function valueAt(operation: Operation): string | undefined {
   if (operation.output?.ok !== true) return undefined;
   return isWrite(operation) ? operation.value : operation.output.value;

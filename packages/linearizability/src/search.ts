@@ -1,10 +1,13 @@
 /**
  * Searches depth-first for an order of one key's operations that explains every response (Wing and Gong 1993).
  *
- * An operation is required if it certainly took effect, and optional otherwise. Each step appends an operation that was
- * called before any remaining required one returned, and backtracks if the model accepts none. A configuration (the set
- * of ordered operations and the resulting state) is explored only once (Lowe 2017). A move is also pruned if it
- * replaces a value that a remaining operation read, or creates a higher revision than a remaining operation saw.
+ * An operation is required if it certainly took effect, and optional otherwise. Each move appends one operation to the
+ * order. An operation must wait for all required operations that returned before it was called. If the model accepts no
+ * move, the search backtracks.
+ *
+ * A configuration (the set of ordered operations and the resulting state) is explored only once (Lowe 2017). A move is
+ * also pruned if it replaces a value that a remaining operation read, or creates a higher revision than a remaining
+ * operation saw.
  */
 import type { KeyHistory, PreparedOperation } from './key-history.ts';
 import type { SessionModel, SessionState } from './session-model.ts';
@@ -63,7 +66,10 @@ class Search {
   /** Required operations not yet ordered, as a linked list by call time. Index `#operations.length` is the sentinel. */
   readonly #following: Int32Array;
   readonly #previous: Int32Array;
-  /** The operations that an order may omit, grouped by equal effect. Only a group's earliest unused one needs trying. */
+  /**
+   * The optional operations, grouped by effect. The members of a group are interchangeable, so the search tries only
+   * the earliest member that is not yet in the order.
+   */
   readonly #optional: readonly (readonly PreparedOperation[])[];
   readonly #optionalUsed: number[];
   readonly #classOf: ReadonlyMap<PreparedOperation, number>;
@@ -166,7 +172,8 @@ class Search {
     }
     this.#requiredLeft += 1;
     this.#tried.remove(operation.number);
-    // The operation's own pointers still name its neighbors, because moves are undone in reverse order.
+    // Put the operation back in the linked list. Its own links are still valid, since moves are undone in reverse
+    // order.
     const { number } = operation;
     this.#following[this.#previous[number] ?? 0] = number;
     this.#previous[this.#following[number] ?? 0] = number;
@@ -174,7 +181,7 @@ class Search {
     while (this.#boundsMet > 0 && !this.#isOrdered(this.#bounds[this.#boundsMet - 1])) this.#boundsMet -= 1;
   }
 
-  /** The possible next moves; none if a visited configuration already allowed every move that this one allows. */
+  /** The possible next moves. Returns none if the search has visited this configuration, or a more permissive one. */
   #moves(): readonly Move[] {
     const front = this.#front();
     const results = front.candidates.map((operation) => this.#results(this.#state, operation, front, this.#fromNs));
@@ -221,7 +228,7 @@ class Search {
     if (operation.isRequired && operation.rev !== null && this.#lowestBound(operation) < operation.rev) return [];
     const isReader = operation.isRequired && !operation.isRefused && operation.sees === state.writer;
     const readersLeft = (this.#readersLeft[state.writer] ?? 0) - (isReader ? 1 : 0);
-    // Values are unique, so a value must not be replaced while any of its readers is still unordered.
+    // No value is written twice. If this value were replaced now, its remaining readers could never be ordered.
     return readersLeft > 0 ? results.filter(({ writer }) => writer === state.writer) : results;
   }
 
@@ -235,9 +242,11 @@ class Search {
   }
 
   /**
-   * The moves that add an optional operation, such as a write of unknown outcome. One is tried only if it changes the
-   * result of a candidate or of another optional operation, or if it returned before a candidate was called. Otherwise
-   * it can be postponed or omitted.
+   * The moves that add an optional operation, such as a write of unknown outcome. The operation is tried now only if:
+   * - it changes the result of a candidate in `front`, or of another optional operation; or
+   * - it returned before a candidate was called, and so cannot follow that candidate.
+   *
+   * In any other case, it can be postponed or omitted.
    */
   #optionalMoves(front: Front, results: readonly (readonly SessionState[])[]): readonly Move[] {
     const available = this.#optional.flatMap((members, index) => {

@@ -1,7 +1,7 @@
 /**
  * Checks that multi-key transactions are strictly serializable, and take effect in the order in which each connection
  * sent them. As in Elle (Kingsbury and Alvaro, 2020), each write is unique and the order of a key's versions can be
- * observed, so an anomaly is a dependency cycle.
+ * observed. That yields a graph of which transaction must precede which. A cycle in the graph is an anomaly.
  */
 
 export type KeyAccess =
@@ -103,7 +103,10 @@ function addKeyOrder(graph: Graph, key: string, { isRegister, writers, reads }: 
   return undefined;
 }
 
-/** Adds the real-time order. A chain of time points avoids an edge for each pair of transactions. */
+/**
+ * Adds a path from A to B whenever transaction A returned before B was called. The paths share a chain of vertices that
+ * stand for points in time, because direct edges would take O(n²) space.
+ */
 function addRealTime(graph: Graph, committed: readonly [number, ObservedTransaction][], firstPoint: number): void {
   const calls = committed.map(([id, { callMs }]) => ({ id, atMs: callMs, isCall: true }));
   const returns = committed.flatMap(([id, { status, returnMs }]) =>

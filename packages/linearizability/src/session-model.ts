@@ -1,8 +1,9 @@
 /**
  * The sequential specification of one session: which responses fit a state, and which state follows.
  *
- * Expiry is an interval: a session written or touched in [call, return] must be visible before call + ttl - skew,
- * absent after return + ttl + skew + late, and may be either in between. An expired session never reappears.
+ * The exact time of expiry is unknown. Take a write or touch that began at `call` and ended at `return`. The session
+ * must be visible before `call + ttl - skewMs`, and absent after `return + ttl + skewMs + lateMs`. In between it may be
+ * either, but an expired session never reappears.
  */
 import { isWrite } from './history.ts';
 import type { KeyHistory, PreparedOperation } from './key-history.ts';
@@ -36,7 +37,6 @@ export interface Tolerance {
 const NS_PER_MS = 1_000_000;
 const noState: readonly SessionState[] = [];
 
-/** The states of one session and the steps between them. */
 export class SessionModel {
   readonly absent: SessionState;
   readonly #earlyNs: number;

@@ -20,9 +20,10 @@ const CONFIGURATIONS_OF_ONE = 3_000;
 const CONFIGURATIONS_OF_ALL = 60_000;
 
 /**
- * Finds the shortest prefix that is a violation, then its shortest suffix that is a violation from any initial state.
- * Then drops the responses that the contradiction does not need, in halves, quarters and so on (delta debugging, Zeller
- * and Hildebrandt 2002).
+ * Shrinks the history in three steps, each of which preserves the violation:
+ * 1. Cut off as much of the end as possible.
+ * 2. Cut off as much of the start as possible. The rest must be a violation from any initial state.
+ * 3. Drop unneeded responses in halves, quarters and so on (delta debugging, Zeller and Hildebrandt 2002).
  *
  * @returns undefined if no attempt confirmed a violation within the search budget
  */
@@ -78,8 +79,10 @@ function firstIndex(last: number, holds: (count: number) => boolean): number {
 }
 
 /**
- * Forgets the responses outside `certain`. Reads, and calls after `endNs`, are dropped. Writes get an unknown outcome,
- * except those that had failed by `endNs` and completed ones that were called by `beginNs`.
+ * Weakens the history by forgetting responses. For each operation outside `certain`, the first matching rule applies:
+ * - A read, or any operation called after `endNs`, is dropped.
+ * - A write that had failed by `endNs` is kept unchanged. So is a completed write that was called by `beginNs`.
+ * - Any other write gets an unknown outcome.
  */
 function weaken(
   operations: readonly Operation[],

@@ -49,8 +49,9 @@ export class TriedConfigurations {
   }
 
   /**
-   * Records the current configuration. Returns false if an earlier one covers it: the same operations and session, an
-   * expiry interval at least as wide, and no more optional operations used.
+   * Records the current configuration. Returns false if an earlier one covers it, that is, allowed all of its moves. A
+   * covering configuration has the same required operations and session, and an expiry interval at least as wide. It
+   * has also used at most as many optional operations from each group.
    *
    * @param added the number of ordered operations from each group of optional operations
    */
@@ -63,7 +64,10 @@ export class TriedConfigurations {
     return true;
   }
 
-  /** To stay short, the key omits the leading full words and the trailing untouched words. */
+  /**
+   * Builds a key for `#tried` from `session` and `#bits`. Only `#firstWord` to `#lastWord` are needed to identify the
+   * bits.
+   */
   #key(session: string): string {
     const bits = this.#bits;
     while (this.#lastWord > 0 && bits[this.#lastWord] === this.#initial[this.#lastWord]) this.#lastWord -= 1;

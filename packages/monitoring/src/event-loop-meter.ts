@@ -1,6 +1,6 @@
 import { Durations } from './durations.ts';
 
-/** How busy the node's thread is. A timer that is due at regular intervals reveals stalls. */
+/** Measures how busy the node's thread is. A periodic probe timer reveals stalls by firing late. */
 export class EventLoopMeter {
   readonly probeEveryMs = 100;
   /** How late the probe timer fired. */
@@ -33,9 +33,10 @@ export class EventLoopMeter {
   }
 
   /**
-   * Estimates how long a finished I/O operation waited for the thread. The estimate is `busyMs`, within two bounds. It
-   * is at least the probe timer's lateness, since a descheduled process is late without being busy. It is at most one
-   * probe interval more, since a stall can begin that long before the timer is due.
+   * Estimates how long a finished I/O operation waited for the thread: `busyMs`, clamped to the range from `lateMs` to
+   * `lateMs + probeEveryMs`. `lateMs` is how late the probe timer is.
+   * - The lower bound covers a process that the OS descheduled, which stalls without being busy.
+   * - The upper bound holds because a stall can begin at most `probeEveryMs` before the timer is due.
    * @param busyMs how long the thread was busy since the operation started
    */
   stallMs(startedAtMs: number, nowMs: number, busyMs: number): number {

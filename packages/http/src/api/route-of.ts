@@ -6,7 +6,7 @@ import { runConditionally } from './conditions.ts';
 import type { Call, Operation } from './operation.ts';
 import { integer, type Parameter, type Parameters, readQuery, text } from './parameter.ts';
 
-/** A path placeholder for IDs that a URL path cannot hold. The real ID is then in the query. */
+/** Stands in the path for a session ID that a URL path cannot hold, such as `..`: `/v1/sessions/-?id=..`. */
 const ID_IN_QUERY = '-';
 
 const timeout: Parameter<number> = {

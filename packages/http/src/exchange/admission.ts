@@ -16,8 +16,8 @@ export interface AccessPolicy {
 }
 
 /**
- * Rejects requests from other sites' web pages. Browsers identify them by `Origin` or `Sec-Fetch-Site`, and DNS
- * rebinding shows as an unknown name in `Host`.
+ * Rejects requests that another site's web page makes through a browser. The `Origin` or `Sec-Fetch-Site` header
+ * reveals such a request. A page that uses DNS rebinding appears to be same-origin, but has an unknown name in `Host`.
  * @throws {RequestError} NOT_AUTHORISED
  */
 export function refuseForeignPages(
@@ -86,7 +86,10 @@ export async function admit(
   }
 }
 
-/** Extracts a Bearer token or a Basic password. Node.js decodes headers as Latin-1, so that encoding restores the bytes. */
+/**
+ * Extracts a Bearer token or a Basic password. Node.js decodes headers as Latin-1, so encoding a Bearer token as
+ * Latin-1 restores the bytes that the client sent.
+ */
 function tokenIn(authorization = ''): Uint8Array | undefined {
   const [, scheme = '', given = ''] = /^(Bearer|Basic) +(.*?) *$/i.exec(authorization) ?? [];
   if (given === '') return undefined;

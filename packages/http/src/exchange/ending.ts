@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** The end callbacks of each connection's queued, pipelined responses. */
+/** For each connection, the `onEnd` callbacks of the pipelined responses that wait behind an earlier response. */
 const waiting = new WeakMap<Socket, Set<() => void>>();
 
 /** Calls `onEnd` once, when the response has been sent or can no longer be sent. */

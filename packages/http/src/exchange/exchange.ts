@@ -75,7 +75,7 @@ async function dispatch(
   const grant = 'route' in found && found.route.access === 'anyone' ? undefined : await admit(request, accessPolicy);
   const principal = grant?.principal;
   if (grant?.verifier !== undefined) {
-    // Close the connection if its token is revoked, or event streams and slow uploads would continue.
+    // Close the connection if its token is revoked. Otherwise an event stream or a slow upload would outlive the token.
     const unwatch = accessPolicy.authenticator.watch(grant, () => request.socket.destroy());
     whenEnded(response, unwatch);
   }
@@ -145,7 +145,7 @@ async function send(request: IncomingMessage, response: ServerResponse, result: 
     'cache-control': String(headers['cache-control'] ?? 'no-store'),
   });
   if (request.method === 'HEAD') response.end();
-  // Convert a large string first, or a socket that cannot send it at once would hold both the string and its bytes.
+  // Pass a large string as a Buffer. Given the string, the socket would keep both it and an encoded copy until sent.
   else if (typeof body === 'string' && sizeBytes > 65_536) response.end(Buffer.from(body));
   else if (isWhole) response.end(body);
   else {

@@ -19,7 +19,6 @@ export function metrics(backend: MetricsBackend): Route {
   };
 }
 
-/** Renders the metrics in Prometheus's text format. */
 export class MetricsPage {
   readonly #backend: MetricsBackend;
   readonly #metrics: typeof nodeMetrics;

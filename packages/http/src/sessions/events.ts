@@ -68,7 +68,7 @@ function reserveStream(service: RequestService, signal: AbortSignal): void {
 /** The wire format of a stream. */
 interface Form {
   readonly event: (event: WatchEvent<unknown>, wallOffsetMs: number) => string;
-  /** Keeps the connection alive, and may report the position reached while no event matched the filter. */
+  /** Keeps the connection alive. `position` is the stream's cursor, which also advances past filtered-out events. */
   readonly heartbeat: (position: string) => string;
   readonly failure: (error: unknown) => string;
 }

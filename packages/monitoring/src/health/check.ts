@@ -9,7 +9,7 @@ export interface TitledFinding extends CheckFinding {
 /** The rules for one topic: one line of `holdfast doctor`. */
 export interface Check {
   readonly name: string;
-  /** Whether a running node reports what the rules need. Default: yes. */
+  /** Whether a running node reports the data that this check needs. Default: true. */
   readonly covers?: (node: JudgedNode, cluster: JudgedCluster) => boolean;
   /** Describes what was measured, healthy or not. Called only if `covers` accepts at least one running node. */
   readonly summary: (cluster: JudgedCluster) => string;

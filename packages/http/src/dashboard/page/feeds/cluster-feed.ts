@@ -5,7 +5,10 @@ import { documents } from './documents.ts';
 
 const AGAIN_MS = 1_000;
 const SILENT_MS_MAX = 5_000;
-/** A hidden tab polls this often to update its title and icon. A stream would hold one of the few connections per host. */
+/**
+ * A hidden tab polls this often to update its title and icon. It does not keep a stream open, because browsers allow
+ * only a few connections per host.
+ */
 const HIDDEN_EVERY_MS = 10_000;
 
 /** Holds the latest overview from the node, and the error if updates have stopped. */

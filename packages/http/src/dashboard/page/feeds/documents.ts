@@ -28,7 +28,8 @@ export async function* documents<T>(
       const lines = (rest + value).split(/\r?\n/);
       rest = lines.pop() ?? '';
       for (const line of lines) {
-        // A comment line means that the node failed to build a document. Stop, so that the next request gets the error.
+        // The node sends a comment line when it fails to build a document. End the stream: the caller then makes a new
+        // request, whose response reports the error.
         if (line.startsWith(':')) return;
         if (line.startsWith('data:')) yield read<T>(line.slice('data:'.length));
       }

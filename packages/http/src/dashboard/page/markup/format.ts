@@ -35,7 +35,6 @@ export function bytes(value: number): string {
   return `${size < 99.95 ? size.toFixed(1) : whole.format(size)} ${['', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
 }
 
-/** Formats a latency. */
 export function millis(valueMs: number): string {
   const size = Math.abs(valueMs);
   if (size >= 10_000) return duration(valueMs);

@@ -76,7 +76,10 @@ export function sessionPage(id: string): Page {
   };
 }
 
-/** A hash or set that fits on one page is shown as JSON instead, because it may be an application's object or array. */
+/**
+ * Whether to show a collection as a table. A hash or set that fits on one page is shown as JSON instead, because it may
+ * represent an application's object or array.
+ */
 function needsTable({ type, nextOffset }: MemberPage): boolean {
   return (type !== 'hash' && type !== 'set') || nextOffset !== null;
 }

@@ -99,7 +99,7 @@ function rowOf(entry: SlowEntry, nowMs: number): Row {
   };
 }
 
-/** The key of a large request links to a search for large sessions with that prefix. */
+/** Shows the entry's key prefix. If the request was logged for its size, links to the large sessions with that prefix. */
 function keyOf({ key, reason, database, sizeBytes }: SlowEntry): Child {
   if (key === null) return '';
   if (reason !== 'size' || database !== 0) return vnode('code', {}, key);

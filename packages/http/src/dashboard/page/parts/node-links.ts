@@ -6,7 +6,7 @@ const loopback = /^(127\.[\d.]+|localhost|\[::1\]):/;
 /** Returns the URL of another node's dashboard, or undefined if the URL is unknown or the node is down. */
 export function dashboardUrl({ http, address, state }: NodeOverview): string | undefined {
   if (http === null || state === 'down') return undefined;
-  // A link to the loopback address of another host would open the wrong node.
+  // The node serves HTTP only on its own host's loopback address. A link would lead to the viewer's machine instead.
   if (loopback.test(http) && !loopback.test(address)) return undefined;
   // A wildcard listen address is replaced by the node's advertised host.
   const host = address.slice(0, address.lastIndexOf(':'));

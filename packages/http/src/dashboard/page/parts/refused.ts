@@ -1,7 +1,6 @@
 import type { ApiError } from '../feeds/call-api.ts';
 import { type Child, vnode } from '../markup/vnode.ts';
 
-/** Shows an error message and its hint. */
 export function refused({ message, hint }: ApiError): Child {
   return vnode(
     'div',

@@ -1,7 +1,6 @@
 import { type Child, vnode } from '../markup/vnode.ts';
 import { listAddress } from '../pages/address.ts';
 
-/** Each tag links to the sessions that have it. */
 export function tags(all: readonly string[]): Child {
   return vnode('span', {}, ...all.map((tag) => vnode('a', { class: 'tag', href: listAddress({ tag }) }, tag)));
 }

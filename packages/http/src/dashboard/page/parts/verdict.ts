@@ -23,7 +23,7 @@ export function bannerOf(feed: ClusterFeed): Banner {
   return { level, title, findings: [overview === undefined ? noDataFinding(feed) : staleDataFinding(feed, overview)] };
 }
 
-/** The banner's level and wording when the node does not report, by error code. */
+/** The banner's level and wording when the request for the overview fails, by error code. */
 const bannerByError: Readonly<Record<string, readonly [Level, string]>> = {
   NOT_READY: ['warning', 'is starting'],
   TIMEOUT: ['bad', 'is not responding'],
