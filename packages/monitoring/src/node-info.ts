@@ -35,7 +35,7 @@ const fieldTypes = {
   httpCertificateIsClientCa: 'boolean',
   redisCertificateIsClientCa: 'boolean',
 
-  /** Advertised addresses of running members, this one included, by the result of a TCP connect from this node. */
+  /** The running members' advertised addresses, including this node's, to which this node can and cannot connect by TCP. */
   reachableAddresses: 'strings',
   unreachableAddresses: 'strings',
   /** The names of the members with which this node can exchange small packets, but not large ones. */
@@ -72,8 +72,8 @@ const fieldTypes = {
   /** This node's wall clock minus the cluster's time. */
   clockErrorMs: 'number',
   /**
-   * Describes a restart of the whole cluster that expired many sessions, or any after a long downtime. The first leader
-   * after the restart reports these fields for an hour.
+   * These fields describe a restart of the whole cluster. They are set if the downtime expired many sessions, or if it
+   * was long and expired at least one. The first leader after the restart reports them for an hour.
    */
   startDowntimeMs: 'number',
   startEndedSessions: 'number',

@@ -24,7 +24,8 @@ export class OffsiteReports {
   record({ copyAgeMs, problem, staleAfterMs }: BackupReportQuery, nowMs: number): void {
     const { offsiteReportedAtMs = 0, offsiteCopiedAtMs } = this.#info;
     this.#info = {
-      // The new report must have a later time than the previous one, even if that came from a clock that is ahead.
+      // Peers adopt only newer reports, so advance the timestamp even if the previous one came from a clock that is
+      // ahead.
       offsiteReportedAtMs: Math.max(nowMs, offsiteReportedAtMs + 1),
       ...(staleAfterMs !== null && {
         offsiteCopiedAtMs: copyAgeMs === null ? offsiteCopiedAtMs : Math.max(0, nowMs - copyAgeMs),

@@ -55,7 +55,7 @@ export class SlowLog {
     return Math.min(EXECUTION_MS, this.latencyMs);
   }
 
-  /** Counts a finished request if it was slow or large. Returns true if so, unless the rate limit forbids logging it. */
+  /** Whether to log a finished request: it must be slow or large, and within the rate limit. Also updates `counts`. */
   admits({ name }: Caller, durationMs: number, sizeBytes: number, nowMs: number): boolean {
     if (durationMs < this.latencyMs && sizeBytes < LARGE_BYTES) return false;
     const reason = reasonOf(sizeBytes);

@@ -13,7 +13,7 @@ export interface Mark {
 /** Requests that start within this time share a mark, so that most need no allocation or system call of their own. */
 const MARK_EVERY_MS = 1;
 
-/** Splits the duration of a request by what the node did meanwhile. */
+/** Splits a request's duration into the time that the node was busy, waited for its disk, and waited for a quorum. */
 export class Timeline {
   readonly #eventLoop: EventLoopMeter;
   readonly #logSyncs: Stopwatch;

@@ -16,8 +16,8 @@ class Counts {
 }
 
 /**
- * At most this many addresses are counted separately per interval. Further clients are grouped by host, and beyond
- * twice this number, only by token.
+ * Bounds the counters of one interval. Once this many exist, new clients are counted by host instead of by address.
+ * Once twice as many exist, new hosts share one `OTHER` counter per token.
  */
 const ADDRESSES_MAX = 2_048;
 /** The number of past ten-second intervals to keep. With the current interval, they cover the last minute. */

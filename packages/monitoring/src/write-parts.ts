@@ -14,8 +14,8 @@ export class WriteParts {
   /** The time from the commit until the write is applied and answered. */
   readonly applying = new Durations();
   /**
-   * The latest measured round trip to a quorum. A follower acknowledges only after its fsync, so acknowledgements alone
-   * cannot separate network time from disk time.
+   * The latest measured network round trip to a quorum. `add` uses it to split replication time into `network` and
+   * `disk`. Raft's acknowledgements cannot give that split, because a follower sends them only after its fsync.
    */
   roundTripMs = 0;
 

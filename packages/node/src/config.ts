@@ -244,8 +244,8 @@ export function checkName(name: string | undefined): void {
 }
 
 /**
- * Checks a start without the root secret (`token`), after which the node would refuse all remote clients and joins. On
- * a non-loopback address, the start fails. On loopback, it continues, with a warning if `hadToken` is set.
+ * Checks whether the node may start without the root secret (`token`). Such a node refuses all remote clients and
+ * joins, so the start fails on a non-loopback address. On loopback, it continues, with a warning if `hadToken` is set.
  * @param listen the configured or stored listen address
  * @param hadToken whether an earlier start had a token
  * @throws {RequestError} VALIDATION

@@ -36,7 +36,7 @@ export const clocks: Check = {
   },
 };
 
-/** Runs on a client, because the members cannot notice that all their clocks are wrong. */
+/** Compares the cluster's time with a client's clock. The members alone cannot notice that all their clocks are wrong. */
 export function clientClockFinding(clientAheadMs: number, nodes: readonly Released[]): TitledFinding | undefined {
   if (Math.abs(clientAheadMs) < CLIENT_CLOCK_OFF_MS) return undefined;
   const text =

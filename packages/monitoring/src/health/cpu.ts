@@ -12,7 +12,7 @@ const BUSY_AFTER_MS = 120_000;
  * throttling keeps slow scripts to about a third of the time.
  */
 const SLOW_EXECUTION_SHARE = 0.15;
-/** A thread that is on a core for less than this share of its busy time is starved by the host. */
+/** A thread is starved by its host if CPU time / busy time is below this: it has work, but is not being scheduled. */
 const STARVED_SHARE = 0.6;
 const SLOWLOG = 'holdfast slowlog';
 

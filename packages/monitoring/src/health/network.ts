@@ -42,7 +42,10 @@ function unreachableAddresses(nodes: readonly JudgedNode[]): TitledFinding[] {
   });
 }
 
-/** The nodes that cannot connect to `node`. Its failure to reach itself, as behind NAT, is ignored if a peer reaches it. */
+/**
+ * The nodes that cannot connect to `node`. Behind NAT, a node may be unable to reach its own address. So `node` itself
+ * is listed only if no peer reaches it either.
+ */
 function failingToReach(node: JudgedNode, nodes: readonly JudgedNode[]): readonly JudgedNode[] {
   const failed = nodes.filter(({ info }) => info?.unreachableAddresses?.includes(node.address));
   const isReached = nodes.some(({ info }) => info?.reachableAddresses?.includes(node.address));

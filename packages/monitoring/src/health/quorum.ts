@@ -115,8 +115,8 @@ function layout(voters: readonly JudgedNode[]): TitledFinding[] {
 }
 
 /**
- * The suggested command for adding a node, which must be as well protected as the members. An authentication option is
- * therefore left out only if all members report that they run without it.
+ * The suggested command for adding a node. The new node must not be less secure than the members, so the command
+ * includes each authentication option unless all members report that they run without it.
  */
 function joinCommand(member: JudgedNode, nodes: readonly JudgedNode[]): string {
   const token = nodes.some(({ info }) => info?.rootSecretFingerprints?.length !== 0) ? ' --token-file FILE' : '';

@@ -44,7 +44,7 @@ function diskSpace({ name, disk: state, diskFreeBytes }: JudgedNode, { sessionBy
 
 export const fsync: Check = {
   name: 'fsync',
-  // `startedAtMs` shows that a node reports metrics. `fsyncP99Ms` would not, because it is null on an idle node.
+  // Cover every node that reports metrics. Testing `fsyncP99Ms` instead would exclude idle nodes, where it is null.
   covers: ({ startedAtMs }) => startedAtMs !== null,
   summary({ nodes }) {
     const latenciesMs = nodes.flatMap(({ fsyncP99Ms }) => fsyncP99Ms ?? []);

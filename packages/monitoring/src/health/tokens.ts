@@ -3,9 +3,9 @@ import { type Check, notice, type TitledFinding, warning } from './check.ts';
 import type { TokenLifetime } from './cluster.ts';
 import { duration } from './wording.ts';
 
-/** Unlike certificates, tokens are not renewed automatically, so even a short-lived one gets this much warning. */
+/** Warn at least this long before any token expires. Unlike a certificate, a token is not renewed automatically. */
 const EXPIRING_MS_MIN = 3_600_000;
-/** After a token has been expired this long, its warning becomes a notice: any failing client is known by then. */
+/** This long after a token expires, its warning becomes a notice. By then, operators have noticed any failing clients. */
 const EXPIRED_WARNING_MS = 86_400_000;
 
 export const tokens: Check = {

@@ -61,8 +61,8 @@ function heldUpgrade(cluster: JudgedCluster): TitledFinding[] {
 }
 
 /**
- * Warns of members that block the next state machine version. While any of those members is up, other findings cover
- * the rolling upgrade, so this warning is given only if the current version refuses most Redis writes.
+ * Warns of members that block the next state machine version, if all of them are down. If one is up, other findings
+ * already report the rolling upgrade. Below `FULL_SERVICE_VERSION` it warns even then, because most Redis writes fail.
  */
 function waitingUpgrade(cluster: JudgedCluster): TitledFinding[] {
   const current = activeVersion(cluster);

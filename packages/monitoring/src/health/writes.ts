@@ -10,8 +10,8 @@ import { names } from './wording.ts';
 const FAILURES_MIN = 3;
 const FAILED_SHARE = 0.01;
 /**
- * With this many writes in progress, the cluster is reported as being at capacity. One native client with a backlog is
- * enough, because by default it keeps up to 1,024 requests in flight.
+ * With this many writes in progress, the cluster is reported as being at capacity. A single native client can reach
+ * this threshold, because by default it keeps up to 1,024 requests in flight.
  */
 const SATURATED_WRITES = 512;
 const CLIENTS = 'holdfast clients';
@@ -62,7 +62,10 @@ function failures(cluster: JudgedCluster): TitledFinding[] {
   return [warning('writes-refused', 'some writes fail', text, command)];
 }
 
-/** Infers overload from the writes in progress, since nodes cannot see the requests that native clients shed. */
+/**
+ * Infers overload from the number of writes in progress. Under overload, native clients refuse excess requests without
+ * sending them, so the nodes may count no failures.
+ */
 function saturation(cluster: JudgedCluster): TitledFinding[] {
   const pending = sumOf(cluster, 'writesPending');
   if (pending < SATURATED_WRITES) return [];

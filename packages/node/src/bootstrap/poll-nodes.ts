@@ -67,7 +67,7 @@ async function pollNode(endpoint: string, ports: PollNodesPorts): Promise<PollRe
     return { problem: 'the remote node uses a different token' };
   } catch (error) {
     if (!(error instanceof RequestError)) return { problem: problemOf(error) };
-    // A poll accepts only the current root secret, but a join also accepts the next one during a rotation. So if the
+    // During a rotation, this node may have only the next root secret, which joins accept but polls do not. So if the
     // poll is refused, check whether the remote node is a member, through which this node could still join.
     const member =
       error.code === 'NOT_AUTHORISED' ? await identifyPeer(endpoint, { host, clock, clusterId: '' }) : undefined;

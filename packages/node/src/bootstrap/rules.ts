@@ -12,10 +12,12 @@
  * 4. **One of the N is gone**, was wiped, or has withdrawn: withdraw too. Enter another agreement only when none of the
  *   others still holds this one.
  *
- * Why no second cluster can form: a bootstrap needs the agreement of all N. N is a majority of the names, so any two
- * agreements share a node. That node either left the first agreement after it could no longer complete, or is a member
- * and reports that. A wiped node forgets its agreement, but has a new identity, which no old agreement names. If N
- * equals the number of names, a second cluster requires that every member has lost its disk.
+ * Why no second cluster can form: a bootstrap needs the agreement of all N. N is a majority of the `--join` names, so
+ * any two agreements share a node. By rule 4, that node enters the second agreement only once the first cannot
+ * complete. If the first did complete, the node reports that it is a member, and rule 1 applies.
+ *
+ * A wiped node forgets its agreement, but gets a new identity, which no old agreement lists. If N equals the number of
+ * names, a second cluster requires that every member has lost its disk.
  */
 import type { Agreement, InitialMember } from '@holdfast/storage';
 
@@ -46,7 +48,7 @@ export type Step =
   | { readonly kind: 'promise'; readonly agreement: Agreement | null }
   | { readonly kind: 'wait' };
 
-/** Initial members are numbered from 2, because all releases assume that node 1 bootstrapped its cluster alone. */
+/** Initial members are numbered from 2. In all releases, ID 1 means a node that bootstrapped its cluster alone. */
 const FIRST_ID = 2;
 
 /** @param propose chooses the ID and shard count of a new cluster */

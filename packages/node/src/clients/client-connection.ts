@@ -297,8 +297,9 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   }
 
   /**
-   * Chooses a request's queue. Each queue gets one connection's share of the node's write capacity. A proxy stands for
-   * many Redis connections, so once its queue is full, each further write gets a queue of its own.
+   * Chooses a request's write queue. The node divides its write capacity among queues, normally one per connection. A
+   * proxy carries many Redis connections and needs more than one share. So while its queue is full, each further write
+   * gets a new queue.
    */
   #queueOf({ extensions }: AcceptedClient, { sequence }: WireRequest): WriteQueue {
     const needsOwnShare = extensions.proxy !== undefined && sequence > 0 && !this.#writes.hasCapacity;
@@ -323,8 +324,8 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   }
 
   /**
-   * Whether to replace a reply with OVERLOADED because too many are unread. Never true for writes and publishes, where
-   * that error would falsely claim that they had no effect.
+   * Whether to replace a reply with OVERLOADED because the client has too many unread replies. Never true for writes
+   * and publishes: they have already run, and OVERLOADED would tell the client that they had no effect.
    */
   #isOverfull(operation: Operation): boolean {
     if (!queuedQueryBytesMax.isExceededBy(this.waitingReplyBytes)) return false;
@@ -377,8 +378,8 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
 }
 
 /**
- * The bytes to ignore when checking this request against `openBytesMax`: its whole body if it is large, so that it is
- * never refused for its own size.
+ * The bytes to ignore when checking this request against `openBytesMax`. A large request's body is ignored, so that
+ * only the size of the other open requests can cause its refusal.
  */
 function excessOf({ body }: WireRequest): number {
   return body.length > legacyLimits.commandBytesMax ? body.length : 0;

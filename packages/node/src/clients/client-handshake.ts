@@ -43,7 +43,6 @@ export interface HandshakePorts {
   ) => Pick<Welcome, 'name' | 'logTimeMs' | 'leader' | 'members' | 'extensions'>;
 }
 
-/** The result of a successful handshake. */
 export interface AcceptedClient {
   /** A later `identify` frame from the client replaces `clientId` and `createdMs`. */
   clientId: Uint8Array;

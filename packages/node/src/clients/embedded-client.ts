@@ -13,7 +13,6 @@ export interface LocalEndpoint {
   readonly address: string;
   /** The root secrets as of now. */
   readonly token: (() => readonly Uint8Array[]) | undefined;
-  /** Serves a client. */
   readonly accept: (channel: Channel) => void;
 }
 
@@ -52,7 +51,7 @@ export class EmbeddedClients {
     const clusterId = this.#clusterId;
     const host = this.#host(nodeHost, address);
     const settings = { ...options, nodes: [address], clusterId, host, ...(token !== undefined && { token }) };
-    // With a single address, `spread` only makes the client return to its own node after a failover.
+    // `spread` makes a client return to one of `nodes` after a failover. Here, that is always the client's own node.
     const client = new EmbeddedClient({ spread: true, ...settings }, () => this.#clients.delete(client));
     this.#clients.add(client);
     return client;

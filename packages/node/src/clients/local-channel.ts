@@ -4,7 +4,7 @@ import { atTurnEnd, type Channel, type Remote } from '@holdfast/transport';
 /** `onDrain` is called when the queue falls below this size. */
 const DRAINED_BYTES = 1_048_576;
 
-/** Both ends of a new channel; `remote` is what each sees of the other. */
+/** Returns both ends of a new channel. Each end reports `remote` as its peer. */
 export function localChannel(remote: Remote): readonly [LocalChannel, LocalChannel] {
   const ends = [new LocalChannel(remote), new LocalChannel(remote)] as const;
   ends[0].connect(ends[1]);

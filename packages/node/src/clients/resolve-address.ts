@@ -2,7 +2,6 @@ import { isIP } from 'node:net';
 import { formatAddress, parseAddress } from '@holdfast/transport';
 import { names, SLOW_LOOKUP_MS } from '@holdfast/transport/names';
 
-/** Resolves an address to the addresses to dial. */
 export type ResolveAddress = (address: string) => Promise<readonly string[]>;
 
 /**

@@ -115,8 +115,8 @@ export class Gateways {
   }
 
   /**
-   * Opens the listeners as soon as the node's listen address is known. Supervisors and operators need status most
-   * during startup, and clients that learn that the node is starting will wait.
+   * Opens the listeners as soon as the node's listen address is known, before startup completes. Supervisors and
+   * operators can then query the starting node's status, and clients learn that they should wait.
    * @param advertised the node's advertised address, if set. The HTTP listener accepts its host name too.
    * @throws {RequestError} VALIDATION
    */
@@ -280,11 +280,11 @@ export class Gateways {
   #topology(ownAddress: string): Topology {
     const topology = this.#current.member?.sentinels.topology() ?? { master: undefined, sentinels: [] };
     const { master } = topology;
-    // Never report this node's address as the master's while this node is not ready. A master on another host can have
-    // the same address, if both listen on loopback.
+    // If nodes on different hosts serve Redis on loopback, the master's address can equal this node's own. That address
+    // would lead the client to this node, so report no master while this node is not ready.
     if (master === ownAddress && this.#health() !== 'ready') return { ...topology, master: undefined };
-    // If this node is the master and the only Sentinel, return its own address, even with a wildcard host (0.0.0.0). A
-    // fixed host is needed only so that several Sentinels give the same answer.
+    // If this node is the master and the only Sentinel, keep any wildcard host (0.0.0.0), so that each client gets the
+    // host that it dialed. A fixed host is needed only when several Sentinels must give the same answer.
     const { node } = this.#current;
     const isOwn = node !== undefined && master === this.#masterAddress(node.advertised);
     return isOwn && topology.sentinels.length === 0 ? { ...topology, master: ownAddress } : topology;

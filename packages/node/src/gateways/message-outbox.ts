@@ -6,7 +6,10 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 /** A batch takes no more messages beyond this size. This size plus the largest message still fits in one peer query. */
 const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 256;
-/** How long to retry without a connection. A member that has just started may serve proxies before it connects. */
+/**
+ * How long to retry a batch while the member is disconnected. A member that has just started may have subscribers
+ * behind proxies before it connects to this node.
+ */
 const DISCONNECTED_RETRY_MS = 2_000;
 /** How long to retry a batch while the member is connected. Queries to a very busy member can time out. */
 const CONNECTED_RETRY_MS = 10_000;

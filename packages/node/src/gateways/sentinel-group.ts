@@ -1,9 +1,10 @@
 /**
- * Agrees with the other nodes on the master that Sentinels name. Every node accepts every command, so a disagreement
- * loses no data, and the choice is kept outside the log: it needs no leader, and does not change with one.
+ * Agrees with the other nodes on which node the Sentinels report as the Redis master. Every node accepts every command,
+ * so a disagreement loses no data. The choice therefore bypasses the Raft log, and is independent of the Raft leader.
  *
- * Nodes exchange reports. The master is replaced when it withdraws, or when a node hears from a quorum and none of those
- * nodes finds it in service. The choice with the highest epoch wins, as between Redis Sentinels.
+ * Nodes exchange reports of which nodes are in service, meaning ready for Redis clients. A node chooses a new master
+ * when the old one withdraws, or when it hears from a quorum in which nobody reports the old one as in service. The
+ * choice with the highest epoch wins, as between Redis Sentinels.
  */
 import type { Clock, Logger, Timer } from '@holdfast/base';
 import type { NodeId } from '@holdfast/raft';
@@ -16,7 +17,6 @@ const TICK_MS = 100;
 const REPORT_EVERY_TICKS = 5;
 const DOWN_AFTER_TICKS = 20;
 
-/** The listeners of this node. */
 export interface OwnListeners {
   readonly endpoints: () => Pick<SentinelReport, 'redis' | 'sentinel'>;
   readonly masterNames: MasterNames;
@@ -79,8 +79,8 @@ export class SentinelGroup {
   }
 
   /**
-   * Call it before a drain begins. A tick withdraws this node as master only if `#wasInService` is true. Without this
-   * call, that flag would still be false if an earlier drain had ended since the last tick.
+   * Call it before a drain begins. `#tick` withdraws this node as master when it sees the node go out of service. If
+   * one drain ended and the next began between two ticks, `#tick` would see no change without this call.
    */
   beforeDrain(): void {
     this.#wasInService ||= this.#endpoints().redis !== null;

@@ -106,9 +106,11 @@ export class ClientServices {
 }
 
 /**
- * The creation time for a native client's ID, in log time. The cluster refuses IDs that are too old or from the future,
- * and a client cannot change its ID while it retries a write with an unknown outcome. A starting node's clock may be
- * ahead, so the result is then capped by the client's clock, but never precedes the last applied entry.
+ * The creation time for a native client's ID, on the Raft log's clock. The cluster refuses IDs that are too old or from
+ * the future. A client cannot replace a refused ID while it retries a write with an unknown outcome.
+ *
+ * A serving node uses its own clock. A starting node's clock may be ahead, so it uses the client's time if that is
+ * earlier, but never a time before the last applied entry.
  */
 function clientCreationTimeMs({ replica, isServing }: MemberContext, clientWallMs: number | undefined): number {
   const { clusterClock, machine } = replica;

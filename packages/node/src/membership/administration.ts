@@ -33,7 +33,7 @@ export class Administration {
   async run(query: MembersQuery): Promise<Answers[MembersQuery['type']]> {
     const { replica, members } = this.#ports;
     const { membership, raft } = replica;
-    // Each message is built before its change, while the members' names are still known.
+    // Build each log message before making the change, because a removed member's name can no longer be looked up.
     switch (query.type) {
       case 'step-down':
         return this.#report(`${this.#nameOf(raft.lead)} was asked to transfer leadership`, this.#stepDown(query.to));
@@ -80,7 +80,7 @@ export class Administration {
   async #stepDown(wanted: NodeId | null): Promise<Answers['step-down']> {
     const { replica, isReachable, canLead } = this.#ports;
     const { raft, machine } = replica;
-    // A retry may arrive after the transfer, possibly at the new leader.
+    // Succeed if the wanted node already leads: this request may be a retry of a transfer that has completed.
     if (wanted !== null && raft.lead === wanted) return { leader: this.#nameOf(wanted) };
     if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'only the leader can step down' });
     if (wanted !== null && !machine.conf.voters.includes(wanted)) {
