@@ -23,8 +23,8 @@ export function stepFollower(core: Core, message: Message): StepProblem | undefi
       if (core.lead !== NONE) core.send('MsgTransferLeader', core.lead, { from: message.from });
       return;
     case 'MsgForgetLeader':
-      // Forgetting the leader lets this node vote before its election timeout. With tick-based leases it must refuse
-      // votes until then anyway, so the request is ignored.
+      // Forgetting the leader would let this node vote before its election timeout. Tick-based leases forbid such early
+      // votes, so with them the message is ignored.
       if (core.config.readPolicy !== 'lease' || core.config.leaseTiming !== undefined) core.lead = NONE;
       return;
     case 'MsgTimeoutNow':
@@ -93,7 +93,10 @@ function handleSnapshot(core: Core, from: number, snapshot: SnapshotMeta): void 
   core.send('MsgAppResp', from, { index });
 }
 
-/** Replaces the log and configuration with the snapshot's. Returns false if it is unnecessary or omits this node. */
+/**
+ * Replaces the log and configuration with the snapshot's. Returns false instead if this node already has the snapshot's
+ * entries, or is not in the snapshot's configuration.
+ */
 function restore(core: Core, snapshot: SnapshotMeta): boolean {
   const { index, term, conf } = snapshot;
   if (index <= core.log.committed) return false;

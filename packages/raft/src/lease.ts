@@ -24,7 +24,8 @@ export class Lease {
   constructor({ readPolicy, leaseTiming, electionTicks }: CheckedConfig) {
     this.#isEnabled = readPolicy === 'lease';
     this.#timing = leaseTiming;
-    // The election timeout, minus one tick because heartbeats arrive between ticks, and minus a tenth for clock drift.
+    // The lease must end before the followers' election timeout. Subtract one tick, because a follower may tick right
+    // after the heartbeat arrives, and 10% for clock drift.
     const lengthTicks = electionTicks - 1 - Math.floor(electionTicks / 10);
     this.#length = leaseTiming === undefined ? lengthTicks : LEASE_SHARE * leaseTiming.promiseMs;
   }
@@ -33,7 +34,10 @@ export class Lease {
     return this.#remaining() > 0;
   }
 
-  /** Whether to renew the lease. A clock-based lease is renewed only after recent reads, because it delays a failover. */
+  /**
+   * Whether to renew the lease. A lease with `leaseTiming` is renewed only after recent reads, because the followers'
+   * promises not to vote delay a failover.
+   */
   get isWanted(): boolean {
     return this.#isAvailable() && (this.#timing === undefined || this.#nowTicks < this.#wantedUntilTicks);
   }

@@ -7,8 +7,8 @@ import { type ConfChange, type ConfState, NONE } from './types.ts';
 
 /** A change that was valid when proposed may be invalid for the current configuration. Every node then ignores it. */
 export function applyConfChange(core: Core, change: ConfChange): ConfState {
-  // Entries that are applied while a snapshot is being installed precede it, so the snapshot's configuration already
-  // includes this change and later ones.
+  // A snapshot that is being installed is newer than any entry still being applied. Its configuration already includes
+  // this change.
   if (core.log.unstable.snapshot !== undefined) return core.tracker.confState();
   try {
     const { config, progress } = new ConfChanger(core.tracker, core.log.lastIndex()).change(change);

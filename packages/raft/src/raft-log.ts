@@ -94,8 +94,8 @@ export class RaftLog {
   }
 
   /**
-   * Finds the last entry at or before `index` whose term is at most `term`, where two logs may still match. The
-   * returned term is 0 if that entry was compacted.
+   * Finds the last entry at or before `index` whose term is at most `term`. If a peer's entry at `index` has `term`,
+   * the two logs cannot match beyond the entry found. The returned term is 0 if the entry was compacted.
    */
   findConflictByTerm(index: LogIndex, term: Term): { index: LogIndex; term: Term } {
     for (let candidate = index; candidate > 0; candidate -= 1) {
@@ -166,7 +166,7 @@ export class RaftLog {
     return low > this.lastIndex() ? [] : this.slice(low, this.lastIndex() + 1, sizeBytesMax);
   }
 
-  /** `low` inclusive to `high` exclusive, as far as `sizeBytesMax` allows; undefined when compacted away. */
+  /** The entries in [`low`, `high`), limited by `sizeBytesMax`. Undefined if they were compacted. */
   slice(low: LogIndex, high: LogIndex, sizeBytesMax: number): readonly Entry[] | undefined {
     if (low < this.firstIndex()) return undefined;
     if (low >= high) return [];

@@ -24,8 +24,8 @@ export function step(core: Core, message: Message): StepProblem | undefined {
       onAppendDone(core, message);
       return;
     case 'MsgStorageApplyResp':
-      // `onApplyDone` returns true when it is time to leave joint consensus. If that proposal is refused, under
-      // overload or in a leadership transfer, the next apply retries it.
+      // `onApplyDone` returns true when the leader must propose leaving joint consensus. The proposal may be refused
+      // under overload or during a leadership transfer. The next apply then retries it.
       if (onApplyDone(core, message)) stepLeader(core, leaveJoint(core));
       return;
     case 'MsgVote':
@@ -72,9 +72,10 @@ function tickLeader(core: Core): void {
 }
 
 /**
- * Whether a vote request must be ignored to protect a leader's lease. This includes requests in this node's current
- * term, because a delayed message may have raised that term above the leader's. Leadership transfers are exempt,
- * because the leader revokes its lease first.
+ * Whether a vote request must be ignored to protect a leader's lease.
+ * Even a request for this node's current term is ignored. A delayed message may have moved this node to a newer term,
+ * while the leader of the older term still holds its lease.
+ * Leadership transfers are exempt, because the leader revokes its lease first.
  */
 function breaksPromise(core: Core, { type, term, context }: Message): boolean {
   const isVoteRequest = (type === 'MsgVote' || type === 'MsgPreVote') && term >= core.term;
@@ -88,7 +89,8 @@ function enterTerm(core: Core, { type, term, from, reject, context }: Message): 
     // leader.
     if (core.isBoundToLeader && context !== CAMPAIGN_BY_TRANSFER) return false;
   }
-  // A pre-vote names a term that has not begun. Only a rejection shows that the sender really has a higher term.
+  // A pre-vote request or grant carries the candidate's next term, which has not begun, so do not adopt it. A rejection
+  // carries the sender's real term.
   if (type === 'MsgPreVote' || (type === 'MsgPreVoteResp' && !reject)) return true;
   const isFromLeader = type === 'MsgApp' || type === 'MsgHeartbeat' || type === 'MsgSnap';
   becomeFollower(core, term, isFromLeader ? from : NONE);
@@ -102,7 +104,8 @@ function handleOldTerm(core: Core, { type, from, snapshot }: Message): void {
     // adopt the higher term, so that this node can rejoin.
     core.send('MsgAppResp', from);
   } else if (type === 'MsgPreVote') {
-    // Tell the candidate the current term. Otherwise one with a lower term but the newest log might never be elected.
+    // Tell the candidate the current term. It may be the only node whose log is new enough to win, but it cannot win
+    // from an outdated term.
     core.send('MsgPreVoteResp', from, { term: core.term, reject: true });
   } else if (type === 'MsgStorageAppendResp' && snapshot !== undefined) {
     // This write began in an older term. Its entries may have been replaced since, but its snapshot is still valid.

@@ -51,7 +51,6 @@ export class Tracker {
     return this.config.voters.has(id) || this.config.votersOutgoing.has(id);
   }
 
-  /** The highest index that is on a majority. */
   committedIndex(): LogIndex {
     return this.quorumOf((id) => this.progress.get(id)?.match);
   }

@@ -98,8 +98,8 @@ export interface Message {
   readonly index: LogIndex;
   readonly entries: readonly Entry[];
   /**
-   * A commit index. If it is nonzero in a vote request or response, `logTerm` is that entry's term, and the message
-   * neither requests nor grants a vote.
+   * A commit index. A vote request or response with a nonzero `commit` neither requests nor grants a vote. It tells the
+   * peer which entry is committed, and `logTerm` is that entry's term (see `commitHint` in election.ts).
    */
   readonly commit: LogIndex;
   /** Only in MsgStorageAppend: the vote to make durable. */

@@ -73,7 +73,7 @@ export class Unstable {
     this.#isSnapshotInProgress = false;
   }
 
-  /** Appends; entries from the first new index on are replaced. */
+  /** Appends entries, replacing any existing entries from the first new index on. */
   append(entries: readonly Entry[]): void {
     const first = entries[0]?.index;
     if (first === undefined) return;

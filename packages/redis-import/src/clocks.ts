@@ -24,8 +24,9 @@ export class RedisClock {
   }
 
   /**
-   * Reads TIME. The send and receive times bound the true offset, and the estimate is only clamped to those bounds, so
-   * a slow reply adds no error.
+   * Corrects the offset with TIME. The server read its clock between the request and the reply, so the true offset is
+   * in [time - received, time - sent]. The estimate changes only if it is outside this range. A slow reply merely
+   * widens the range, and so adds no error.
    */
   async synchronize(): Promise<void> {
     const sentMs = elapsed.nowMs();

@@ -22,7 +22,6 @@ export interface ClusterClient {
 /** Long enough to outlast an election or a load spike. */
 export const requestOptions = { timeoutMs: 30_000 } as const;
 
-/** Lists sessions page by page. */
 export async function* listSessions(
   client: ClusterClient,
   filter: ListFilter = {},
@@ -54,7 +53,6 @@ export async function ignoring<T>(code: FailureCode, request: Promise<T>): Promi
   }
 }
 
-/** Undefined if the session does not exist. */
 export function readSession<O extends 'get' | 'meta'>(client: ClusterClient, type: O, id: string) {
   const request = { type, id, stale: false } as Extract<Request, { type: O }>;
   return ignoring('NOT_FOUND', client.execute<O>(request, requestOptions));

@@ -16,7 +16,10 @@ export interface ImportContext {
   readonly applicationWrites: ApplicationWrites;
   readonly outcomes: Record<Outcome, number>;
   readonly skipped: KeyNotes;
-  /** Keys gone from Redis that an application still uses in Holdfast. Never reset: a full sync cannot find them again. */
+  /**
+   * Keys that are gone from Redis, but stay in Holdfast because an application wrote them. Unlike `skipped`, this list
+   * is not reset for a full sync, which would not find these keys again.
+   */
   readonly undeleted: KeyNotes;
   /** Reports each distinct message once. */
   readonly warn: (message: string) => void;

@@ -51,7 +51,10 @@ export class KeyCopier {
     if (keys.length > 0) await this.copyChanged(database, keys);
   }
 
-  /** Like `copyChanged`, but deletes copies even if Redis was just flushed, because `SyncPlanner` has approved it. */
+  /**
+   * Deletes the copies of keys that `SyncPlanner` found missing in Redis. Unlike `copyChanged`, it does so even after a
+   * flush of Redis, because the planner has approved these deletions.
+   */
   deleteMissing(database: number, keys: readonly Buffer[]): Promise<void> {
     return this.#copy(database, batches(keys, PAGE_SIZE), false, true);
   }
@@ -122,7 +125,7 @@ export class KeyCopier {
     );
   }
 
-  /** Falls back to storing a hash or set as a single value, the only form that a partly upgraded cluster accepts. */
+  /** Writes a key. If a partly upgraded cluster refuses a hash or set as a collection, stores it as a single value. */
   async #writeInAnyForm(id: string, found: SourceKey, isFirstCopy: boolean): Promise<WriteResult> {
     try {
       return await this.#writer.write(id, found, isFirstCopy);

@@ -1,4 +1,4 @@
-/** The keys that share one reason to be reported. */
+/** A group of keys that are reported for the same reason. */
 export interface NotedKeys {
   readonly reason: string;
   readonly count: number;
@@ -13,7 +13,10 @@ const SAMPLE_MAX = 100;
 /** Keys to name in the report, each with one reason. */
 export class KeyNotes {
   readonly #byReason = new Map<string, { names: Set<string>; overflow: number }>();
-  /** Set after a full sync. Keys beyond `NAMES_MAX` are then ignored, because they may have been counted already. */
+  /**
+   * Set after a full sync, when the same key may be noted again. Once `NAMES_MAX` names are stored, a repeat cannot be
+   * told from a new key, so neither is counted.
+   */
   mayRepeat = false;
 
   /** Records why a key is reported. An undefined reason removes the key. */

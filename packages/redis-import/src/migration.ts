@@ -6,7 +6,7 @@ import type { TlsFiles } from './redis/tls.ts';
 export interface MigrationOptions extends TlsFiles {
   /** A literal key prefix. Default: all keys. */
   readonly prefix?: string | undefined;
-  /** Keep copying changes until `signal` aborts, then finish those that the source had acknowledged. */
+  /** Keep copying changes until `signal` aborts. Writes that the source acknowledged before the abort are still copied. */
   readonly follow?: boolean | undefined;
   readonly signal: AbortSignal;
   readonly onProgress: (progress: MigrationProgress) => void;

@@ -8,7 +8,10 @@ import { type Marker, sourceIdOf } from './target/marker.ts';
 export class Ownership {
   readonly name: string;
   readonly sourceId: string;
-  /** A run ID or replication ID proves that the server holds the data set of an earlier import. */
+  /**
+   * Whether the server is known to hold an earlier import's data set, from a matching run ID or replication ID, or from
+   * `confirm`.
+   */
   isVerified: boolean;
   /** Neither the operator nor a checkpoint says which source this is. */
   isUnidentified: boolean;
@@ -45,7 +48,10 @@ export class Ownership {
     this.#owned = new Set([name]);
   }
 
-  /** @throws {RequestError} VALIDATION if the last import was from a server that has replaced this one as primary */
+  /**
+   * Refuses an outdated primary: it was replaced in a failover, and the last import already read from its successor.
+   * @throws {RequestError} VALIDATION
+   */
   refuseFormerPrimary({ address, replicationId }: ServerState): void {
     if (this.#lastSeen === undefined || this.#lastSeen.formerPrimaryId !== replicationId) return;
     throw invalid(

@@ -28,7 +28,8 @@ export async function runImport(client: ClusterClient, options: ImportOptions): 
   }
   const tls = await loadTls(options.source.isEncrypted, options);
   const { warnings, warn } = collectWarnings(options);
-  // Fails within the client's own timeout if the cluster is unreachable, and gives the client the cluster's time.
+  // This request tells the client the cluster's time. It uses the default timeout, to fail early if the cluster is
+  // unreachable.
   await client.execute<'stats'>({ type: 'stats' });
   const applicationWrites = new ApplicationWrites(client, scope, warn, await currentPosition(client));
   const [lock, skipped, undeleted] = [new ImportLock(client), new KeyNotes(), new KeyNotes()];

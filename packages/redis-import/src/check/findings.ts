@@ -31,8 +31,8 @@ export interface Observations {
 }
 
 /**
- * Commands that are never reported as unsupported: those of operators, replicas and library probes, and, on the last
- * line, those with which monitoring tools, key browsers and the import inspect keys.
+ * Commands that are never reported as unsupported. Most are sent by operators, replicas, or libraries that probe the
+ * server. The last line lists commands that monitoring tools, key browsers and the import use to inspect keys.
  */
 const harmless = new Set(
   `acl asking bgrewriteaof bgsave commandlog debug dump failover hotkeys lastsave latency lolwut migrate module monitor

@@ -59,7 +59,6 @@ export class ChangeCollector {
     });
   }
 
-  /** Removes and returns the oldest changes. */
   take(count: number): [id: string, change: Change][] {
     const changes: [string, Change][] = [];
     for (const change of this.#pending) {
@@ -81,7 +80,7 @@ export class ChangeCollector {
       const page = await ignoring('COMPACTED', this.#client.execute<'watch'>(query, requestOptions));
       if (page === undefined || this.#pending.size > PENDING_MAX) return this.#loseTrack();
       for (const event of page.events) {
-        // Redis expires its copy by itself.
+        // An `expire` event needs no copying, because the key in Redis has the same expiry.
         if (event.type === 'expire' || !isBefore(event, end) || !this.#includes(event.id)) continue;
         this.#pending.set(event.id, event.type === 'touch' ? (this.#pending.get(event.id) ?? 'touch') : 'write');
         this.#countWrite();
@@ -109,7 +108,8 @@ export class ChangeCollector {
 
   async #pollUntilClosed(): Promise<void> {
     while (!this.#isClosed) {
-      // After a failure, the next poll reads the same events. The exporter's own poll reports a lasting failure.
+      // A failure is safe to ignore: the next poll reads the same events. If it persists, the exporter sees it when it
+      // calls `poll`.
       await this.poll().catch(() => {});
       await sleep(POLL_MS);
     }

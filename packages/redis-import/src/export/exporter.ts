@@ -31,7 +31,8 @@ export class Exporter {
     this.#context = context;
     this.#connection = connection;
     this.#copier = new SessionCopier(context, connection, () => this.#step());
-    // A scoped token may watch only its own prefixes. An export of all databases needs an unscoped token anyway.
+    // Watch only the exported prefixes, because a scoped token may not watch others. An export of all databases
+    // requires an unscoped token, and so can watch everything.
     const filters = scope.database === undefined ? [{}] : reader.filters();
     this.#feed = new ChangeCollector(client, filters, (id) => reader.includes(id));
   }
@@ -128,7 +129,8 @@ export class Exporter {
     for (const blindSpot of guard.blindSpots) warn(`${blindSpot}, so the export cannot check that`);
     if (!guard.hasForeignWrites) return;
     const problem = `another client has written to Redis at ${this.#connection.address} during the export`;
-    // A partial export only warns: the statistics name no keys, so the write may be outside the exported keys.
+    // If only some keys are exported, just warn. Redis's statistics do not say which key was written, so it may be
+    // unrelated.
     if (options.replace === true || !isEverything(scope))
       return warn(`${problem}: if the application has switched, stop the export`);
     throw invalid(

@@ -72,7 +72,8 @@ export class KeyWriter {
     };
     try {
       const result = await fill(staging, (commands) => send([...commands, ['PEXPIRE', staging, STAGING_TTL_MS]]));
-      // Without this check, a lost staging key would let the next transaction delete the old copy and then fail.
+      // Check that the staging key still exists. If it were gone, the transaction below would UNLINK the old value and
+      // then fail at RENAME.
       await send([]);
       const expiry = expiresAt === null ? ['PERSIST', key] : ['PEXPIREAT', key, expiresAt + (await this.#skewMs())];
       await connection.transaction([['UNLINK', key], ['RENAME', staging, key], expiry]);
@@ -95,7 +96,10 @@ export class KeyWriter {
     return keys.length === 0 ? 0 : Number(await this.#connection.call(['UNLINK', ...keys]));
   }
 
-  /** The target's clock minus the cluster's. Expiries are sent as absolute times, so a delayed write cannot extend them. */
+  /**
+   * The target's clock minus the cluster's, for converting expiry times. The export sends absolute times instead of
+   * TTLs, so that a delayed write cannot extend a key's life.
+   */
   async #skewMs(): Promise<number> {
     await this.#clock.synchronize();
     return Math.round(this.#clock.nowMs - (this.#cluster.clusterNowMs() ?? Date.now()));

@@ -6,10 +6,13 @@ import type { ExportContext } from './context.ts';
 
 /** The sample size per database. SCAN returns keys in hash order, so the first keys are a fair sample. */
 const SAMPLED_KEYS_MIN = 1_000;
-/** Deleting fewer keys than this counts as a mass deletion only if they are all of the examined keys. */
+/** A mass deletion removes at least this many of the examined keys, or all of them if fewer were examined. */
 const MASS_DELETION_MIN = 10;
 
-/** Describes the loss if the export would delete most selected keys of a database, as one from the wrong cluster would. */
+/**
+ * Returns a warning if the export would delete most selected keys of a database. That suggests an export from the wrong
+ * cluster.
+ */
 export async function findMassDeletion(
   { scope, reader }: ExportContext,
   connection: RedisConnection,

@@ -17,7 +17,7 @@ export interface RedisValue {
   readonly type: 'string' | Exclude<CollectionKind, 'stream'>;
   /** The arguments after the key in SET, HSET, SADD, RPUSH or ZADD. */
   readonly args: readonly Argument[];
-  /** Native numbers, objects or the like became text, or an array lost its duplicates. */
+  /** Whether the conversion lost information: a number or object became text, or an array lost its duplicates. */
   readonly isConverted: boolean;
 }
 
@@ -35,7 +35,7 @@ export async function contentOf(reader: SessionReader, { id, data }: ListItem): 
   if (data !== null && typeOf(data) === 'string')
     return { kind: 'value', value: { type: 'string', args: [decodeText(data)], isConverted: isNative(data) } };
   if (data !== null && typeOf(data) === 'hash') return hashOf(data);
-  // Sets, lists, sorted sets and streams all look like arrays. Only their pages name the type.
+  // Sets, lists, sorted sets and streams are all listed as arrays. Read a page of members to learn the type.
   const first = await reader.members(id);
   if (first === undefined) {
     const isGone = (await reader.metadata(id)) === undefined;

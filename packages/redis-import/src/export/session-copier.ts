@@ -67,8 +67,8 @@ export class SessionCopier {
   }
 
   /**
-   * Deletes the Redis keys that have no session, and gives the other keys their session's expiry. Otherwise, if a
-   * session expired before the export copied it, its old key would stay in Redis.
+   * Deletes the Redis keys that have no session, and gives the other keys their session's expiry. A session may expire
+   * after this sweep but before it is copied, and its old key must then expire too.
    */
   async sweep(database: number, keys: readonly Buffer[]): Promise<void> {
     const { reader, streams, outcomes, warn } = this.#context;
@@ -148,7 +148,10 @@ export class SessionCopier {
     }
   }
 
-  /** Omits writes that would delete a Redis stream that no export wrote, or replace it with a possibly outdated copy. */
+  /**
+   * Omits the writes that would delete or overwrite a stream that `StreamGuard` protects. The cluster's copy of such a
+   * stream may be outdated.
+   */
   async #skipProtected(reads: readonly Read[]): Promise<Read[]> {
     const { streams, notes, warn } = this.#context;
     const candidates = reads.filter(({ content }) => content.kind === 'absent' || isStream(content));

@@ -41,7 +41,10 @@ export class StreamCommands {
     yield ['XSETID', key, formatStreamId(max(lastId, this.#lastId)), ...(this.#version < 7 ? [] : counters)];
   }
 
-  /** Describes what the copy lacks so far. An empty XCLAIM reply means that Redis dropped a deleted entry's pending ID. */
+  /**
+   * Describes what the copy lacks so far. For example, XCLAIM cannot restore a pending ID whose entry was deleted, and
+   * then gives an empty reply.
+   */
   lossesAfter(commands: readonly RedisCommand[], replies: readonly RedisReply[]): string | undefined {
     if (commands.some(([name], i) => name === 'XCLAIM' && String(replies[i]) === ''))
       this.#losses.add('pending IDs of deleted entries dropped');
@@ -66,7 +69,8 @@ export class StreamCommands {
       yield ['XGROUP', 'CREATE', key, row.name, formatStreamId(row.lastId), ...counter];
     } else if (row.type === 'consumer' && group !== undefined) {
       this.#losses.add('idle times of consumers reset');
-      // Reading its empty history creates the consumer. XGROUP CREATECONSUMER would need Redis 6.2.
+      // XREADGROUP with ID 0 creates the consumer without delivering entries. XGROUP CREATECONSUMER would need Redis
+      // 6.2.
       yield ['XREADGROUP', 'GROUP', group, row.name, 'STREAMS', key, 0];
     } else if (row.type === 'pending' && group !== undefined) {
       const delivery = ['TIME', row.deliveredAt, 'RETRYCOUNT', String(row.deliveries)];

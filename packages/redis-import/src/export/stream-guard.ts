@@ -1,6 +1,7 @@
 /**
- * Protects the target's own streams, because users may have left their job queues in Redis. Without `replaceStreams`,
- * an export deletes a stream, or replaces it with another, only if this or an earlier run of the same export wrote it.
+ * Protects streams that applications wrote to the target, because users may have left their job queues in Redis. An
+ * export deletes a stream, or overwrites it with another stream, only if a run of the same export wrote it.
+ * `replaceStreams` turns this protection off.
  */
 import type { RedisConnection } from '../redis/connection.ts';
 import { scanKeys } from '../redis/scan.ts';

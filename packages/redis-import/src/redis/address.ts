@@ -1,6 +1,5 @@
 import { invalid } from '@holdfast/protocol';
 
-/** Address and credentials of a Redis server. */
 export interface RedisAddress {
   readonly host: string;
   readonly port: number;
@@ -38,7 +37,8 @@ function parseTcpUrl(text: string): RedisAddress {
   }
   const path = url.pathname.replace(/^\//, '');
   if (!/^\d{0,5}$/.test(path)) throw refusal('the path of the Redis URL must be a database number');
-  // Some libraries read these parameters. To ignore them would copy other databases, or send the password unencrypted.
+  // Reject parameters such as `?db=1` and `?tls=true`, which some libraries support. Silently ignoring them would copy
+  // the wrong databases, or send the password unencrypted.
   for (const [name, value] of url.searchParams) {
     const wantsTls = /^(ssl|tls)$/.test(name) && !/^(false|0)$/i.test(value) && url.protocol === 'redis:';
     const selectsDatabase = /^(db|database)$/.test(name) && value !== path;

@@ -92,7 +92,7 @@ export async function countKeys(
       if (count > 0) counts.set(database, count);
     }
   };
-  // If INFO worked and listed no keys, probing only double-checks that, so a denied SELECT or DBSIZE is ignored.
+  // If INFO reported no keys, the probe is only a second check, so ignore a denied SELECT or DBSIZE.
   await (info === undefined ? probe() : ignoring('VALIDATION', probe()));
   return counts;
 }

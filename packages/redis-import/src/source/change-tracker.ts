@@ -32,8 +32,9 @@ export class ChangeTracker {
   }
 
   /**
-   * Waits for the invalidations of all writes acknowledged so far. Redis sends them after the replies of the same event
-   * loop iteration, hence two round trips. An error reply serves as well as PONG.
+   * Waits for the invalidations of all writes acknowledged so far. Redis sends invalidations after the replies of the
+   * same event loop iteration, so they may follow the first PING's reply, but precede the second's. A denied PING works
+   * too.
    */
   async flush(): Promise<void> {
     await this.#connection?.tryCall(['PING']);
