@@ -1,26 +1,27 @@
 /** Decides when a request queue sheds load, in the native client and in each native connection of a node. */
 import { Threshold } from '@holdfast/base';
 
-/** Throughput is measured over this long. It is also about how long a queue takes to drain while it sheds load. */
+/** The sample period for measuring throughput. A queue that sheds load keeps only as much as it can serve in one period. */
 export const sampleMs = new Threshold('overload.sampleMs', 200, [10, 40]);
 /** Shedding begins after this many consecutive samples in which the queue could not meet its deadlines. */
 const failingSamples = new Threshold('overload.failingSamples', 3, [1, 2]);
 /**
- * A queue counts as growing if, in one sample, its peak length rises by this share of the amount served. The peak is
- * used because it stays constant when a fixed number of callers each await their reply, which is not overload.
+ * A queue counts as growing if, in one sample, `rise in peak length > GROWTH_MIN * amount served`. The current length
+ * would mislead: with 100 callers that each await their reply, it rises and falls without any overload, while the peak
+ * stops at 100.
  */
 const GROWTH_MIN = 0.1;
 /** Each sample period multiplies the weight of older samples in `MovingAverage` by this. */
 const DECAY = 0.7;
 /**
- * Shedding ends once the queue stays empty for `EMPTY_SAMPLES` sample periods, or within `waitingMax` for
- * `SHORT_SAMPLES`.
+ * Shedding ends once the queue has been empty for `EMPTY_SAMPLES` sample periods, or has held at most `waitingMax` for
+ * `SHORT_SAMPLES` sample periods.
  */
 const EMPTY_SAMPLES = 2.5;
 const SHORT_SAMPLES = 5;
 /**
- * For this multiple of the request timeout after shedding, a growing queue sheds again even if it could still meet its
- * deadlines, because the overload may only have paused.
+ * An overload that seems to be over may only have paused. So for `RESUME_TIMEOUTS * timeoutMs` after shedding, a
+ * growing queue starts to shed again even if it could still meet its deadlines.
  */
 const RESUME_TIMEOUTS = 2;
 
@@ -155,8 +156,8 @@ export class LoadShedder {
   }
 
   /**
-   * Divides a queue of requests, each of amount 1, into those to refuse and those to keep.
-   * @param timeoutOf undefined for a request that must be kept
+   * Divides a queue into the requests to refuse and those to keep. The queue must be measured in requests, not bytes.
+   * @param timeoutOf returns undefined for a request that must be kept
    */
   split<T>(waiting: T[], timeoutOf: (request: T) => number | undefined): [excess: T[], kept: T[]] {
     const count = waiting.length - Math.max(1, this.waitingMax);

@@ -35,7 +35,7 @@ export const sinceVersion = {
   atomicRevocation: 4,
   /** The data that one command reads and writes is limited. Earlier versions measure it, but enforce no limit. */
   workBudget: 4,
-  /** A session's record of which fields changed omits names longer than `limits.fieldBytesMax`. */
+  /** A session tracks the revision of each changed field, except for fields with names over `limits.fieldBytesMax`. */
   boundedFields: 4,
   /** Access counts and times are stored in their own table instead of in the session records. */
   accessTable: 4,
@@ -67,8 +67,9 @@ export const sinceVersion = {
   /** A restore that merges a backup into existing data runs incrementally while the cluster keeps serving. */
   steppedMerge: 5,
   /**
-   * Writes to absent sessions are recorded under reserved tombstone IDs, so that a restore does not revive the
-   * sessions. This applies during a restore, and after damaged data was salvaged.
+   * During a restore, or after damaged data was salvaged, a client may write to a session that exists only in a backup,
+   * such as to delete it. The write leaves a tombstone with a reserved ID, so that a restore does not revive the
+   * session.
    */
   missedWrites: 5,
   /** Snapshots may contain the storage engine's raw blocks instead of individual rows. */
@@ -76,8 +77,9 @@ export const sinceVersion = {
 
   // Version 6, release 0.5.0.
   /**
-   * Deletions and flushes of sessions that exist only in a backup are recorded, with their scope, in a bounded table,
-   * so that a restore does not revive the sessions. A restore may also lower `deletedAfter` until its first chunk.
+   * A table of bounded size records each deletion or flush of sessions that exist only in a backup, and its scope, so
+   * that a restore does not revive those sessions. Also, a client may repeat `restore-begin` before the first chunk, to
+   * lower `deletedAfter`.
    */
   mergeRule: 6,
   /** Every member serves the operations of Redis proxies. */

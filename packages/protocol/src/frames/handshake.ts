@@ -21,9 +21,9 @@ export const CREDENTIALS_MAX = 2;
 const extendedMarker = Buffer.from('HFAUTH/2');
 
 /**
- * Offers the extended (SCRAM) handshake by marking the client's nonce, because older nodes refuse extra fields but
- * accept any nonce. The node's auth code covers the nonce, so an attacker cannot remove the offer unnoticed (see RFC
- * 8446, section 4.1.3).
+ * Offers the extended (SCRAM) handshake by writing a marker into the client's nonce. The offer cannot be a new field,
+ * because older nodes refuse extra fields. An attacker cannot remove the marker unnoticed, because the node's auth code
+ * covers the nonce (see RFC 8446, section 4.1.3).
  */
 export function offerExtended(nonce: Uint8Array): Uint8Array {
   const marked = new Uint8Array(nonce);

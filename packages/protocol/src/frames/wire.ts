@@ -80,7 +80,7 @@ export interface Welcome {
   readonly extensions?: Extensions;
 }
 
-/** Identifies the proposal in a log entry, so that the proposing node can respond without a lookup per command. */
+/** The header of a log entry's batch of commands. The proposing node uses it to find all the waiting requests at once. */
 export interface BatchHeader {
   readonly originNode: number;
   /** Random for each process start, so that entries from before a restart match no pending proposal. */

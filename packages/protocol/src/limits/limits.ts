@@ -10,7 +10,7 @@ export const limits = {
   valueBytesMax: 8 * 1_048_576,
   /** The number of keys and values in session data, at all levels. It bounds how long decoding blocks the event loop. */
   valueItemsMax: 1_048_576,
-  /** The number of top-level fields or elements in data over 1 MiB. It is limited because changing one rewrites all. */
+  /** The number of top-level fields or elements in data over 1 MiB. Changing one field rewrites the whole value. */
   largeValueMembersMax: 65_536,
   /** The members of one Redis hash, set, list or sorted set, or the rows of one stream. */
   collectionMembersMax: 10_000_000,
@@ -19,7 +19,10 @@ export const limits = {
   takeBytesMax: 3 * 1_048_576,
   /** The nesting depth of maps and arrays that the decoder accepts. */
   valueDepthMax: 128,
-  /** The nesting depth that `encodeValue` accepts. It packs levels that would exceed `valueDepthMax` as bytes. */
+  /**
+   * The nesting depth that `encodeValue` accepts. To stay within `valueDepthMax`, it encodes deep subtrees separately
+   * and embeds them as bytes.
+   */
   valueLevelsMax: 1_000,
   userBytesMax: 512,
   tagsMax: 16,
@@ -36,7 +39,7 @@ export const limits = {
   frameBytesMax: 24 * 1_048_576,
   listPageBytesMax: 1_048_576,
   listLimitMax: 10_000,
-  /** The approximate number of events in a watch response. Only a single large event may exceed the byte limit. */
+  /** The approximate number of events in a watch response. Only a response with one event may exceed `eventPageBytesMax`. */
   eventsPerPageMax: 1_000,
   eventPageBytesMax: 1_048_576,
   /** How long a node keeps a watcher waiting for the next event. */
@@ -60,21 +63,24 @@ export const limits = {
   /** Ids in one delete, expire or access command. */
   idsPerCommandMax: 1_000,
   /**
-   * A delete, expire or delete-unchanged stops after the session that brings the removed data to this size, and reports
-   * how many IDs are left. Transactions and deletions by user are atomic, and exempt.
+   * Once a `delete`, `expire` or `delete-unchanged` has removed this much data, it stops and reports how many IDs are
+   * left. The limit does not apply to transactions and deletions by user, which must be atomic.
    */
   endedBytesPerCommandMax: 4 * 1_048_576,
-  /** The data of deleted and expired sessions that one command's watch events carry. Further events omit the data. */
+  /** Watch events for deletions and expiries include the session's data, up to this total per command. The rest omit it. */
   eventDataBytesPerCommandMax: 16 * 1_048_576,
   /** Stored data that one transaction reads plus what it writes, from state machine version 4 on. */
   commandWorkBytesMax: 128 * 1_048_576,
-  /** Stored data that one log entry reads and writes. Its remaining commands are deferred to another entry. */
+  /** Once a log entry has read and written this much stored data, its remaining commands are deferred to another entry. */
   entryWorkBytesMax: 32 * 1_048_576,
   /** Time to live: a hundred years. */
   ttlMsMax: 100 * 365 * 86_400_000,
   /** Responses that the cluster caches for one client's retries. */
   clientWindow: 1_024,
-  /** Once a client's cached `take` and transaction responses reach this size, only its oldest pending write is accepted. */
+  /**
+   * The size of the `take` and transaction responses that the cluster caches for one client's retries. At the limit,
+   * the cluster refuses all of the client's writes except the oldest pending one.
+   */
   clientKeptBytesMax: 1_048_576,
   /** A client id is remembered at least this long after its last write (log time). */
   clientIdleMs: 10 * 60_000,

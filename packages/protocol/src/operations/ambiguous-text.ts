@@ -56,8 +56,8 @@ function findInBody(operationCode: number, body: Uint8Array): string | undefined
 }
 
 /**
- * Searches every string, even those that this command would decode correctly. Otherwise a `store` could create an ID
- * that a later `delete` is not allowed to name.
+ * Finds an ambiguous string anywhere in a command, even in a field that the state machine decodes correctly. All
+ * commands must refuse the same IDs, or a `store` could create a session whose `delete` is refused.
  */
 function find(value: unknown): string | undefined {
   if (typeof value === 'string') return isAmbiguousText(value) ? value : undefined;

@@ -13,8 +13,8 @@ export function affectedUsers(command: ClientCommand): readonly string[] {
 }
 
 /**
- * The sessions whose existence, data, labels or expiry a command may change. Undefined if it does not name them all, or may
- * change how other commands are applied.
+ * The sessions whose existence, data, labels or expiry a command may change. Undefined means that any session may be
+ * affected: the command may change sessions that it does not name, or change how other commands are applied.
  */
 export function changedIdsOf(command: Command): readonly string[] | undefined {
   const definition = definitionOf(command.type);

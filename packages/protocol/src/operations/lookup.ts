@@ -20,7 +20,7 @@ import {
 } from './table.ts';
 
 type AnyRequest = { readonly type: string };
-/** A definition with its types erased. Callers look it up by the request's own type, so the two match. */
+/** A definition without its request and response types. This is safe, because callers select it by `request.type`. */
 export type AnyDefinition =
   | Write<AnyRequest, unknown>
   | QueryDefinition<AnyRequest, unknown>

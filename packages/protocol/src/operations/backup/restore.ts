@@ -61,8 +61,8 @@ export const restoreBegin = write({
  * For a restore in `merge` mode, copies the next batch of existing sessions into the staging area, so that the commit
  * need not block. Repeat it until `isDone` before sending any chunk. It also resets the restore's idle timer.
  *
- * From state machine version 6, it also drops staged sessions that a later flush or `delete-by-user` covers. A node
- * proposes the command itself to finish that work before a commit.
+ * From state machine version 6, it has a second job. If a flush or `delete-by-user` arrives during the restore, this
+ * command removes the affected sessions from the staging area. A node proposes it for that purpose before a commit.
  */
 export interface RestoreCopyCommand {
   readonly type: 'restore-copy';
@@ -119,8 +119,9 @@ export interface RestoreCommitCommand {
   /** The number of chunks that must have been staged. */
   readonly chunks: number;
   /**
-   * The first collection ID reserved for the restore, which is unique to it. From state machine version 4, the node
-   * that validated the restore sets this, so that the commit cannot apply to a later restore with the same `restoreId`.
+   * Keeps the commit from applying to a later restore that reuses `restoreId`. Each restore reserves its own range of
+   * collection IDs, so the first ID identifies it. Set by the node that validated the restore, from state machine
+   * version 4.
    */
   readonly firstCollectionId?: number;
 }
@@ -190,7 +191,7 @@ export interface RestoreOutcome {
   readonly revision: number;
   /** Disk damage has destroyed the record of changes made after `backup`, so restoring that backup could undo them. */
   readonly isInDoubt?: boolean;
-  /** If sessions lost to disk damage await a restore, the revision that a backup must precede to contain them; else 0. */
+  /** Nonzero while sessions lost to disk damage await a restore. Only backups below this revision can contain them. */
   readonly salvageRevision?: number;
 }
 

@@ -19,7 +19,10 @@ export interface ReplaceMemberQuery {
   readonly oldId: number;
   readonly newId: number;
 }
-/** Promotes a caught-up learner to voter. A learner that may be meant to replace a member is not promoted automatically. */
+/**
+ * Promotes a caught-up learner to voter. Promotion is normally automatic, but not if a voter with the same name is
+ * down, because the operator may want to replace that voter instead.
+ */
 export interface PromoteMemberQuery {
   readonly type: 'promote-member';
   readonly nodeId: number;

@@ -8,7 +8,10 @@ import type { Scope } from '../shared/scope.ts';
 import { checkScope } from './tokens.ts';
 
 export const QUOTAS_MAX = 256;
-/** A key's name is charged at least this many bytes, to cover its metadata. Renames among shorter names change no usage. */
+/**
+ * A key's name counts as at least this many bytes towards a quota, to cover the key's metadata. A rename therefore
+ * leaves the usage unchanged if both names are shorter than this.
+ */
 export const QUOTA_KEY_BYTES_MIN = 256;
 
 /** A null limit means unlimited. */

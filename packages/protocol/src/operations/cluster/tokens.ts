@@ -24,7 +24,7 @@ import { query, write } from '../definition.ts';
 export const tokenRoles = ['monitor', 'read', 'app', 'admin'] as const;
 export const TOKENS_MAX = 256;
 
-/** Principals that are not tokens, and the default user of Redis. */
+/** `root` and `local` stand for callers without a named token, and `default` is Redis's default user. */
 const reservedNames = ['root', 'local', 'default'];
 const PREFIX_BYTES_MAX = 128;
 const DATABASE_MAX = 15;

@@ -62,8 +62,9 @@ export interface EffectsCommand extends Omit<Effects, 'flushes' | 'isDeferred'> 
    */
   readonly revision: number | null;
   /**
-   * The log index for which the effects were computed; in any other entry, nothing is applied. A revision alone can
-   * match by coincidence, if other writes have replaced earlier effects. Since state machine version 4.
+   * The log index that the leader expected for these effects. At any other index, nothing is applied. Checking
+   * `revision` is not enough: if other writes took the place of earlier effects in the log, a different state can have
+   * the same revision. Since state machine version 4.
    */
   readonly index?: number;
   /** Present if the effects were computed while earlier entries were unapplied. Since state machine version 4. */
@@ -80,7 +81,10 @@ export interface KeyRead {
 
 /** Effects are applied only if all of this holds. */
 export interface EffectsDependencies {
-  /** Identifies a round (requests that the leader executed in sequence) by the log index just before its first entry. */
+  /**
+   * The log index just before the round's first entry. A round is a series of requests that the leader executed in
+   * order.
+   */
   readonly round: number;
   /** The number of earlier effects commands in the round, all of which must have been applied. */
   readonly position: number;
@@ -91,7 +95,7 @@ export interface EffectsDependencies {
 export interface EffectsResult {
   /** `retry`: nothing was applied, and the request may be sent again under a new identity. */
   readonly outcome: 'applied' | 'retry';
-  /** Null if a duplicate request's output is lost: too long for the deduplication table, and gone from the node's cache. */
+  /** Null only for a retry, if the output was too long for the deduplication table and the node no longer has it cached. */
   readonly output: Uint8Array | null;
 }
 

@@ -5,7 +5,7 @@ import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
 
-/** Adds to a new quota's usage the sessions that existed when it was set. Until then, it counts only later changes. */
+/** A new quota counts only the changes made after it was set. This command adds the sessions that already existed. */
 export interface QuotaBaselineCommand extends Scope {
   readonly type: 'quota-baseline';
   /** The log index at which the quota began to count. A baseline for any other index is ignored. */

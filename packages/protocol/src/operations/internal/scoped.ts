@@ -1,6 +1,7 @@
 /**
- * Wraps a scoped token's `delete-by-user`, `revoke-sessions` or write with a per-user session limit, so that it counts
- * and deletes only the user's sessions within the token's scope. The reply is that of the wrapped command.
+ * Some commands count or delete all sessions of a user: `delete-by-user`, `revoke-sessions`, and writes with a per-user
+ * session limit. If a scoped token sends one, the node wraps it in a command from this file, which restricts it to the
+ * sessions in the token's scope. The reply is that of the wrapped command.
  */
 
 import { boolean, bytes, each, integer, members, nested, request, response, text, texts } from '../../bytes/parts.ts';
@@ -19,7 +20,7 @@ export interface ListedUser {
 
 export interface ScopedCommand<T extends string = 'scoped-write' | 'scoped-delete'> {
   readonly type: T;
-  /** With `db`, the token's scope. */
+  /** `prefix` and `db` are the token's scope. */
   readonly prefix: string;
   readonly db: number;
   readonly users: readonly ListedUser[];

@@ -77,7 +77,10 @@ export interface MessageId {
   readonly number: number;
 }
 
-/** Where a new pub/sub stream resumes: after `offsets`, each publisher's last message that the proxy saw `ageMs` ago. */
+/**
+ * Where a new pub/sub stream resumes. `offsets` holds the last message that the proxy saw from each publisher. `ageMs`
+ * is how long ago the proxy was up to date, which tells the node whether its backlog reaches back far enough.
+ */
 export interface StreamPosition {
   readonly ageMs: number;
   readonly offsets: readonly MessageId[];
@@ -92,8 +95,9 @@ export interface StreamPage {
   readonly offsets: readonly MessageId[];
   readonly messages: readonly ProxyMessage[];
   /**
-   * A published message is sent once per matching subscription. If its copies continue in the next page, this counts
-   * those at the end of `messages`, and `offsets` does not yet include the message. Otherwise it is 0.
+   * A published message is sent once per matching subscription, so its copies can be split across pages. If the last
+   * message is split, this is the number of its copies in this page, and `offsets` does not include it yet. Otherwise
+   * 0.
    */
   readonly incomplete: number;
 }

@@ -2,7 +2,6 @@ import { integer, nested, request, response } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 import { checkFilter, filter, type ListFilter } from '../shared/list-filter.ts';
 
-/** How many sessions match. */
 export interface CountQuery {
   readonly type: 'count';
   readonly filter: ListFilter;

@@ -28,7 +28,10 @@ export interface LoadMembersCommand {
   readonly members: readonly CollectionMember[];
 }
 
-/** The tag that `load-members` adds. Once it no longer matches the metadata, the session has been written or touched. */
+/**
+ * The tag in which `load-members` records the session's revision and expiry. An import compares it with the current
+ * metadata, to tell whether the session has been written or touched since.
+ */
 export function loadedTag({ revision, expiresAt }: Pick<SessionMetadata, 'revision' | 'expiresAt'>): string {
   return `loaded:${revision}:${expiresAt ?? '-'}`;
 }

@@ -13,7 +13,7 @@ export interface ReadMembersQuery {
   readonly offset: number;
   readonly limit: number;
   readonly stale: boolean;
-  /** Required for a stream: whether to count and return only its entries, or all its rows. */
+  /** Required for a stream. True counts and returns only its entries. False includes its other rows, such as groups. */
   readonly entriesOnly?: boolean | undefined;
 }
 
@@ -54,7 +54,10 @@ export const readMembers = query({
   isLinearizable: ({ stale }) => !stale,
 });
 
-/** Older nodes refuse `entriesOnly`, so it is sent only on a retry, after reading a stream failed with NOT_SUPPORTED. */
+/**
+ * Reads a page, first without `entriesOnly`, because older nodes refuse that field. If the collection is a stream, the
+ * read fails with NOT_SUPPORTED and is repeated with the field.
+ */
 export async function readMemberPage(
   { entriesOnly = false, ...plain }: ReadMembersQuery,
   send: (query: ReadMembersQuery) => Promise<MemberPage>,

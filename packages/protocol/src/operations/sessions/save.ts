@@ -35,7 +35,10 @@ export interface SaveCommand {
   readonly id: string;
   /** Revision of the session when it was read. */
   readonly baseRevision: number;
-  /** The fields that this writer has itself saved since `baseRevision`. Each conflicts only if changed after that save. */
+  /**
+   * The fields that this writer has already saved since `baseRevision`, each with the revision of that save. Only
+   * changes after that revision count as conflicts, so the writer does not conflict with itself.
+   */
   readonly ownChanges: readonly OwnChange[];
   readonly set: readonly FieldValue[];
   readonly unset: readonly string[];
