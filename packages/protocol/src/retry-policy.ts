@@ -73,8 +73,8 @@ export function nextStep(failure: Failure, write: Attempts | undefined): NextSte
   if (write === undefined || applied === 'no' || applied === 'yes') return 'report';
   if (!write.inDoubt && !write.isRepeat) return retry === 'as a new client' ? 'renew' : 'report';
   if (retry === 'if in doubt') return 'retry';
-  // If only an earlier call's outcome is unknown, report a permanent failure with its own code. Otherwise a caller that
-  // repeats the call on OUTCOME_UNKNOWN would do so forever.
+  // If `inDoubt` is false here, only an earlier call with this request ID may have been applied. A permanent failure is
+  // then reported with its own code. OUTCOME_UNKNOWN would make the caller repeat a call that can never succeed.
   return !write.inDoubt && isPermanent(failure) ? 'report' : 'unknown';
 }
 

@@ -53,8 +53,8 @@ export type StreamRow<T extends StreamRowType = StreamRowType> = {
 }[T];
 
 /**
- * The bytes that each row adds to a stream's size besides its name and value. They keep that size an upper bound on
- * what a native read returns, where each entry's ID is text and so may be longer.
+ * Each row adds this many bytes to a stream's size, besides its name and value. A native read returns entry IDs as
+ * text, which can be longer than the stored IDs. With this overhead, the result never exceeds the stream's size.
  */
 export const STREAM_ROW_OVERHEAD_BYTES = 22;
 
@@ -93,9 +93,9 @@ export function streamRowName(section: number, key: StreamId | Buffer = none): B
 }
 
 /**
- * A row's numeric sort key, made of its section and its ID's milliseconds, so it sorts like the name. A collection's
- * inner pages hold only scores, so distinct scores save loading a leaf to compare names. Scores are stored, so all
- * replicas must use the same formula.
+ * A row's score (numeric sort key), made of its section and its ID's milliseconds, so scores sort like names. Equal
+ * scores for all rows would make searches slow: a collection's inner pages hold only scores, so each tie means loading
+ * a leaf page to compare names. Scores are stored, so all replicas must use the same formula.
  */
 export function streamRowScore(name: Uint8Array): number {
   return readLength(name, 0, SECTION_BYTES) * 2 ** 43 + Math.min(readLength(name, SECTION_BYTES, 8), 2 ** 42);
@@ -108,8 +108,9 @@ export function streamRank(rows: Pick<Collection, 'countBelow'>, section: number
 }
 
 /**
- * Whether an effect records a consumer's read or claim, and adds no entry. Such a write grows the stream, so it may
- * exceed a quota by 10%: otherwise a full queue could never be drained. All replicas must decide this identically.
+ * Whether an effect records a consumer's read or claim, and adds no entry. Such writes may exceed a quota by 10%. They
+ * add rows to the stream, so without this allowance consumers could never drain a queue that has filled its quota. All
+ * replicas must decide this identically.
  */
 export function isStreamDelivery(effect: Effect): boolean {
   if (effect.type !== 'collection' || effect.kind !== 'stream' || effect.source !== effect.store.id) return false;

@@ -29,7 +29,10 @@ export const timeouts = {
   /** Each layer waits this much longer than the one below, so that the lower layer's more specific error arrives first. */
   replyMarginMs: 300,
 
-  /** Redis and HTTP clients with at least this timeout are protected from a write being applied after they gave up. */
+  /**
+   * If a Redis or HTTP client's own timeout is at least this long, nodes guard against applying a write that it gave up
+   * on.
+   */
   shortClientMs: 1_000,
   /**
    * A write's first proposal must reach the leader within this time. It is just under `shortClientMs`, because the
@@ -37,14 +40,14 @@ export const timeouts = {
    */
   firstValidityMs: 950,
   /**
-   * Other common client timeouts. A client may give up at any of them, so a proposal that is made before one of these
-   * times expires at most `overrunMs` after that time.
+   * Other common client timeouts. A proposal must not stay valid for long after its client may have given up. For
+   * example, one that is made 1,900 ms after the write arrived expires no later than 2,000 ms + `overrunMs`.
    */
   usualClientMs: [2_000, 3_000],
   overrunMs: 100,
   /** A client that closes its connection after waiting longer than this has given up on its write. */
   gaveUpMs: 850,
-  /** A client that disconnects before `gaveUpMs` may still want its write, which is attempted until it is this old. */
+  /** A client that disconnects within `gaveUpMs` may still want its write. Attempts continue until the write is this old. */
   closedClientMs: 3_000,
 
   /** The cluster forgets idle client IDs, so an ID that has not written for this long is replaced before its next write. */
@@ -63,8 +66,8 @@ export const timeouts = {
     /** For this long, an address that has failed is dialled only as a last resort. */
     justFailedMs: 2_000,
     /**
-     * In an outage, the pause between rounds of dials grows by `roundStepMs`, and a watch's pause doubles from
-     * `watchRetryMs`. Both are capped at `retryMsMax`.
+     * In an outage, the client dials the nodes in rounds, and pauses `roundStepMs` longer after each round. A watch
+     * retries after `watchRetryMs`, and doubles that pause each time. Neither pause exceeds `retryMsMax`.
      */
     roundStepMs: 10,
     watchRetryMs: 50,
@@ -81,8 +84,9 @@ export const timeouts = {
     streamProbeMs: 300,
     probeMs: 1_000,
     /**
-     * How long a probe may go unanswered before other nodes are tried. Resends of the waiting request raise this up to
-     * `patienceMsMax`, and a busy node gets up to `busyMsMax` more.
+     * How long a probe may go unanswered before the client tries other nodes. This time grows with each attempt of the
+     * waiting request, up to `patienceMsMax`. A node that recently answered a probe slowly gets up to `busyMsMax`
+     * extra.
      */
     patienceMs: 150,
     patienceMsMax: 2_000,

@@ -134,7 +134,8 @@ export class MessageFeed {
       if (changes.length === 0) break;
       if (stream === undefined) await this.#open(changes);
       else if (!(await this.#change(stream, changes))) this.#end(stream);
-      // Newer changes have their own update. Including them here could keep this loop running forever.
+      // Changes made during this update are left to the next one. Sending them here could keep the loop running
+      // forever.
       if (this.#stream !== undefined && !hasMore) break;
     }
     if (this.#stream === undefined) this.#currentAtMs = undefined;

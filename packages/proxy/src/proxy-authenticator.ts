@@ -12,8 +12,8 @@ const verifiedByNodes: Verifier = { storedKey: new Uint8Array(0), serverKey: new
 
 /**
  * Gives each caller the rights that the nodes grant its password. A caller on this host without a password uses
- * `localToken`. If none is configured, it gets the rights that nodes give anonymous local programs, but only over
- * loopback, as a node would require.
+ * `localToken`. If no local token is configured, that caller gets the rights that nodes give anonymous local programs.
+ * Like a node, the proxy grants those rights only to callers that connect over loopback.
  */
 export class ProxyAuthenticator implements Authentication {
   readonly clock: Authentication['clock'];
@@ -23,7 +23,7 @@ export class ProxyAuthenticator implements Authentication {
   readonly #settings: ProxySettings;
   readonly #upstreams: Upstreams;
   readonly #audit: AuditLog;
-  /** A node is reached over loopback, so it may trust the proxy without a token. */
+  /** Whether some node has a loopback address. Such a node may trust the proxy without a token. */
   readonly #hasLocalNode: boolean;
 
   constructor(context: ProxyContext, settings: ProxySettings, upstreams: Upstreams, audit: AuditLog) {
@@ -79,8 +79,8 @@ export class ProxyAuthenticator implements Authentication {
       (upstream) => this.#grant(upstream, caller, verifiedByNodes),
       (error) => {
         const failure = failureOf(error);
-        // Nodes without a root secret check no passwords. A grant without a verifier makes AUTH tell a local caller
-        // that it needs none, as a node would. The grant gives no access to data.
+        // Nodes without a root secret check no passwords, and reply to a local caller's AUTH that no password is
+        // needed. To give the same reply, return a grant without a verifier. That grant gives no access to data.
         if (failure !== needsNoPassword || !caller.isLocal) return refuse(failure);
         return { principal: { name: '', role: 'monitor', scope: undefined, address: '' }, verifier: undefined };
       },

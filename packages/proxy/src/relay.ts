@@ -52,8 +52,9 @@ export class Relay implements RequestRoute {
       await new Promise<void>((resolve) => clock.after(CATCH_UP_POLL_MS, resolve));
     const spareMs = deadlineMs - clock.monotonicMs() - timeouts.attemptMsMin;
     if (spareMs < 0) return outgoing.fail(stuck);
-    // A busy leader may reply "not applied, try again". Retry for only half of `spareMs`, since a later attempt could
-    // time out with an unknown outcome. Stopping early fails the write as not applied, so it can safely be resubmitted.
+    // A busy leader may reply "not applied, try again". Stop retrying after half of `spareMs`. The write then fails as
+    // not applied, and the client can safely resend it. An attempt closer to the deadline could time out, which would
+    // leave the outcome unknown.
     outgoing.start(spareMs / 2, (nowMs) => {
       const request = outgoing.request.type === 'execute' ? publicFormOf(outgoing.request) : first;
       if (outgoing.isLate(nowMs)) outgoing.fail(lateWrite);

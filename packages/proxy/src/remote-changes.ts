@@ -9,8 +9,8 @@ import type { Upstream } from './upstream.ts';
 import type { Upstreams } from './upstreams.ts';
 
 /**
- * The duration of a long poll. While client-side caches are in use, each poll makes the cluster remove expired keys, so
- * short polls invalidate those keys promptly.
+ * The duration of a long poll. While client-side caches are in use, each poll also makes the cluster remove expired
+ * keys. Polls are shorter then, so that clients soon learn that a cached key has expired.
  */
 const pollWaitMs = { usual: 1_000, forCaches: 200 };
 /** The pause between polls, so that a busy cluster returns many changes in few responses. */
@@ -33,9 +33,10 @@ interface Stream {
 }
 
 /**
- * The changes of keys, for blocking pops, client-side caches and keyspace notifications. Each token in use has a stream,
- * which continues on another node without a gap. If scopes overlap, a listener hears of a change twice, which is harmless.
- * Notifications go only to the subscribers of the stream's token.
+ * Polls the cluster for key changes, which drive blocking pops, client-side caches and keyspace notifications. Each
+ * token in use has its own stream of changes, which can move to another node without a gap. If two tokens' scopes
+ * overlap, listeners hear of a change twice, which is harmless. Keyspace notifications are not duplicated, because each
+ * stream notifies only the subscribers that use its token.
  */
 export class RemoteChanges implements ChangeSource {
   readonly #context: ProxyContext;
@@ -151,8 +152,8 @@ export class RemoteChanges implements ChangeSource {
   }
 
   /**
-   * Empties client-side caches, which may be stale. Until the stream catches up, keys are invalidated right after a
-   * read.
+   * The stream lags, so clients may have missed invalidations. Tells them to empty their caches. Until the stream
+   * catches up, every key that a client reads is invalidated at once, so that it is not cached.
    */
   #onBehind(stream: Stream): void {
     stream.deadline?.cancel();
@@ -196,7 +197,7 @@ export class RemoteChanges implements ChangeSource {
   }
 }
 
-/** The highest revision among the changes that may precede this cursor. */
+/** The revision of the last change that can precede the cursor: 6 for the cursor 7.0, and 7 for 7.1. */
 function lastRevisionBefore(cursor: EventCursor | undefined): number {
   return cursor === undefined ? 0 : cursor.revision - Number(cursor.order === 0);
 }

@@ -180,8 +180,9 @@ export class Upstream {
     this.#timer = clock.after(TICK_MS, this.#tick);
     const ageMs = clock.monotonicMs() - this.#confirmedAtMs;
     if (ageMs >= CONFIRM_EVERY_MS) void this.confirm();
-    // Two consecutive overdue ticks are needed to disconnect, so that a paused proxy has time to reconfirm the token.
-    // The token counts as overdue two ticks early, to stay within `graceMs`.
+    // Disconnect the token's clients only if its confirmation is overdue on two consecutive ticks. A proxy that was
+    // paused then has time to reconfirm the token. Adding `2 * TICK_MS` to the age keeps the second tick within
+    // `graceMs`.
     const isOverdue = this.hasSecret && this.connections.size > 0 && graceMs.isReachedBy(ageMs + 2 * TICK_MS);
     if (isOverdue && this.#wasOverdue) this.#disconnect({ code: 'NO_QUORUM', problem: 'the token is unconfirmed' });
     this.#wasOverdue = isOverdue;

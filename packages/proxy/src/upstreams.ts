@@ -177,8 +177,8 @@ export class Upstreams {
     if (this.#unchecked.has(upstream) || upstream.ended.aborted) return;
     this.#report(this.problem);
     if (upstream.problem !== undefined) return;
-    // End the upstream of a revoked token whose name was reused. The front end batches commands by token name, and
-    // would otherwise mix those of both tokens.
+    // If an older upstream has the same token name, its token was revoked and the name reused. End that upstream,
+    // because the front end batches commands by token name and would mix the commands of the two tokens.
     for (const other of this.accepted.values()) {
       if (other === upstream) break;
       if (other.status?.name === upstream.status?.name && other.status?.role !== 'root') void other.end(replaced);

@@ -39,7 +39,7 @@ export class WriteFence {
   readonly #fences = new Set<Promise<unknown>>();
   /** Each token's empty write that is scheduled but not yet sent. Unknown outcomes that occur meanwhile share it. */
   readonly #unsent = new Map<Upstream, Promise<unknown>>();
-  /** Controllers that were not aborted, so that a write need not create one. */
+  /** A pool of unaborted controllers from finished writes, which new writes reuse. */
   readonly #spare: AbortController[] = [];
   #timer: Timer | undefined;
   #isCheckDue = false;
@@ -78,8 +78,8 @@ export class WriteFence {
     this.#open.set(write, { write, sinceMs: clock.monotonicMs(), controller });
     this.#timer ??= clock.after(CHECK_MS, this.#check);
     for (const sender of write.senders) sender.onGiveUp = this.#checkSoon;
-    // Use `bind`: V8 allocates a function literal that is assigned to a property in the old generation, where it would
-    // keep the finished write alive.
+    // Use `bind` instead of an arrow function. When a function literal is assigned to a property, V8 allocates it in
+    // the old generation. It would then keep the finished write in memory until a full garbage collection.
     write.onEnd = this.#close.bind(this, upstream, write);
     return controller.signal;
   }
@@ -130,8 +130,8 @@ export class WriteFence {
     for (const { write, controller } of [...this.#open.values()]) {
       if (controller.signal.aborted || !write.isLate(nowMs)) continue;
       counters.abandonedWrites += 1;
-      // If the write also carries commands of clients that still wait, abort gracefully: they need its outcome, so that
-      // their commands can be resent if nothing was written.
+      // One write can batch the commands of several clients. If some of them are still waiting, abort gracefully, to
+      // learn the write's outcome. Their commands can then be resent if nothing was written.
       const isAwaited = write.senders.some((sender) => !sender.isLate(nowMs));
       controller.abort(isAwaited ? new GracefulAbort(lateWrite) : new RequestError(lateWrite));
     }

@@ -125,8 +125,9 @@ export class Core {
     const message = createMessage(type, to, fields, fields.from ?? this.id, hasOwnTerm ? fields.term : this.term);
     // These responses vouch for this node's term, vote or entries, so they must wait until those are durable.
     const isPromise = type === 'MsgAppResp' || type === 'MsgVoteResp' || type === 'MsgPreVoteResp';
-    // A vote request waits for unsynced entries too. Otherwise the candidate could lose them and its term in a crash,
-    // campaign in the same term again, and win with a delayed vote that was granted for its longer log.
+    // A vote request also waits until the candidate's entries are durable. Otherwise a crash could lose those entries
+    // and the new term. The node could then campaign in the same term with a shorter log, and win with a delayed vote
+    // that was granted for the longer log.
     const isUnsure = type === 'MsgVote' && this.log.unstable.entries.length > 0;
     if (isPromise || isUnsure) {
       this.messagesAfterAppend.push(message);
@@ -177,7 +178,8 @@ export class Core {
       state: this.state,
       electionElapsed: this.electionElapsed,
       heartbeatElapsed: this.heartbeatElapsed,
-      // A leader never uses this timeout, and redraws it on stepping down. Saving 0 keeps equivalent states equal.
+      // A leader never uses this timeout, and picks a new one when it steps down. Save 0, so that two leader states
+      // that differ only in this value compare equal.
       randomizedElectionTicks: isLeader ? 0 : this.randomizedElectionTicks,
       leadTransferee: this.leadTransferee,
       pendingConfIndex: this.pendingConfIndex,

@@ -115,8 +115,8 @@ export function countVote(core: Core, { from, reject, commit, logTerm }: Message
     if (core.state === 'StatePreCandidate') {
       runCampaign(core, 'election');
     } else if (core.tracker.hasVoted(core.id)) {
-      // The node's own vote and term must be durable first. Otherwise it could crash, forget that it led, win the same
-      // term with the same votes, and overwrite entries that it had sent.
+      // The node becomes leader only once its own vote and term are durable. Otherwise it could crash, forget that it
+      // led, win the same term again with the same votes, and overwrite entries that it had sent.
       becomeLeader(core);
       broadcastAppend(core);
     }

@@ -48,7 +48,6 @@ export function definitionOf(type: string): AnyDefinition {
   throw invalid(`unknown request type ${excerpt(String(type))}`, 'use the name of a supported operation');
 }
 
-/** The operation of a code; undefined when this version knows none. */
 export function operationOf(operationCode: number): OperationType | undefined {
   return byCode[operationCode]?.type as OperationType | undefined;
 }

@@ -17,7 +17,10 @@ export const collectionPageBytes = { min: 128, standard: 4_096, max: 16_384 } as
 export interface CollectionEffect {
   readonly type: 'collection';
   readonly kind: CollectionKind;
-  /** The collection's ID before this effect; null if it is new. A renaming command must also delete or overwrite that ID. */
+  /**
+   * The collection's ID before this effect; null if it is new. If it differs from `store.id`, the effect is a rename,
+   * and another effect in the same command must delete or overwrite the old ID.
+   */
   readonly source: string | null;
   /** The page size, if the collection is new. */
   readonly pageBytes: number;

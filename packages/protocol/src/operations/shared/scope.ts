@@ -16,7 +16,7 @@ const BINARY_MARK = '\u0011';
  * so clients cannot set it. A node that forwards the query sends the scope separately.
  */
 export type Narrowed<Filter> = Filter & {
-  /** Set if no prefix can express the scope, as for the whole of database 0. Only ids in it match. */
+  /** If set, only IDs in this scope match. Needed when no prefix can express the scope, as for all of database 0. */
   readonly scope?: Scope;
 };
 
@@ -60,7 +60,6 @@ export function narrowToScope<Filter extends { readonly prefix?: string }>(
   return own.startsWith(prefix) ? { ...filter, prefix: own } : undefined;
 }
 
-/** The scope of a query's narrowed filter, if it has one. */
 export function scopeOfQuery(query: object): Scope | undefined {
   return 'filter' in query ? (query.filter as Narrowed<object>).scope : undefined;
 }
