@@ -21,7 +21,7 @@ interface Group {
   readonly missing: Buffer[];
 }
 
-/** If the server is provably the one imported before, fewer deletions than this are never refused as a mass deletion. */
+/** Deleting fewer keys than this is always allowed, if the server is verified as the source of the earlier import. */
 const MASS_DELETION_MIN = 10;
 
 export class SyncPlanner {

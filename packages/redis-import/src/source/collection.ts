@@ -3,7 +3,10 @@ import { createHash } from 'node:crypto';
 import { type CollectionKind, type CollectionMember, isRequestError, legacyLimits } from '@holdfast/protocol';
 import { encodeField, encodeText, encodeValue, fieldNameOf } from '@holdfast/redis/values';
 
-/** As in the Redis port, larger collections are stored in pages, because a lookup in one value decodes all members. */
+/**
+ * A collection with more members is stored in pages, as the Redis port does. If it were stored as one value, every
+ * lookup would decode all members.
+ */
 const INLINE_MEMBERS_MAX = 128;
 const empty = new Uint8Array(0);
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
@@ -14,7 +17,10 @@ export class SourceCollection {
   sizeBytes = 0;
   /** The members, or the fields of a hash. */
   readonly #names: string[] = [];
-  /** The hash value or score (empty in a set) by name. It also detects names that a scan repeats. Unused for lists. */
+  /**
+   * Maps each of `#names` to its hash value or score, or to '' in a set. It also detects names that a scan repeats.
+   * Unused for lists.
+   */
   readonly #values = new Map<string, string>();
   #content: Uint8Array | undefined;
 

@@ -27,7 +27,7 @@ export function sourceIdOf(name: string): string {
   return createHash('sha1').update(name).digest('base64url').slice(0, 8);
 }
 
-/** Hashes the ID with the data. A renamed or regenerated session keeps its tags, but must count as modified. */
+/** The digest includes the ID, so that a renamed or regenerated session counts as modified although it keeps its tag. */
 export function digestOf(id: string, data: Uint8Array): string {
   return createHash('sha1').update(id).update(data).digest('base64url').slice(0, 16);
 }
@@ -62,8 +62,8 @@ export function hasImportedExpiry(metadata: SessionMetadata): boolean {
 }
 
 /**
- * Whether an imported collection is unchanged. It may be too large to read back, so this checks the tag in which the
- * cluster recorded its revision and expiry at the upload.
+ * Whether an imported collection is unchanged. It may be too large to read back. Instead, this compares its revision
+ * and expiry with the values that the cluster recorded in a tag at the upload.
  */
 export function isUnmodifiedCollection(metadata: SessionMetadata): boolean {
   return metadata.tags.includes(loadedTag(metadata)) && markerOf(metadata) !== undefined;

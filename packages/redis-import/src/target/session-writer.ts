@@ -65,7 +65,8 @@ export class SessionWriter {
       return 'unchanged';
     }
     const result = await this.#replace(id, metadata, key);
-    // If `#replace` found the session gone or changed, it has either expired (recreate it) or an application wrote it.
+    // No result means that the session is gone or has changed. If it was due to expire, recreate it. Otherwise an
+    // application wrote it, so leave it alone.
     const hasExpired = metadata.expiresAt !== null && metadata.expiresAt <= this.#clusterNowMs + EXPIRY_LAG_MS_MAX;
     return result ?? (hasExpired && mayCreate ? this.#create(id, key) : 'kept');
   }
@@ -106,7 +107,7 @@ export class SessionWriter {
 
   /** False if the session is not at this revision. */
   async #upload(id: string, ifRevision: number | null, { data, expiresAt }: CollectionKey): Promise<boolean> {
-    // Evaluate `content` before the upload, because computing it sorts the members. It is read again below, because
+    // The `content` getter sorts the members, which must happen before the upload. Its result is not kept, because
     // uploading a large stream recomputes it.
     void data.content;
     return uploadCollection(this.#client, data, () => {

@@ -10,7 +10,7 @@ import type { Run } from '../execution/unit.ts';
 const batchKeysMin = new Threshold('proxy.getBatchKeysMin', 2, [1, 1]);
 /** A connection's GETs are not batched if its last read returned at least this many bytes. */
 const unbatchedReadBytes = new Threshold('proxy.unbatchedReadBytes', LARGE_READ_BYTES, [1, 16]);
-/** The least that a GET adds to the size of its batch, which limits a batch to 256 keys. */
+/** Each GET counts as at least this many bytes of its batch. This limits a batch to 256 keys. */
 const GET_BYTES_MIN = 1_024;
 
 export interface GetBatcherPorts {

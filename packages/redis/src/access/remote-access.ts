@@ -92,7 +92,7 @@ export class RemoteAccess implements ClusterAccess {
   async queueSizes(queues: readonly WaitQueue[], newcomers: readonly Requester[]): Promise<Map<WaitQueue, number>> {
     await Promise.allSettled(newcomers.map((requester) => this.changes.follow(requester)));
     return countByToken(this.#readUnits, queues).catch((error) => {
-      // A token was revoked, and its clients are disconnected by now. Retry, so that the other waiters do not fail.
+      // A token was revoked, and its clients are now disconnected. Retry for the remaining waiters.
       if (isRequestError(error) && error.code === 'NOT_AUTHORISED') return countByToken(this.#readUnits, queues);
       throw error;
     });

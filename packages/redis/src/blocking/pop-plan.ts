@@ -15,7 +15,10 @@ export function planPops(sizes: ReadonlyMap<WaitQueue, number>, newcomers: reado
   const left = new Map(sizes);
   const batches = new Map<string, { readonly waiters: Waiter[]; sizeBytes: number }>();
   const deferred: Waiter[] = [];
-  /** For each queue, the token whose batch may pop from it. Null bars all batches, so none overtakes a deferred waiter. */
+  /**
+   * For each queue, the token whose batch may pop from it. Null means that one of the queue's waiters was deferred.
+   * Later waiters are then deferred too, to keep their order.
+   */
   const owners = new Map<WaitQueue, string | null>();
   for (const waiter of candidatesOf(sizes, newcomers)) {
     const { count, sizeBytes } = waiter.request;

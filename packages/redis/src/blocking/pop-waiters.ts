@@ -9,7 +9,8 @@ export class PopWaiters extends Waiters {
     try {
       sizes = await this.#readSizes(newcomers, queues);
     } catch (error) {
-      // The sizes could not be read. Fail the waiters, or they would stay blocked while other nodes could serve them.
+      // The sizes could not be read. Fail the waiters, so that their clients can try another node instead of staying
+      // blocked here.
       const blocked = queues.flatMap(({ waiters }) => [...waiters].filter(({ isBlocked }) => isBlocked));
       this.fail(newcomers.concat(blocked), error, true);
       this.revisit(queues);
@@ -20,7 +21,8 @@ export class PopWaiters extends Waiters {
     const unserved = newcomers.filter((waiter) => !chosen.has(waiter));
     for (const waiter of unserved) if (waiter.queues.every((queue) => sizes.get(queue) === 0)) this.block(waiter);
     const results = await Promise.all(batches.map((batch) => this.pop(batch)));
-    // If every pop succeeded, earlier waiters have taken all elements, so the remaining new waiters block.
+    // The `unserved` waiters were skipped because earlier waiters would take all elements. Block them only if all those
+    // pops succeeded.
     if (deferred.length === 0 && results.every(Boolean)) for (const waiter of unserved) this.block(waiter);
     // If a pop failed or was not sent, its element remains, but no change event follows. So check the key again.
     for (const [queue, size] of sizes) if (size > 0) this.revisit([queue]);

@@ -23,9 +23,11 @@ type Sharers = readonly [Waiter, ...Waiter[]];
 const probeName = Buffer.from(streamProbe.name);
 
 /**
- * Blocked XREAD and XREADGROUP. An XREAD resolves `$` once, and is repeated whenever one of its keys changes, so no
- * failover makes it skip an entry. XREADGROUP writes, so it is sent only if a read-only probe finds undelivered entries
- * or a new consumer.
+ * Blocked XREAD and XREADGROUP commands.
+ * XREAD is repeated whenever one of its keys changes. Its `$` is replaced by an entry ID once, at the start, so it
+ * skips no entry even in a failover.
+ * XREADGROUP is a write. It is sent only if a read-only probe finds undelivered entries, or that the consumer must be
+ * created.
  */
 export class StreamWaiters extends Waiters {
   readonly #dispatcher: RunDispatcher;
@@ -90,8 +92,8 @@ export class StreamWaiters extends Waiters {
   }
 
   /**
-   * Replaces XREAD's IDs, such as `$`, with the probe's. If all were `$`, the waiter blocks; otherwise it reads next
-   * round.
+   * Replaces XREAD's IDs, such as `$`, with the entry IDs that the probe returned. If all were `$`, there is nothing to
+   * read yet, so the waiter blocks. Otherwise XREAD runs in the next round.
    */
   #resolve(waiter: Waiter, ids: readonly string[]): void {
     const { call } = waiter.request;
@@ -100,7 +102,10 @@ export class StreamWaiters extends Waiters {
     if (positionsOf(call).every((text) => text === '$')) this.block(waiter);
   }
 
-  /** Chooses, in arrival order, as many consumers as there are entries for, plus the consumers that must be created. */
+  /**
+   * Chooses the XREADGROUP waiters to run, in arrival order, until their counts cover the undelivered entries. A new
+   * waiter whose consumer does not exist always runs, to create it.
+   */
   #chooseConsumers(waiters: readonly Waiter[], probes: ReadonlyMap<Waiter, string>): Waiter[] {
     const taken = new Map<string, number>();
     return waiters.filter((waiter) => {

@@ -79,7 +79,10 @@ export abstract class Waiters implements ChangeListener {
     this.#isServing = false;
   }
 
-  /** Reads the queues' keys, and answers or blocks their waiters. A new waiter that gets neither joins a later round. */
+  /**
+   * Reads the queues' keys, and answers or blocks their waiters. A new waiter that is neither answered nor blocked
+   * joins a later round.
+   */
   protected abstract runRound(newcomers: readonly Waiter[], queues: readonly WaitQueue[]): Promise<void>;
 
   /** Makes these queues part of a later round, even if their keys do not change. */

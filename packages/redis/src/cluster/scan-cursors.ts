@@ -33,8 +33,8 @@ export class ScanCursors {
   }
 
   /**
-   * Returns a new cursor. It is odd if the scan has already started over after a lost cursor, which may happen only
-   * once.
+   * Returns a new cursor. A scan whose cursor was lost may start over, but only once. The cursor's lowest bit records
+   * whether it has.
    */
   issue(position: ScanPosition, hasRestarted: boolean): number {
     const number = this.#first + ((2 * this.#issued++) % CURSORS_PER_NODE) + Number(hasRestarted);

@@ -80,7 +80,6 @@ export class SharedState {
     return this.#peers.reachable.some((nodeId) => this.#peers.of(nodeId).isSilent);
   }
 
-  /** Handles a peer's request. */
   respond(from: number, body: Uint8Array): Uint8Array {
     const fields = fieldsOf(body);
     return encodeArray(this.#respond(from, fields.choice('kind', requestKinds), fields));

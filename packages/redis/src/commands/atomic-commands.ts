@@ -47,7 +47,10 @@ interface Scan {
 /** Caches the sorted keys, so that a script's SCAN loop does not sort them again for each page. */
 const lastScans = new WeakMap<Keyspace, Scan>();
 
-/** Keys come in the order of their hashes, and the cursor is the next hash. So it stays valid from one script to the next. */
+/**
+ * Scans keys in the order of their hashes. The cursor is the next key's hash. It needs no stored state, so a later
+ * script can continue from it.
+ */
 function scan(keyspace: Keyspace, call: Call): Reply {
   const { pattern, type, count } = optionsIn(call.args);
   if (!/^\d{1,20}$/.test(call.word(1))) throw new ReplyError('ERR invalid cursor');

@@ -6,8 +6,8 @@ import { requireInteger } from './numbers-in-text.ts';
 import { requireAccess, requireKeys } from './permissions.ts';
 
 /**
- * Write commands that only read some of their keys. For other writes, `run` may log a missing key as deleted, so that a
- * pending restore cannot revive it. That would be wrong for a key that is only read.
+ * Write commands that may read a key without writing it, such as the source of COPY. For other writes, `run` may log a
+ * missing key as deleted, so that a pending restore cannot revive it. That would be wrong for a key that is only read.
  */
 const readsSomeKeys = /^eval|^bitop$|^copy$|^pfmerge$|^sort$|store$/;
 
@@ -133,7 +133,6 @@ export class Call {
     return this.command.plainSet?.(this);
   }
 
-  /** The first key's ID. */
   get key(): string {
     return this.keys[0] ?? '';
   }

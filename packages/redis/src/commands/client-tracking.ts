@@ -33,7 +33,8 @@ export function tracking(session: ClientSession, args: readonly Buffer[]): Reply
   // Do not track a closed connection. Inside MULTI, this command runs after the commit, when the client may be gone.
   if (!sessions.has(session.id)) return ok;
   tracking.enable(session, options, prefixes);
-  // A proxy must first subscribe to key changes. Until that succeeds, it retries, and invalidates every key read.
+  // A proxy must first subscribe to key changes. Reply OK even if that fails: the proxy keeps retrying, and meanwhile
+  // invalidates every key that the client reads.
   const done = (): Reply => ok;
   return session.port.changes.follow?.(session.requester).then(done, done) ?? ok;
 }

@@ -47,7 +47,6 @@ async function auth(session: ClientSession, args: readonly Buffer[]): Promise<Re
   return ok;
 }
 
-/** Parses AUTH's arguments. */
 export function loginIn(args: readonly Buffer[]): readonly [user: string, password: Buffer] {
   const [, first, second] = args;
   if (first === undefined || args.length > 3) throw new ReplyError(SYNTAX_ERROR);
@@ -136,7 +135,8 @@ function authenticate(session: ClientSession, user: string, password: Uint8Array
   return session.login.authenticate(user, password).finally(() => {
     session.port.channels.principalChanged(session);
     if (readableKeys(session.principal) !== before) session.tracker?.invalidateAll();
-    // During a rotation of the root secret, both secrets are named `root`, so that name always counts as a change.
+    // The same name normally means the same token. `root` is the exception: during a rotation, it names both the old
+    // and the new secret.
     const name = session.principal?.name;
     const hasChanged = name !== undefined && (name !== nameBefore || name === 'root');
     return hasChanged ? session.port.cluster.onTokenChange(session) : undefined;

@@ -75,7 +75,10 @@ export function flushCommand({ principal }: Requester, database: number | 'all')
   return { type: 'flush', scope: principal.scope ?? (database === 'all' ? null : { prefix: '', db: database }) };
 }
 
-/** Commits the flush to the Raft log before listing keys, so that a concurrent restore cannot add keys that it misses. */
+/**
+ * Commits the flush to the Raft log before the keys are listed. Otherwise a concurrent restore could add keys after the
+ * listing, and they would survive the flush.
+ */
 async function announce(requester: Requester, database: number | 'all'): Promise<void> {
   try {
     await requester.request(flushCommand(requester, database));

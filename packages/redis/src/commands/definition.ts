@@ -22,13 +22,18 @@ export interface ConnectionCommand extends Named {
   readonly isForSubscribers?: boolean;
   /** The command waits for earlier commands, and later commands wait for it. */
   readonly isAlone?: boolean;
-  /** Names the call's group. Despite `isAlone`, consecutive calls of a group run in order without awaiting replies. */
+  /**
+   * An exception to `isAlone`: consecutive calls that return the same group run in order, without awaiting each other's
+   * replies.
+   */
   readonly group?: (args: readonly Buffer[]) => CommandGroup | undefined;
   /** Whether this call only affects later requests, so that it need not wait for earlier ones. */
   readonly isImmediate?: (args: readonly Buffer[]) => boolean;
   /**
-   * The behavior between MULTI and EXEC. `unqueued`: runs and replies at once. `early`: runs at once, because later
-   * commands depend on it, and replies in EXEC. `atomic`: see `atomic-commands.ts`. Default: runs after the commit.
+   * When the command runs if it is sent between MULTI and EXEC. By default, it runs after the commit.
+   * - `unqueued`: it runs and replies at once.
+   * - `early`: it runs at once, because later commands depend on it, and replies in EXEC.
+   * - `atomic`: see `atomic-commands.ts`.
    */
   readonly inTransaction?: 'unqueued' | 'early' | 'atomic';
   /** Returns the reply, or for EXEC the transaction to execute. @throws {ReplyError} */

@@ -55,7 +55,7 @@ export class MatchBudget {
     throw new Abort('ERR the pattern is too expensive to match, and nothing was written: use a shorter one');
   };
 
-  /** Refills the budget for each key, so that a search may take time in proportion to its keys. @throws {Abort} */
+  /** Matches one key. Each key first adds steps to the budget, so a search of more keys may take longer. @throws {Abort} */
   matchesKey(pattern: Buffer, key: Buffer): boolean {
     this.#left = Math.min(STEPS_MAX, this.#left + STEPS_PER_KEY + STEPS_PER_BYTE * key.length);
     return matches(pattern, key, this.spend);

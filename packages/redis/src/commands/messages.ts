@@ -52,8 +52,8 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
     await session.port.cluster.announceSubscriptions(session.requester);
     return reply;
   };
-  // Keyspace subscriptions wait for the event watch to start. They get no group, so later commands cannot overtake
-  // them.
+  // Commands of one group do not wait for each other. A keyspace subscription gets no group, because the next command
+  // could overtake it while it waits for the event watch to start.
   const group: ConnectionCommand['group'] = (args) =>
     args.some((name) => isAboutKeys(name.toString('latin1', 0, CHANNEL_BYTES_MAX))) ? undefined : 'subscriptions';
   return { ...ofSubscribers, name: verb, access: 'read', arity: -2, group, run };

@@ -62,7 +62,7 @@ function parseOptions(keyspace: Keyspace, call: Call): SortOptions {
   return options;
 }
 
-/** The keys that a pattern names depend on the data, so each is checked against the token's scope before it is read. */
+/** The keys that a BY or GET pattern reads are not known in advance, so each lookup checks the token's scope. */
 function lookupOf(keyspace: Keyspace, call: Call, pattern: Buffer): Lookup {
   const work = workOf(keyspace, call);
   work.step();

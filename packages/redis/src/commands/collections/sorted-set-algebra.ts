@@ -21,7 +21,7 @@ import { workOf } from './work-limit.ts';
 
 type Output = 'members' | 'store' | 'count';
 
-/** MIN and MAX ignore the NaN of an infinite score with weight 0. */
+/** An infinite score times a weight of 0 is NaN. MIN and MAX ignore such scores. */
 const aggregates = new Map<string, typeof sum>([
   ['SUM', sum],
   ['MIN', (total, score) => (Number.isNaN(score) ? total : Math.min(total, score))],

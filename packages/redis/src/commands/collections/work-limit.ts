@@ -12,8 +12,8 @@ export type Item = Uint8Array | HashEntry | ScoredMember;
 const VISITED_MEMBERS_MAX = 250_000;
 const VISITED_BYTES_MAX = 64 * 1_048_576;
 /**
- * The time limit in Raft ticks, unless followers were warned of a stall. Together with the 2 ticks between heartbeats,
- * it stays below the shortest election timeout of 10 ticks.
+ * The time limit in Raft ticks, unless followers were warned of a stall. Heartbeats are 2 ticks apart, so followers
+ * hear nothing for at most 6 + 2 ticks. The shortest election timeout is 10.
  */
 const TICKS_MAX = 6;
 const TICK_MS_MIN = 50;
@@ -42,7 +42,10 @@ export class WorkLimit {
     this.#requestStall = requestStall;
   }
 
-  /** Resets the counters for a new command. Time adds up across commands, but each is timed only after `STEPS_PER_CHECK`. */
+  /**
+   * Resets the counters for a new command. The elapsed time is kept, because commands share the time limit. A command's
+   * first `STEPS_PER_CHECK` steps are not timed.
+   */
   enter(call: Call): this {
     if (call === this.#call) return this;
     this.#call = call;
