@@ -29,8 +29,8 @@ export function optionsIn(args: readonly Buffer[], subject: 'keys' | 'members' =
 const start: ScanPosition = { prefix: 0, cursor: null };
 
 /**
- * If no node knows the cursor, the scan starts over, which repeats keys but omits none. Its later cursors are odd
- * numbers. If one of those is unknown too, all keys are returned in one reply, so that a scan always ends.
+ * If no node knows the cursor, the scan starts over, which repeats keys but omits none. A restarted scan is marked by
+ * odd cursors. If it loses its cursor again, all keys are returned in one reply, so that the scan always ends.
  */
 export async function scan(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const { cursors } = database;

@@ -49,7 +49,7 @@ function bindText(args: readonly Buffer[], session: ClientSession): readonly Buf
     );
 }
 
-/** Turns EVALSHA into EVAL, if any node has the script. A proxy that lacks the script leaves that to the node. */
+/** Turns EVALSHA into EVAL, if any node has the script. A proxy that lacks the script forwards EVALSHA unchanged. */
 export function bindSha(
   args: readonly Buffer[],
   session: Pick<ClientSession, 'port'>,

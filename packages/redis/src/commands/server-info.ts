@@ -13,8 +13,9 @@ import { REDIS_VERSION } from '../protocol/version.ts';
 import { DATABASES_MAX } from '../values/ids.ts';
 
 /**
- * How long INFO waits for the node to count its keys, which happens once after loading a state. Clients send INFO when
- * they connect, so after this wait it omits the Keyspace section, unless that was explicitly requested.
+ * How long INFO waits for the node to count its keys, which it does once after loading a state. The wait is short,
+ * because clients send INFO when they connect. INFO then omits the Keyspace section, unless it was explicitly
+ * requested.
  */
 const KEYSPACE_WAIT_MS = 100;
 

@@ -6,7 +6,10 @@ import { RequestReader } from '../protocol/request-reader.ts';
 
 /** With this many bytes of unread replies, no further commands are executed. */
 export const UNSENT_BYTES_MAX = 1_048_576;
-/** The read-ahead limit while replies are unread: many clients send a whole pipeline before they read. */
+/**
+ * How much input is buffered while the client leaves replies unread. Many clients send a whole pipeline before they
+ * read.
+ */
 const PIPELINE_BYTES_MAX = 256 * 1_048_576;
 /**
  * The read-ahead limit after a process pause. It is large, because a client's close becomes visible only after all data
@@ -41,8 +44,8 @@ export class ClientSocket {
       onData(bytes.length);
     });
     socket.on('drain', () => {
-      // Time spent reading replies is not time spent waiting for the node. If it counted, a later close would look like
-      // a client timeout, and the client's pending writes would be dropped.
+      // The client is reading replies, so restart its wait time. A client that closes after a long wait is assumed to
+      // have timed out, and its pending writes are dropped.
       sender.onProgress(clock.monotonicMs());
       onChange();
     });

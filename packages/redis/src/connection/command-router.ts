@@ -264,7 +264,8 @@ export class CommandRouter {
     const { requestBytes: sizeBytes } = this.#reader;
     let command = this.#meter.start([call]);
     const onWake = (): void => {
-      // Restart the client's wait time, so that a close after a long block is not taken for a client timeout.
+      // Restart the client's wait time. A close after a long wait counts as a client timeout and drops pending writes,
+      // but this client asked to wait.
       this.#session.sender.onProgress(this.#ports.requests.clock.monotonicMs());
       this.#meter.takenAtMs = Number.NaN;
       command = this.#meter.start([call]);
@@ -399,7 +400,8 @@ export class CommandRouter {
       this.#pendingReplies -= 1;
       if (this.#pendingReplies === 0) this.#group = undefined;
       this.#repeats.settled(writes, reply);
-      // Restart the client's wait time, or a close after a slow command such as KEYS would look like a client timeout.
+      // Restart the client's wait time after a slow command such as KEYS. A close after a long wait counts as a client
+      // timeout, and drops pending writes.
       if (isAlone && !(reply instanceof ReplyError))
         this.#session.sender.onProgress(this.#ports.requests.clock.monotonicMs());
       // HELLO replies in the version that it selects.

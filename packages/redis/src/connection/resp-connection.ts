@@ -22,7 +22,7 @@ import type { Transaction } from './transaction.ts';
 
 /** A connection stops reading at this many pending commands. */
 const openCommands = new Threshold('redis.openCommands', 1_024, [1, 4]);
-/** A connection's limit of pending commands while all connections together have more than `BUSY_UNITS` pending. */
+/** When more than `BUSY_UNITS` commands are pending across all connections, each connection stops reading at this many. */
 const OPEN_MAX_WHEN_BUSY = 16;
 const BUSY_UNITS = 32_768;
 /** With little memory, `BUSY_UNITS` is lowered to one command per 32 KiB of the budget. A command takes about 1 KiB. */
@@ -35,8 +35,8 @@ const OPEN_BYTES_MAX = 8 * 1_048_576;
  */
 const ABANDONED_PER_TURN = 64;
 /**
- * A socket read this large shows that the client is still sending a bulk load. Its wait time then restarts, so that a
- * later close is not taken for a client timeout.
+ * A socket read this large shows that the client is sending a bulk load, not waiting for replies, so its wait time
+ * restarts. A close after a long wait would count as a client timeout, and drop pending writes.
  */
 const BULK_READ_BYTES = 16_384;
 /** A client that has not authenticated within this time is disconnected. */

@@ -52,7 +52,10 @@ export class Transaction {
     else this.calls.push(command);
   }
 
-  /** Records a command that exceeds a Holdfast limit. EXEC reports the error, because Redis would have replied QUEUED. */
+  /**
+   * Records a command that exceeds a Holdfast limit. Clients expect QUEUED, as from Redis, so the error is held until
+   * EXEC.
+   */
   addRefused(abort: Abort): void {
     this.#count += 1;
     this.#abort ??= abort;

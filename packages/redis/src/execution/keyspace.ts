@@ -56,7 +56,10 @@ export interface WatchedKey {
   readonly id: string;
   /** The revision of the whole state. */
   readonly revision: number;
-  /** 0 if the key was absent. It is recorded because expiry and native touches change a key without a new revision. */
+  /**
+   * The key's expiry, or 0 if it was absent. WATCH needs it, because expiring or natively touching a key creates no new
+   * revision.
+   */
   readonly expiresAt: number | null;
 }
 

@@ -98,7 +98,10 @@ function withoutWaiting(
   return result instanceof ListingNeeded || result instanceof StallNoticePending ? undefined : result;
 }
 
-/** Fails only the first command or transaction; the rest are resent. Throwing would drop other clients' requests too. */
+/**
+ * Fails only the first command or transaction, and lets the sender resend the rest. Throwing would fail the whole
+ * request, which may include other clients' commands.
+ */
 function failFirstUnit(error: unknown): Effects {
   const reply = new Abort(replyErrorOf(error, true).message);
   return { operations: [], causes: [], output: encodeOutput([{ reply }], []) };
@@ -118,8 +121,8 @@ function attempt(units: readonly Unit[], context: RunContext): Effects | Listing
 function effectsOf(units: readonly Unit[], context: RunContext): Effects | ListingNeeded {
   const startMs = context.clock.monotonicMs();
   const { view } = context;
-  // If the log is busy and a request of unknown size reaches a large value, stop at once, and let its sender queue it
-  // as a large write. Finishing it first would hold up all other writes.
+  // Stop a request that declared no result size if it uses a large value while the log is busy. Its sender then queues
+  // it as a large write. Running it to the end first would hold up all other writes.
   const onGrowth = (sizeBytes: number): void => {
     const isUnsized = isLargeValue(sizeBytes) && units[0]?.resultBytes === 0;
     if (isUnsized && mustDefer(units, sizeBytes, view.leader?.backlogBytes?.() ?? 0))
@@ -185,7 +188,7 @@ function grows(operation: Effect, keyspace: Keyspace): boolean {
   }
   if (operation.type !== 'collection' || isStreamDelivery(operation)) return false;
   if (operation.kind === 'stream' && operation.source !== null) {
-    // Compare sizes, because removing stream entries also rewrites counter rows.
+    // Even removing stream entries writes rows (the counters), so only the total size shows whether the stream grows.
     return (
       (keyspace.valueBytes(operation.store.id) ?? 0) > (view.read(operation.source, false)?.metadata.sizeBytes ?? 0)
     );

@@ -2,8 +2,8 @@
  * A request names cached scripts by their SHA-1 instead of carrying their texts. If the receiving node lacks a script,
  * it executes nothing, and the sender repeats the request with the texts.
  *
- * For a write, only the leader reports a missing script, and does so through the log. The report promises that nothing
- * was executed, and another node could not know whether an earlier attempt of the same write has been applied.
+ * Reporting a missing script promises that nothing was executed. For a write, only the leader can promise this, because
+ * other nodes cannot know whether an earlier attempt was applied. The leader reports it through the log.
  */
 import { Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
@@ -19,7 +19,10 @@ const sentScriptBytes = new Threshold('redis.sentScriptBytes', 40, [1, 512]);
 const evalNames = { write: Buffer.from('eval'), read: Buffer.from('eval_ro') };
 const evalshaNames = { write: Buffer.from('evalsha'), read: Buffer.from('evalsha_ro') };
 
-/** Decides, once per request, whether to send scripts as SHA-1s, which every node must support. Sets `omitsScripts`. */
+/**
+ * Decides once per request whether to send scripts as SHA-1s, and sets `omitsScripts`. This requires support on every
+ * node.
+ */
 export function omitScripts({ service }: Requester, units: readonly Unit[]): boolean {
   if (units[0] === undefined || !units.some(({ calls }) => calls.some(namesScript))) return false;
   units[0].omitsScripts ??= service.state.committed().version >= sinceVersion.omittedScripts;

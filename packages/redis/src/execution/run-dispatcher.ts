@@ -164,8 +164,8 @@ function outageIn([first]: readonly Outcome[]): Unavailable | undefined {
 }
 
 /**
- * Delivers the outcomes, and returns the batches that must be sent again. If the request was dropped because a client
- * gave up (`LateWrite`), the batches of clients that still wait are returned, and the other batches fail.
+ * Delivers the outcomes, and returns the batches that must be sent again. One client that gives up causes the whole
+ * merged request to be dropped (`LateWrite`). Its batches then fail, and those of clients that still wait are resent.
  */
 function settleRuns(runs: readonly Run[], outcomes: readonly Outcome[]): Run[] {
   const isLate = outcomes[0]?.reply instanceof LateWrite;
@@ -193,8 +193,8 @@ function firstUnits(runs: readonly Run[]): { units: Unit[]; requestBytes: number
 }
 
 /**
- * Returns the outcomes of the commands that the leader executed, at least the first. If it refused a large result
- * instead, there are none, and `Unit.resultBytes` is raised to that size.
+ * Returns the outcomes of the commands that the leader executed, normally at least one. If the leader refused the
+ * result as too large, returns none, and raises `Unit.resultBytes` to the result's size.
  */
 export async function executeOnLeader(
   cluster: ClusterAccess,

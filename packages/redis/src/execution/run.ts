@@ -17,8 +17,8 @@ import { bulkArguments, LOCAL_STALL_MS, requestStall, STALL_TICKS_MAX, StallNoti
 import { isRead, type Outcome, type Unit } from './unit.ts';
 
 /**
- * A batch starts no further command after `SLICE_MS`, or once its replies and the values it has read or written exceed
- * `sliceBytes`. The first command counts only with its reply.
+ * A batch starts no further command after `SLICE_MS`, or once its replies plus the values read or written exceed
+ * `sliceBytes`. The values that the first command uses are not counted.
  */
 const SLICE_MS = 20;
 export const sliceBytes = new Threshold('redis.sliceBytes', 524_288, [1, 128]);
@@ -43,10 +43,10 @@ export interface RunContext {
 }
 
 /**
- * Executes a prefix of `units` (commands, scripts or transactions), at least one. There is no rollback: after an abort
- * or an oversized result, a shorter prefix is executed on a fresh keyspace. A unit that fails alone gets the error as
- * its reply, and writes nothing.
- * @param finish builds the result, and throws if that is past a limit
+ * Executes a prefix of `units` (commands, scripts or transactions), at least one. A keyspace cannot undo a single unit.
+ * So after an abort or an oversized result, the keyspace is discarded, and fewer units are executed on a fresh one. A
+ * unit that fails even alone gets the error as its reply, and writes nothing.
+ * @param finish builds the result, and throws if it exceeds a limit
  * @throws {StallNoticePending | AdmissionNeeded} on the leader only
  * @throws {StallNoticeNeeded} in a local read only
  */
@@ -146,7 +146,10 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
   });
 }
 
-/** Refuses replies before they are copied. The leader logs them, so its limit is lower. */
+/**
+ * Rejects oversized replies before they are copied. The limit is lower on the leader, where replies go into the Raft
+ * log.
+ */
 function checkReplyBytes(sizeBytes: number, { view, environment }: Keyspace): void {
   if (view.leader !== undefined && sizeBytes > limits.commandBytesMax) throw pastByteLimit();
   const sizeBytesMax = Math.min(REPLY_BYTES_MAX, environment.valueBytesMax?.sizeBytesMax ?? REPLY_BYTES_MAX);

@@ -11,9 +11,10 @@ export const slowRunMs = new Threshold('redis.slowRunMs', 5, [1, 2]);
 const budgetMs = new Threshold('redis.slowRunBudgetMs', 50, [1, 5]);
 const SCRIPTS_MAX = 4_096;
 /**
- * The budget for the bytes that a node or proxy has in flight. Once it is used up, a batch queues if it is larger than
- * the budget divided by the number of competing batches. The budget is low, so that small writes still fit into the
- * replica's queue and a proxy's 12 MiB buffer, even when a value of the maximum size overshoots the budget.
+ * The budget for the bytes that a node or proxy has in flight. Once it is used up, a batch waits if it exceeds its fair
+ * share: budget / (large batches in flight + queued batches + 1).
+ * One value of the maximum size can overshoot the budget. The budget is low enough that small writes then still fit
+ * into the replica's queue and a proxy's 12 MiB buffer.
  */
 const budgetBytes = new Threshold('frontend.admissionBytes', 3 * 1_048_576, [64, 4_096]);
 /** A batch up to this fraction of `budgetBytes` (4 KiB) does not count against that budget. */
@@ -90,8 +91,8 @@ export class SlowRuns {
   }
 
   /**
-   * Starts or queues a batch. A batch with an unknown execution time is queued as if it were fast. Once started, it
-   * uses up all of `budgetMs`, in case it is slow.
+   * Starts or queues a batch. An unknown execution time counts as 0 for the batch's position in the queue. While the
+   * batch is in flight, it counts as all of `budgetMs`, in case it is slow.
    */
   add(run: LeaderRun): void {
     const partBytes = budgetBytes.value / (this.#largeInFlight + this.#waiting.length + 1);
@@ -141,7 +142,8 @@ export class SlowRuns {
   #fits({ sizeBytes }: LeaderRun, costMs = budgetMs.value): boolean {
     const hasBytes = isSmallRun(sizeBytes) || !budgetBytes.isReachedBy(this.#inFlightBytes);
     if (costMs === 0) return hasBytes;
-    // If no slow batch is in flight, ignore the size. Otherwise a batch that is both slow and large could starve.
+    // When no slow batch is in flight, start this one even if the byte budget is used up. A slow, large batch could
+    // starve if it needed both budgets to be free at once.
     return this.#inFlightMs === 0 || (hasBytes && !budgetMs.isExceededBy(this.#inFlightMs + costMs));
   }
 

@@ -5,11 +5,17 @@ import { type StateView, scan, tooManyItems } from '@holdfast/protocol';
 
 /** A command or transaction with this many arguments is a bulk write. */
 export const bulkArguments = new Threshold('redis.bulkArguments', 4_000, [4, 12]);
-/** If a request has more values than `bulkArguments` times this factor, the node warns that decoding may block it. */
+/**
+ * A request with more than `BULK_VALUES_FACTOR * bulkArguments` values is slow to decode, so the node first warns its
+ * clients.
+ */
 const BULK_VALUES_FACTOR = 8;
 /** A conservative decoding speed, even for a busy node. */
 const DECODED_BYTES_PER_MS = 1_024;
-/** How long a node says it may block for a long local read: the read's time limit, one last command, and the reply. */
+/**
+ * The stall that a node announces before a long local read. It covers the read's time limit, one last command, and the
+ * reply.
+ */
 export const LOCAL_STALL_MS = 3_000;
 
 /** The time limit of a bulk write, in Raft ticks. Warned followers start no election for at least 50 ticks. */

@@ -63,7 +63,7 @@ export function decodeList(bytes: Buffer): (Buffer | bigint)[] {
   return items;
 }
 
-/** Bytes, or the header of a value as its length times 16 plus its tag. */
+/** Raw bytes, or a value's header packed into a number: `length * 16 + tag`. */
 export type Chunk = Uint8Array | number;
 
 export function sizeOfChunks(chunks: readonly Chunk[]): number {
