@@ -11,7 +11,7 @@ import { SlowLogNumbers } from './slow-log-numbers.ts';
 import type { Statistics } from './statistics.ts';
 import { Tracking } from './tracking/tracking.ts';
 
-/** The defaults describe a node without a Redis listener, which executes scripts while it leads. */
+/** A node without a Redis listener also needs a context, to execute scripts as leader. It uses the default arguments. */
 export function portContext(
   backend: RedisBackend,
   statistics: Statistics,

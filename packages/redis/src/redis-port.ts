@@ -30,8 +30,8 @@ const HANDSHAKE_TIMEOUT_MS = 10_000;
 const CLOSE_WITHIN_MS = 1_000;
 const POLL_MS = 20;
 /**
- * Clients reconnect without an error if they find the connection closed before they send. A close right after a reply
- * would race with their next command, so a drain waits until a client has been idle for this many polls.
+ * A drain closes a connection once it has been idle for this many polls. A client that notices the close before it
+ * sends reconnects without an error. Closing right after a reply would race with the client's next command.
  */
 const PAUSE_POLLS = 4;
 /** After this long, a drain also closes busy clients, between pipelines. It is shorter than `MOVING_SECONDS`. */

@@ -6,8 +6,9 @@ import { BoundedCache } from './bounded-cache.ts';
 const REMEMBERED_MAX = 32 * slowReasons.length * SLOW_ENTRIES_MAX;
 
 /**
- * Numbers the entries of the cluster's slow log consecutively, as one listener first sees them. Their own IDs are timestamps,
- * but monitoring tools for Redis take the growth of the newest ID for the number of slow commands.
+ * Gives the entries of the cluster's slow log consecutive IDs, in the order in which this listener first sees them. The
+ * original IDs are timestamps. Those would mislead monitoring tools for Redis, which count slow commands by how much
+ * the newest ID has grown.
  */
 export class SlowLogNumbers {
   readonly #numbers = new BoundedCache<number, number>(REMEMBERED_MAX, () => 1);

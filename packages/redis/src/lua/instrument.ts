@@ -109,7 +109,7 @@ function instrumentFunction(body: Reader, counter: number, interrupt: number): B
     const opcode = body.byte();
     skipImmediates(body, opcode);
     if (opcode === op.loop) insert(countDown);
-    // A memory copy or fill can move megabytes, so it uses up three quarters of the countdown.
+    // A memory copy or fill can move megabytes without a loop. Divide the counter by 4 to call the host sooner.
     else if (opcode === op.bulk && readIsCopyOrFill(body))
       insert(Buffer.of(op.get, counter, op.const, 2, op.shr, op.set, counter));
   }

@@ -27,7 +27,10 @@ const MEMORY_MIB = 128;
 const BUILT_IN_STACK_BYTES = 65_536;
 const STACK_BYTES = 4 * 1_048_576;
 const ITERATIONS_PER_INTERRUPT = 20_000;
-/** The index of the import that loops call to check the time limit. It reuses `fd_close`, which no script can reach. */
+/**
+ * The index of the WebAssembly import that loops call to check the time limit. The check takes over the slot of
+ * `fd_close`, because no script can reach that function.
+ */
 const INTERRUPT_IMPORT = 16;
 /** The offset of the `readonly` field in a Lua table. */
 const READONLY_OFFSET = 8;

@@ -182,7 +182,10 @@ local function describe(problem)
 end
 `;
 
-/** The host calls `_G` twice: to compile a script, and to run it. After that a call fails. */
+/**
+ * Makes the globals table `_G` callable, as the host's entry point. The first call compiles the script, and the second
+ * runs it. Any further call, such as one by the script itself, fails.
+ */
 const ENTRY = `
 local script, started
 function globals.__call()

@@ -35,7 +35,10 @@ function lineOf(bytes: Buffer): string {
   return bytes.toString();
 }
 
-/** @param line empty after a tail call into the prelude, which leaves no stack frame of the script */
+/**
+ * @param line the script line that failed. It is empty if the error came from a tail call such as `return
+ *   redis.call(...)`, because Lua has then dropped the script's stack frame.
+ */
 export function errorOf(message: Buffer, line: string, source: Buffer, sha: string): ReplyError {
   const position = `user_script:${line || tailCallLine(source)}`;
   return new ReplyError(
@@ -43,7 +46,11 @@ export function errorOf(message: Buffer, line: string, source: Buffer, sha: stri
   );
 }
 
-/** The line of the script's only tail call, or `?`. @param name narrows the search to calls of this function */
+/**
+ * Guesses the line of a failed tail call by searching the source for `return f(`. Returns `?` unless exactly one line
+ * matches.
+ * @param name narrows the search to calls of this function
+ */
 export function tailCallLine(source: Buffer, name = ''): string {
   const lines = source.toString('latin1').split('\n');
   const calls = lines.flatMap((text, index) => (/\breturn\s+[\w.:]+\s*\(/.test(text) ? [index + 1] : []));

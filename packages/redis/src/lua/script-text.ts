@@ -2,7 +2,10 @@ import { createHash } from 'node:crypto';
 
 const shas = new WeakMap<Uint8Array, string>();
 
-/** A copy of a script's text for a cache. It is hashed only once, and requests may name it by its SHA-1. */
+/**
+ * Copies a script's text for a cache, and remembers the copy's SHA-1. A request that runs a cached text may send the
+ * SHA-1 in its place.
+ */
 export function cachedText(source: Uint8Array): Buffer {
   // Avoids Node's buffer pool, where a short text would retain a whole slab.
   const text = Buffer.from(new Uint8Array(source).buffer);

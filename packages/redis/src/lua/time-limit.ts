@@ -7,9 +7,11 @@ import { exceed } from './lua-vm.ts';
 /** The CPU time that every script gets, in Raft ticks. */
 const BASE_TICKS = 5;
 /**
- * Each command that a script calls extends its CPU time limit, up to this many ticks. The same cap applies to elapsed
- * time, because elections can start after 10 ticks, and heartbeats are 2 ticks apart. A script may run longer only
- * after the leader has warned its followers of a stall.
+ * Caps both the CPU time and the elapsed time of a script. Up to this cap, its CPU limit in ticks is `BASE_TICKS +
+ * commands / COMMANDS_PER_TICK`.
+ *
+ * A running script blocks the leader's heartbeats. The last one may already be 2 ticks old, and followers can start an
+ * election after 10. A script may run longer only after the leader has warned its followers of a stall.
  */
 const TICKS_MAX = 7;
 const COMMANDS_PER_TICK = 200;
@@ -49,7 +51,7 @@ export class TimeLimit {
     if (elapsedMs < tickMs) return;
     const isBulk = this.commands >= BULK_COMMANDS_MIN && this.commands <= BULK_COMMANDS_MAX;
     if (isBulk) this.#mayStall ??= this.#requestStall();
-    // One pause of the process does not fail a script that is otherwise short.
+    // Leave out the longest gap between checks, so that one pause of the process does not fail a short script.
     if (elapsedMs - watch.longestLapMs < 2 * tickMs || !scriptMs.isExceededBy(elapsedMs)) return;
     const earnedTicks = BASE_TICKS + Math.floor(this.commands / COMMANDS_PER_TICK);
     const cpuLimitMs = tickMs * Math.min(isBulk && this.#mayStall ? STALL_TICKS_MAX : TICKS_MAX, earnedTicks);

@@ -47,7 +47,7 @@ export class ChangeFeed {
   readonly #listeners = new Set<ChangeListener>();
   /** The replica state being observed. It is replaced when the replica restarts within the process. */
   #observed: RequestService['state'] | undefined;
-  /** The state for which a check is in progress. */
+  /** The replica state that `#check` is reading now, if any. */
   #checking: RequestService['state'] | undefined;
   #interval: Timer | undefined;
   #deadline: Timer | undefined;
@@ -128,7 +128,10 @@ export class ChangeFeed {
     this.#setDeadline(leftMs);
   }
 
-  /** Resolves to false if expired keys remain. A long sweep is not awaited, or a healthy replica would count as behind. */
+  /**
+   * Removes expired keys, and resolves to false if some remain. The wait is limited, because a long sweep would delay
+   * `#check` past its deadline, and a healthy replica would count as behind.
+   */
   #removeExpired(state: RequestService['state'], nowMs: number): Promise<boolean> {
     let timer: Timer | undefined;
     const late = new Promise<boolean>((resolve) => {

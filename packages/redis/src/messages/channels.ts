@@ -7,7 +7,6 @@ import { Push, ReplyError } from '../protocol/reply.ts';
 /** Limits per connection and subscription kind. */
 const SUBSCRIPTIONS_MAX = 10_000;
 const SUBSCRIPTION_BYTES_MAX = 16 * 1_048_576;
-/** The approximate memory overhead of a message. */
 const OVERHEAD_BYTES = 64;
 
 export interface Publication {
@@ -24,7 +23,7 @@ export interface Publication {
 export interface Subscriber {
   /** Checked for every message: it can change after subscribing. */
   readonly principal: Principal | undefined;
-  /** Set if this object stands for a proxy's subscribers: their number. Proxies get keyspace events separately. */
+  /** If this object represents subscribers at a proxy, how many there are. Proxies get keyspace events separately. */
   readonly proxied?: number;
   /** Sends a push message. It may close the connection. */
   push(message: Push, sizeBytes: number): void;
@@ -126,7 +125,6 @@ export class Channels {
   readonly shard: Subscriptions;
   readonly named: Subscriptions;
   readonly patterns: Subscriptions;
-  /** The total number of steps spent on matching patterns against channel names. */
   matchSteps = 0;
 
   constructor(onChange?: (kind: SubscriptionKind, name: string) => void) {
@@ -197,7 +195,8 @@ export class Channels {
       totalSteps += steps;
       this.matchSteps += steps;
       if (totalSteps <= STEPS_MAX) continue;
-      // Disconnect the costliest pattern's subscribers, or every such message would block the node.
+      // Matching took too long, and would block the node again for each similar message. Disconnect the subscribers of
+      // the costliest pattern.
       for (const subscriber of [...(costliest?.subscribers ?? [])]) {
         this.leave(subscriber);
         subscriber.destroy();

@@ -44,7 +44,10 @@ export function eventFlagsIn(text: string): string {
 }
 
 export class KeyEvents {
-  /** Enabled by default, because an application sets the flags on one node, and may later subscribe on another. */
+  /**
+   * Unlike in Redis, notifications are on by default. The flags apply to one node only, and an application that sets
+   * them on one node may later subscribe on another.
+   */
   flags = 'AKE';
   readonly #channels: Channels;
   /** Undefined in a proxy, which calls `notify` itself. */
@@ -67,7 +70,8 @@ export class KeyEvents {
   }
 
   /**
-   * Runs `subscribe` once the watch covers every write that is acknowledged later.
+   * Starts the shared watch if needed, and runs `subscribe` once the watch is established. The subscriber then misses
+   * no write that is acknowledged afterwards.
    * @throws {RequestError} if the cluster does not respond
    */
   async whenWatching<T>(subscribe: () => T): Promise<T> {

@@ -5,7 +5,6 @@ import { Offsets } from './offsets.ts';
 
 const backlogBytes = new Threshold('redis.messageBacklogBytes', 16 * 1_048_576, [512, 16_384]);
 const KEEP_MS = 30_000;
-/** The approximate memory overhead of a message. */
 const OVERHEAD_BYTES = 640;
 
 export interface NumberedPublication extends Publication, MessageId {}

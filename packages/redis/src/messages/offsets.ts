@@ -1,15 +1,18 @@
 import type { MessageId } from '@holdfast/protocol';
 
 const PUBLISHERS_MAX = 4_096;
-/** A reserved publisher name, under which a proxy sends its subscription's age in ms instead of a message number. */
+/**
+ * The publisher name of an extra entry in the offsets that a proxy sends. That entry's `number` is not a message
+ * number, but the milliseconds since the proxy subscribed.
+ */
 export const SUBSCRIBED_MS = '';
 
 /** The last message number of each publisher. The least recently active publishers are evicted. */
 export class Offsets {
   readonly #entries = new Map<string, { number: number; readonly generation: number }>();
   /**
-   * Incremented for each new publisher. Moving an entry to the end of a large Map is slow, so an active publisher's
-   * entry is moved only once per generation, instead of for every message.
+   * Incremented for each new publisher. An active publisher's entry moves to the end of the Map to avoid eviction. That
+   * is slow in a large Map, so an entry moves once per generation, instead of for every message.
    */
   #generation = 0;
 

@@ -1,4 +1,7 @@
-/** Replies to GET. They are encoded back to back as they are read, so that those of a pipeline are sent without a copy. */
+/**
+ * Encodes GET replies back to back into a shared chunk, as the values are read. The replies of a pipeline then form one
+ * byte range, which is sent without a copy.
+ */
 import { setText } from '@holdfast/protocol';
 
 export const BULK_CHUNK_BYTES = 32_768;
@@ -23,7 +26,7 @@ export class EncodedBulk {
   }
 }
 
-/** Encodes all but the first `skippedBytes`. Undefined for a large value. */
+/** Encodes `data`, without its first `skippedBytes`, as a bulk string. Returns undefined for a large value. */
 export function encodeBulk(data: Uint8Array, skippedBytes: number): EncodedBulk | undefined {
   const valueBytes = data.length - skippedBytes;
   if (valueBytes < 0 || valueBytes > VALUE_BYTES_MAX || skippedBytes > HEAD_BYTES_MIN) return undefined;

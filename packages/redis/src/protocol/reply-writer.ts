@@ -127,7 +127,8 @@ export class ReplyWriter {
     for (const item of items) {
       this.write(item, version);
       if (isReserved || this.#length - start <= KEPT_BYTES_MAX) continue;
-      // Reserve the full size now: doubling would allocate up to four times a large reply's size.
+      // This reply is large, so reserve its full size now. Growing the buffer by repeated doubling would allocate up to
+      // four times as much in total.
       isReserved = true;
       const endBytes = Math.min(
         REPLY_BYTES_MAX,

@@ -77,7 +77,6 @@ export class Push {
   }
 }
 
-/** A RESP3 verbatim string. */
 export class VerbatimText {
   readonly text: string;
   constructor(text: string) {

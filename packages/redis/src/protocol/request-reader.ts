@@ -77,7 +77,6 @@ export class RequestReader {
     return this.#bytes.length + this.#laterBytes + comingBytes + keptBytes + count * ARGUMENT_OVERHEAD_BYTES;
   }
 
-  /** Drops all input, when the connection has closed. */
   clear(): void {
     this.#bytes = nothing;
     this.#at = 0;

@@ -51,7 +51,10 @@ export function checkDatabase(database: number): void {
     throw invalid(`there is no database ${database}`, `use 0 to ${DATABASES_MAX - 1}`);
 }
 
-/** The size of the arguments, without the text of a script that the client may have named by its SHA-1. */
+/**
+ * Checks the number of arguments, and returns their total size. A script's text does not count, because the client may
+ * have sent only its SHA-1.
+ */
 function checkedBytesOf(command: KeyCommand, args: readonly Buffer[]): number {
   if (!fitsArity(command.arity, args) || args.length > ARGUMENTS_MAX) throw wrongArity(command.name);
   const scriptBytes = command.name.startsWith('eval') ? Math.min(args[1]?.length ?? 0, SCRIPT_BYTES_MAX) : 0;

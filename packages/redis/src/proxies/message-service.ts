@@ -70,8 +70,8 @@ export class MessageService {
     if (first < 1 || !Number.isSafeInteger(first + messages.length))
       throw invalid(`${first} is not a valid message number`, 'number the messages from 1');
     const publications = messages.map((message) => checked(requester, message));
-    // Other proxies see publisher names, so use a hash of the given name. Otherwise they could publish under this name,
-    // and the real publisher's messages would be dropped as duplicates.
+    // Publish under a hash of the given name, because other proxies see the publisher of each message. A proxy that
+    // knew the given name could publish under it, and the real publisher's messages would be dropped as duplicates.
     const publisher = createHash('sha256')
       .update(given)
       .digest()

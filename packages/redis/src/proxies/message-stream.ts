@@ -19,9 +19,7 @@ import type { Push } from '../protocol/reply.ts';
 /** Beyond this many queued bytes, the oldest messages are dropped. A direct subscriber is disconnected at the same limit. */
 const WAITING_BYTES_MAX = 32 * 1_048_576;
 const SUBSCRIPTION_BYTES_MAX = 64 * 1_048_576;
-/** A page ends after this many bytes. */
 const PAGE_BYTES = 1_048_576;
-/** The approximate memory overhead of a message or subscription. */
 const OVERHEAD_BYTES = 512;
 const OFFSET_BYTES = 128;
 /** Limits pattern matching during a backlog replay, which blocks the node. */
@@ -66,7 +64,6 @@ export class MessageStream implements BufferHolder, BacklogReader {
   /** The publishers' latest message numbers, to report to the proxy once it has read all waiting messages. */
   #unreported = new Offsets();
   #hasGap = false;
-  /** The ID of the message being delivered. */
   #currentId: MessageId | undefined;
   #isDuplicate = false;
   #wake: (() => void) | undefined;
@@ -170,9 +167,9 @@ export class MessageStream implements BufferHolder, BacklogReader {
     const own = new Channels();
     for (const subscriber of this.#subscribers.values())
       own[subscriber.kind].add(subscriber, subscriber.name.toString('latin1'));
-    // Offsets do not cover publishers that the proxy's earlier nodes never saw, so also skip messages from before the
-    // proxy subscribed. The proxy measured its subscription's age after this stream opened, so `subscribedAtMs` can
-    // only be too early, and no wanted message is skipped.
+    // The proxy has no offset for a publisher that its earlier nodes never saw. To avoid replaying that publisher's old
+    // messages, skip everything from before the proxy subscribed. The proxy measured its subscription's age after
+    // `#openedAtMs`, so the subtraction can only give too early a time, and no wanted message is skipped.
     const subscribedAtMs = this.#openedAtMs - (this.#offsets.of(SUBSCRIBED_MS) || Number.POSITIVE_INFINITY);
     for (const { publication, atMs } of backlog) {
       this.onMessage(publication);

@@ -19,7 +19,7 @@ import type { RunHistory } from '../execution/unit.ts';
 
 /** How long a small write may queue. It is short, because the proxy's other writes may be waiting for it. */
 const holdMs = new Threshold('redis.proxyHoldMs', 250, [1, 10]);
-/** Resending a large write is expensive, so it queues for another `holdMs` per this many bytes. */
+/** A write may queue for `holdMs * (1 + sizeBytes / HOLD_BYTES)`, because resending a large one is expensive. */
 const HOLD_BYTES = 16_384;
 /** A native write may queue until this long before its timeout, or for half of its timeout if that is longer. */
 const NATIVE_MARGIN_MS = 1_000;

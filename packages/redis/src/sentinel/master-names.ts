@@ -8,7 +8,8 @@ export function isMasterName(name: string): boolean {
 
 /**
  * The names by which clients know the master. Nodes share them, because a client may query one Sentinel and subscribe
- * at another. A node keeps its earliest names, so that no client can displace them, and also its latest names.
+ * at another. A node always keeps its first `NAMES_MAX` names, so that no client can displace them. Of the later names,
+ * it keeps the newest `NAMES_MAX`.
  */
 export class MasterNames {
   /** The names that this node reports to its peers. */

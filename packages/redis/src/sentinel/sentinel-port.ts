@@ -39,7 +39,6 @@ export class SentinelPort {
   readonly #context: SentinelContext;
   readonly #names: MasterNames;
   #lastMaster = '0.0.0.0:0';
-  /** The topology last reported to clients. */
   #reported: Topology = { master: undefined, sentinels: [] };
   /** The bound `host:port`. */
   address = '';
@@ -94,8 +93,8 @@ export class SentinelPort {
   }
 
   /**
-   * Reads the topology, and announces any changes. Every reply gets the topology from this method, so a client is never
-   * told of a master whose later loss would go unannounced.
+   * Reads the topology, and announces any changes since the last call. Replies must get the topology from this method
+   * too. Otherwise a client could learn of a master that `#reported` never held, and its loss would go unannounced.
    */
   refresh(): Topology {
     const { master, sentinels } = this.#backend.topology();
@@ -108,7 +107,10 @@ export class SentinelPort {
     return this.#reported;
   }
 
-  /** Publishes failover events, which some clients need to switch. Every node does so, as the old master may be dead. */
+  /**
+   * Publishes failover events, without which some clients stay with the old master. Every node publishes them, because
+   * the old master may be dead.
+   */
   #announce(master: string | undefined, lostMasters: readonly string[], newSentinels: readonly string[]): void {
     for (const connection of this.#connections) {
       if (master === undefined) connection.end();

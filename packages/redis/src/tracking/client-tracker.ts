@@ -1,9 +1,10 @@
 /**
  * The tracking state of one connection.
  *
- * A read may run on any node, and its key may change before the reply is sent. So a key is tracked only once its reply has
- * left the reply queue. If it has changed since the revision that was read, it is invalidated right behind that reply.
- * Invalidations can therefore overtake pending replies without harm.
+ * A read may run on any node, and its key may change before the reply is sent. If the invalidation arrived before the
+ * reply, the client would keep the stale value. So a key is tracked only once its reply has left the reply queue. If
+ * the key has changed since the read, an invalidation follows right behind the reply. With this rule, other
+ * invalidations can safely overtake pending replies.
  */
 import type { Clock, Timer } from '@holdfast/base';
 import { hasAccess, mayUseKey, type Principal } from '@holdfast/frontend';
@@ -32,7 +33,6 @@ export interface TrackingOptions {
   readonly redirectId: number;
 }
 
-/** A connection, as tracking uses it. */
 export interface TrackedClient extends Subscriber {
   readonly port: { readonly sessions: ReadonlyMap<number, TrackedClient> };
   readonly version: ProtocolVersion;
@@ -91,7 +91,7 @@ export class ClientTracker {
     return mode === 'optin' ? this.isCachingSet : mode !== 'optout' || !this.isCachingSet;
   }
 
-  /** The client may have cached something that it has not been told to drop. */
+  /** Whether the client's cache may hold keys that have not been invalidated. */
   get mayHaveCached(): boolean {
     return this.options.mode === 'bcast' || this.#ports.table.hasKeysOf(this);
   }

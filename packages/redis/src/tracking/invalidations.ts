@@ -27,7 +27,7 @@ export class Invalidations {
     this.#byId.set(id, isSameWrite ? invalidation : { prefix: invalidation.prefix ?? earlier.prefix });
   }
 
-  /** Removes and returns the invalidations caused by a single write with one of these revisions. */
+  /** Removes and returns the invalidations with these revisions. A key that several writes changed stays queued. */
   takeCausedBy(revisions: ReadonlySet<number>): { id: string; revision: number }[] {
     const taken: { id: string; revision: number }[] = [];
     for (const [id, { revision }] of this.#byId)

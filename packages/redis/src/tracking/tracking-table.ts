@@ -61,7 +61,6 @@ export class TrackingTable<Reader> implements Cache {
     this.#evict();
   }
 
-  /** Removes a key, and returns its readers. */
   take(id: string): Iterable<Reader> | undefined {
     const readers = this.#readers.get(id);
     if (readers === undefined) return undefined;

@@ -73,7 +73,7 @@ export class Tracking implements ChangeListener {
 
   onChanges(changes: readonly SessionChange[]): void {
     const { state } = this.#requests;
-    /** The trackers whose caches no FLUSHDB or FLUSHALL in these changes has invalidated yet. */
+    /** FLUSHDB or FLUSHALL invalidates a tracker's whole cache, once per call. These trackers are not yet affected. */
     let unflushed: ClientTracker[] | undefined;
     for (const { id, revision } of changes) {
       this.#active?.recent.note(id, revision);

@@ -14,7 +14,7 @@ interface Ranked<Item> {
   readonly size: number;
   /** @param rank less than `size` */
   at(rank: number): Item;
-  /** Lazy. Both bounds are clamped. In reverse, it starts at `to - 1`. */
+  /** Iterates lazily over these ranks, clamped to the collection's size. In reverse, it starts at `to - 1`. */
   range(from: number, to: number, isReverse?: boolean): Iterable<Item>;
 }
 
@@ -36,7 +36,10 @@ export interface HashValue extends Keyed<HashEntry> {
   get(field: Buffer): Buffer | undefined;
   /** Returns whether the field is new. */
   set(field: Buffer, value: Buffer): boolean;
-  /** Stores an increment's result, as a number if the field held a native client's number. Returns it as `get` would. */
+  /**
+   * Stores the result of an increment, and returns it as `get` would. If a native client stored the field as a number,
+   * it stays a number.
+   */
   setSum(field: Buffer, sum: Buffer): Buffer;
   /** In insertion order, unless the hash is large. */
   all(): Iterable<HashEntry>;

@@ -4,7 +4,10 @@ import { required, type Section, type Stream } from './stream.ts';
 export type Consumer = StreamRow<'consumer'>;
 export type PendingEntry = StreamRow<'pending'>;
 
-/** A consumer group. It keeps the pending entries and their index by consumer in step. */
+/**
+ * A consumer group. Each pending entry has a `pending` row in the group and an `owned` row under its consumer. This
+ * class updates the two together.
+ */
 export class ConsumerGroup {
   readonly stream: Stream;
   readonly consumers: Section<'consumer'>;

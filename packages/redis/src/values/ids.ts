@@ -70,7 +70,8 @@ const ESCAPED_PROTO = '__proto__\ufffd\u{10e000}';
 
 /**
  * Converts a hash field to the text under which it is stored, escaping binary names as for keys.
- * @param isStored tests for a field that native clients or earlier releases stored without escaping
+ * @param isStored whether the hash has a field of this name. Native clients or earlier releases may have stored the
+ *   field without escaping, and it then keeps that name.
  */
 export function fieldNameOf(field: Buffer, isStored?: (name: string) => boolean): string {
   const name = nameOf(field);

@@ -17,7 +17,6 @@ import { decodeField, encodeField, noValue } from './value.ts';
 /** As in Redis, a scan returns a collection within these limits in a single reply. */
 const scannedAtOnceMax = { members: 128, bytes: 65_536 };
 
-/** The key that holds a collection. */
 export interface PagedKey {
   readonly value: PagedValue;
   readonly apply: (change: MemberChange) => void;

@@ -17,9 +17,11 @@ import {
 } from '@holdfast/protocol';
 import { Abort } from '../execution/interruptions.ts';
 
-/** The approximate memory overhead of a decoded field or value. */
 const FIELD_OVERHEAD_BYTES = 100;
-/** Adding entries may fill this share of a stream's limits. The rest is for the pending rows that group reads add. */
+/**
+ * New entries are refused beyond this fraction of a stream's row and byte limits. The rest is reserved, so that
+ * consumer groups can still read a full stream, which adds pending rows.
+ */
 const FULL_SHARE = 0.99;
 const emptyHead: StreamRow<'head'> = { type: 'head', lastId: 0n, maxDeletedId: 0n, entriesAdded: 0n, nextNumber: 0 };
 

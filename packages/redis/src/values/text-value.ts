@@ -3,8 +3,8 @@ import { isUtf8 } from 'node:buffer';
 import { decodeStored, legacyLimits, limits, pooledBytes, textHead } from '@holdfast/protocol';
 
 /**
- * The longest MessagePack header. The value limit includes the header for text, but not for binary. So text within this
- * many bytes of the limit is stored as binary.
+ * The longest MessagePack header. The header counts toward the value size limit for text, but not for binary. Text
+ * within this many bytes of the limit is stored as binary, so that its header cannot push it over the limit.
  */
 const HEAD_BYTES_MAX = 5;
 

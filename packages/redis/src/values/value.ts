@@ -33,7 +33,6 @@ export function decodeField(name: Uint8Array): Buffer {
   return fieldOf(decodeText(name).toString());
 }
 
-/** Derives the type from the first MessagePack byte. */
 export function typeOf(data: Uint8Array): ValueType {
   const token = data[0] ?? 0xc0;
   if ((token >= 0x80 && token <= 0x8f) || token === 0xde || token === 0xdf) return 'hash';

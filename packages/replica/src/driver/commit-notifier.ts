@@ -2,7 +2,7 @@ import { Threshold } from '@holdfast/base';
 import type { LogIndex, Message, NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '../time/clock.ts';
 
-/** How long a new commit index waits for an append that carries it anyway. Watches on followers lag by up to this much. */
+/** The longest delay of an append that carries only a commit index. Watches on followers lag by up to this much. */
 const delayMs = new Threshold('replica.commitDelayMs', 5, [1, 5]);
 
 /**

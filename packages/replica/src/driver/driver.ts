@@ -30,8 +30,8 @@ import { StallNotices } from './stall-notices.ts';
 /** The default length of a Raft tick, the unit of election and heartbeat timeouts. */
 export const TICK_MS = 50;
 /**
- * How often the log saves the position up to which it is synced. Saving takes two intervals and an fsync: under a
- * second.
+ * The interval between calls of `log.recordDurableEnd`, which records on disk how far the log is synced. A synced entry
+ * is covered after at most two calls and an fsync, which together take under a second.
  */
 const DURABLE_END_MS = 400;
 
@@ -131,8 +131,8 @@ export class Driver {
   onMessages(from: NodeId, messages: readonly Message[], times: FrameInfo): void {
     this.#input(({ raft, clusterClock, work }) => {
       clusterClock.observePeerWall(from, times.wallMs);
-      // While there is no leader, learn log time from peers. Skip a peer whose log time predates the term of this
-      // node's last entry: a cluster restart may have reset log time since.
+      // While there is no leader, learn log time (the cluster's shared clock) from peers. Skip a peer whose time is
+      // from an older term than this node's last entry, because a cluster restart may have reset the clock since.
       const { timeTerm = 0 } = times;
       if (raft.lead === NONE && timeTerm >= Math.max(1, raft.lastTerm))
         clusterClock.observePeer(times.logTimeMs, timeTerm);
@@ -329,8 +329,9 @@ export class Driver {
   }
 
   /**
-   * Delivers responses in the order of their log writes. Entries after a snapshot must not be acknowledged before it is
-   * installed: Raft would take its log to end at the snapshot, and could vote for a candidate that lacks them.
+   * Delivers responses in the order of their log writes, once any pending snapshot is installed. Entries that follow
+   * the snapshot must not be acknowledged earlier. Raft would then treat the snapshot as the end of its log, and could
+   * vote for a candidate that lacks those entries.
    */
   #deliverAfterInstall(snapshot: SnapshotMeta | undefined, responses: readonly Message[]): void {
     const { work } = this.#ports;
