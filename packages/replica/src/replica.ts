@@ -217,7 +217,6 @@ export class Replica {
     };
   }
 
-  /** Handles one frame of messages from an admitted peer. */
   onMessages(from: NodeId, messages: readonly Message[], info: FrameInfo): void {
     // Ignore removed members: they may have lost acknowledged data, or not know of their removal.
     if (this.trust.isRemoved(from)) return;

@@ -58,9 +58,9 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
   ): void {
     const { proposals, machine, notReady, refusalOf } = this.#ports;
     const failure = notReady() ?? refusalOf(operationCode);
-    // Answer the retry of an applied write from the reply cache: through a slow log, every retry might exceed the
-    // client's two-second limit. Do so even if space is short, because NO_SPACE would wrongly say that nothing was
-    // written.
+    // If this is a retry of an applied write, answer it from the reply cache. If retries went through the log while it
+    // is slow, each might exceed the client's two-second limit. Use the cache even if space is short, because NO_SPACE
+    // would wrongly say that nothing was written.
     const mayRepeat = failure === undefined || failure.code === 'NO_SPACE';
     const applied = mayRepeat ? machine().replyTo(identity) : undefined;
     if (applied?.ok === true) reply.reply(replyNumber, applied.operation as Operation, applied.answer);

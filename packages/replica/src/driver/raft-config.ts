@@ -10,8 +10,8 @@ import { raftLogView } from './raft-log-view.ts';
 const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 2;
 /**
- * How long a follower refuses to vote after granting a lease, and so the most that leases add to a failover. The leader
- * relies on the lease for only 64 ms, which still outlasts the 50 ms until the next tick renews it.
+ * How long a follower refuses to vote after it grants the leader a read lease. Leases delay a failover by at most this
+ * long. The leader trusts a lease for only 80% of it (64 ms), and renews it at every tick (50 ms).
  */
 const LEASE_PROMISE_MS = 80;
 const UNCOMMITTED_BYTES_MAX = 32 * 1_048_576;

@@ -4,8 +4,8 @@ import type { HeartbeatPauses } from './heartbeat-pauses.ts';
 /** Added to a follower's election timeout when its leader warns that it is about to block. */
 const GRACE_TICKS = 40;
 /**
- * A leader repeats its warning for this many ticks. That is enough to execute, append and apply a write, because no
- * ticks fire while the event loop is blocked.
+ * A leader repeats its warning for this many ticks. No ticks fire while its event loop is blocked, so even a slow write
+ * is executed, appended and applied before the count runs out.
  */
 const NOTICE_TICKS = 10;
 

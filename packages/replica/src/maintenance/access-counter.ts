@@ -53,7 +53,6 @@ export class AccessCounter {
     this.#ports = ports;
   }
 
-  /** No read counts are waiting to be replicated. */
   get isEmpty(): boolean {
     return this.#counts.size === 0 && this.#flushing.size === 0;
   }

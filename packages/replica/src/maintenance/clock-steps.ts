@@ -8,9 +8,10 @@ const COMMAND_TIMEOUT_MS = 5_000;
 /** A wall clock jump is recorded only after this many consecutive polls show it, as network delays make clocks look slow. */
 const pollsMin = new Threshold('replica.clockStepPolls', 6, [1, 3]);
 /**
- * How often an idle leader appends an empty entry after the wall clocks were set back. If the cluster then restarts, it
- * attributes the time since the last entry to the clocks being set forward again, and does not count it against TTLs.
- * These entries keep idle time out of that interval.
+ * How often an idle leader appends an empty entry after the wall clocks were set back.
+ *
+ * If the cluster restarts in that state, the time since its last entry may be only the clocks being corrected, so it
+ * does not count against TTLs. Without these entries, idle time before the stop would go uncounted too.
  */
 const idleMs = new Threshold('replica.clockIdleMs', 10_000, [500, 2_000]);
 /** A cluster restart is reported if its downtime is this long, or expires this many sessions. */
@@ -50,16 +51,16 @@ export class ClockSteps extends PeriodicTask {
     const start = this.#ports.clusterClock.takeStart();
     if (start === undefined) return;
     if (start.undecidedMs > 0) this.#reportDisagreement(start.undecidedMs);
-    // These two calls fail only if this node stops leading or its state is replaced. A later poll then records the
-    // offset.
+    // Ignore errors, which occur only if this node stops leading or its state is replaced. A later poll then records
+    // the clock offset.
     this.#recordCorrection(start).catch(() => {});
     this.#reportDowntime(start).catch(() => {});
   }
 
   protected async run(): Promise<void> {
     const { clusterClock, commands, isLeader, machine } = this.#ports;
-    // Followers must call this too, because it notes each wall clock jump. State machine version 5 stores only their
-    // sum.
+    // Followers must call `awaitsCorrection` too, because it remembers each wall clock jump as a side effect. State
+    // machine version 5 stores only the sum of the jumps.
     const awaitsCorrection = clusterClock.awaitsCorrection();
     const wallOffsetMs = this.#steppedWallOffsetMs();
     this.#polls = wallOffsetMs === undefined ? 0 : this.#polls + 1;
@@ -69,8 +70,8 @@ export class ClockSteps extends PeriodicTask {
   }
 
   /**
-   * If the restart found the wall clocks corrected, replicates their new offset without waiting for `pollsMin` polls,
-   * because absolute times are wrong until then.
+   * Handles a restart at which wall clocks that had been set back appear to be right again. Their new offset is
+   * replicated without waiting for `pollsMin` polls, because absolute times are wrong until it is applied.
    */
   async #recordCorrection({ correctionMs }: ClusterStart): Promise<void> {
     if (correctionMs === 0) return;
@@ -125,7 +126,7 @@ export class ClockSteps extends PeriodicTask {
   }
 }
 
-/** Rounds to a unit that keeps the number short, because no clock is stepped by an exact amount. */
+/** Formats a duration, rounded to whole hours, minutes or seconds. Measured clock jumps are never round numbers. */
 function rounded(durationMs: number): string {
   const unitMs = [3_600_000, 60_000].find((unit) => durationMs >= 10 * unit) ?? 1_000;
   return formatDuration(unitMs * Math.round(durationMs / unitMs));

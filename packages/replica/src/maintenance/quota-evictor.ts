@@ -8,7 +8,7 @@ const COMMAND_TIMEOUT_MS = 5_000;
 const COMMANDS_IN_FLIGHT = 4;
 /** A search keeps at most this many eviction candidates, or a tenth of the quota's sessions if that is more. */
 const candidatesMax = new Threshold('replica.evictionCandidatesMax', 100_000, [1, 4]);
-/** To bound memory, an ID counts toward `candidatesMax` once per this many characters. */
+/** To bound memory, a long ID counts as several candidates: `ceil(id.length / CANDIDATE_ID_LENGTH)`. */
 const CANDIDATE_ID_LENGTH = 64;
 
 export interface EvictorPorts {
@@ -19,9 +19,9 @@ export interface EvictorPorts {
 }
 
 /**
- * Evicts sessions for one quota. Usage may exceed the quota only by a margin, which heavy writes would use up during a
- * scan. So `search` finds the oldest candidates ahead of time, and `evict` takes from them. The two may run
- * concurrently.
+ * Evicts sessions for one quota. Finding the oldest sessions takes a scan. If the scan began only once the quota was
+ * full, heavy writes would use up the allowed overshoot before it ended. So `search` finds candidates ahead of time,
+ * and `evict` takes from them. The two may run concurrently.
  */
 export class QuotaEvictor {
   readonly #machine: SessionMachine;
@@ -37,7 +37,6 @@ export class QuotaEvictor {
     this.#ports = ports;
   }
 
-  /** Whether over a quarter of the last search's eviction candidates have been used up. */
   get isRunningLow(): boolean {
     return this.#candidates.length < 0.75 * this.#found;
   }

@@ -71,12 +71,10 @@ export class ReadCounts {
     rows.set(row, rows.count(row) + reads, Math.max(rows.lastAccessedAt(row), nowMs));
   }
 
-  /** Returns 0 if `row` is -1. */
   countAt(row: AccessRow): number {
     return row < 0 ? 0 : this.rows.count(row);
   }
 
-  /** Returns 0 if `row` is -1. */
   lastAccessedAt(row: AccessRow): number {
     return row < 0 ? 0 : this.rows.lastAccessedAt(row);
   }

@@ -16,9 +16,11 @@ export interface VersionSwitchPorts extends MaintenancePorts {
 }
 
 /**
- * Registers in the log the newest state machine version that this node can run and, on the leader, switches to the
- * newest that all members can run. With `holdUpgrade`, a node registers the cluster's current version instead, so that
- * no leader of any release can switch, even while the node is down.
+ * Upgrades the state machine version. Each node registers in the log the newest version that it can run. The leader
+ * switches to the newest version that all members can run.
+ *
+ * With `holdUpgrade`, a node registers the cluster's current version instead. That blocks the switch under a leader of
+ * any release, even while the node is down.
  */
 export class VersionSwitch extends PeriodicTask {
   readonly #ports: VersionSwitchPorts;

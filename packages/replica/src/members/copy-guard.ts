@@ -21,9 +21,10 @@ export class CopiedDirectoryError extends RequestError {
 }
 
 /**
- * Keeps a copied data directory from taking over the member that it was copied from. While the original is down, a copy
- * is indistinguishable from a move. So a copy that has once found its original running writes a marker file. Otherwise
- * a supervisor would keep restarting the copy, which would get in as soon as the original was down.
+ * Keeps a node that runs on a copied data directory from replacing the original member. A copy can be detected only
+ * while the original runs: otherwise it looks as if the node had moved. So a detected copy writes a marker file, which
+ * blocks later starts. Without it, a supervisor would keep restarting the copy, which would be admitted as soon as the
+ * original was down.
  */
 export class CopyGuard {
   readonly #ports: CopyGuardPorts;

@@ -12,9 +12,10 @@ export interface KnownChangesPorts {
 /**
  * Tracks which nodes would still know the current membership after a power cut.
  *
- * A membership change takes effect when it is applied. If only the leader knows that it is committed and then fails,
- * the others still need the votes of removed members. So every node makes its commit index durable ("notes" it) when it
- * applies a change, and reports that index in each frame. A removed member may stop only once a majority has noted it.
+ * A membership change takes effect when it is applied. Suppose that the leader fails while only it knows that a removal
+ * is committed. The others still use the old membership, and may need the removed member's vote. So every node makes
+ * its commit index durable ("notes" it) when it applies a change, and reports that index in each frame. A removed
+ * member may stop only once a majority has noted its removal.
  */
 export class KnownChanges {
   readonly #ports: KnownChangesPorts;
@@ -60,8 +61,9 @@ export class KnownChanges {
   }
 
   /**
-   * Makes the commit index durable, but reports only `index`. A peer that hears a higher index than its own syncs too,
-   * so reporting the ever-growing commit index would make the nodes trigger each other's disk writes forever.
+   * Makes the commit index durable, but tells peers only `index`, which may be lower. A peer that hears a higher index
+   * than its own calls `#note` too. If nodes reported their ever-growing commit index, they would trigger each other's
+   * disk writes forever.
    */
   #note(index: LogIndex): void {
     const { noteCommit, onFatal } = this.#ports;

@@ -3,13 +3,13 @@ import type { Term } from '@holdfast/raft';
 /** The first tick at which a whole election timeout of 10 ticks has certainly passed. */
 const SILENT_TICKS = 11;
 /**
- * The longer limit for a leader that recently almost timed out. Raising it further would gain little, because some
- * follower's randomized Raft timer has usually fired by then.
+ * Replaces `SILENT_TICKS` if the leader recently almost timed out. A higher value would gain little, because by then
+ * some follower's randomized Raft timer has usually started an election anyway.
  */
 const SILENT_TICKS_MAX = 15;
 /**
- * A silence within this range of ticks suggests a leader short of CPU, and enables `SILENT_TICKS_MAX`. More is an
- * outage.
+ * If the leader is heard again after 8 to 20 silent ticks, it is probably short of CPU, and `SILENT_TICKS_MAX` takes
+ * effect. A longer silence counts as an outage, and leaves the limit unchanged.
  */
 const nearMissTicks = [8, 20] as const;
 /** How long `SILENT_TICKS_MAX` stays in effect: half a minute, at the default tick. */

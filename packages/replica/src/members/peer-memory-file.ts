@@ -9,7 +9,6 @@ const FORMAT = 'holdfast peers 1';
 
 export interface PeerMemoryFilePorts {
   readonly disk: Disk;
-  /** The data directory. */
   readonly directory: string;
   /** CRC-32. */
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;

@@ -66,8 +66,10 @@ export class PeerMemory {
   /**
    * Checks a peer's claim when it connects, before any of its messages is accepted.
    *
-   * A later leader may truncate a log, so a lower last index alone proves no rollback. But terms never decrease, and an
-   * acknowledged entry is dropped only in a later term, and only if it is uncommitted.
+   * A shorter log alone proves no rollback, because a later leader may have truncated it. The peer has lost data if:
+   * - its term has decreased,
+   * - its log has shrunk within the same term, or
+   * - it lacks a committed entry that it had acknowledged.
    */
   admit(nodeId: NodeId, claim: PeerClaim): ClaimRefusal | undefined {
     const known = this.#peers.get(nodeId);

@@ -21,7 +21,6 @@ export interface PeerTrustPorts {
   readonly removedIds: () => readonly NodeId[];
   /** Whether a majority durably knows the current membership. */
   readonly areMembersKnown: () => boolean;
-  /** This node's term and commit index. */
   readonly own: () => { readonly term: Term; readonly commit: LogIndex };
   readonly clock: Clock;
   readonly report: Logger;

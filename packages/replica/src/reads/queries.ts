@@ -173,7 +173,10 @@ export class Queries {
     });
   }
 
-  /** Delays "not found" until an applied entry's time has passed the expiry, so that no later leader revives the session. */
+  /**
+   * Delays "not found" for an expired session until an applied entry's timestamp has passed the expiry. Otherwise a
+   * later leader whose clock is behind could serve the session again.
+   */
   #awaitTime(read: WaitingRead): void {
     if (awaitingTimeMax.isReachedBy(this.#awaitingTime.length)) {
       read.target.fail(read.number, {
@@ -222,8 +225,8 @@ export class Queries {
       read.target.reply(read.number, 'meta', metadataWith(record, accesses.pending(record)));
       return;
     }
-    // A rerun was already counted. Count it again only if the session shows no reads, as when it was recreated
-    // meanwhile.
+    // If this read is being rerun, its first run already raised the session's read count. Count it again only if the
+    // session shows no reads, for example because it was recreated meanwhile.
     const mustCount = readsValue(query) && (read.isCounted !== true || accesses.isFirstRead(record));
     if (query.type === 'read-members') {
       if (mustCount) accesses.count(record, nowMs);
@@ -279,8 +282,8 @@ export class Queries {
       case 'list':
         return this.#list(query, nowMs);
       case 'count': {
-        // An unfiltered count uses totals that include expired sessions. If any remain, force a scan with an empty
-        // prefix.
+        // An unfiltered count comes from running totals, which include expired sessions that are not yet swept. If any
+        // remain, pass an empty prefix. That forces a scan, which skips them.
         const isSwept = await sweeper.catchUp(nowMs);
         return {
           count: await machine().count(isSwept ? query.filter : { ...query.filter, prefix: query.filter.prefix ?? '' }),
@@ -348,7 +351,10 @@ function notFound(read: WaitingRead, id: string): void {
   read.target.fail(read.number, { code: 'NOT_FOUND', id });
 }
 
-/** Reports an unknown outcome as a timeout, since the client of a read has written nothing. */
+/**
+ * A read can fail with OUTCOME_UNKNOWN when it logs an internal command, such as an expiry sweep. Report that as a
+ * timeout, because the client itself has written nothing.
+ */
 function asReadFailure(error: unknown): Failure {
   const failure = asFailure(error);
   return failure.code === 'OUTCOME_UNKNOWN' ? { code: 'TIMEOUT', timeoutMs: COMMAND_TIMEOUT_MS } : failure;

@@ -8,13 +8,14 @@ const sliceBytes = new Threshold('replica.readSliceBytes', 4 * 1_048_576, [1, 2_
 /** Reads below this share of `sliceBytes` never wait for large ones, and do not count toward the slice. */
 const SMALL_SHARE = 1 / 1_024;
 /**
- * A session must be loaded to learn whether it is too large to serve now. Once this much time has gone into loading
- * sessions whose reads were then postponed, further lookups wait for the next event loop iteration.
+ * Limits the time per event loop iteration that is wasted on loading a session, only to find it large and postpone its
+ * read. Beyond the limit, further lookups wait for the next iteration.
  */
 const loadSliceMs = new Threshold('replica.loadSliceMs', 20, [0, 1]);
 /**
- * If an event loop iteration takes this long, as when values come from disk, large reads pause for as long as it took,
- * up to `PAUSE_MS_MAX`. That speeds up heartbeats, handshakes and small requests, which need several iterations each.
+ * An event loop iteration of this length counts as slow, as when values come from disk. After one, large reads pause
+ * for `min(its duration, PAUSE_MS_MAX)`. Iterations are fast during the pause, which helps heartbeats, handshakes and
+ * small requests, because each of them needs several.
  */
 const slowTurnMs = new Threshold('replica.slowReadTurnMs', 50, [0, 1]);
 const PAUSE_MS_MAX = 250;
@@ -67,7 +68,8 @@ export class ReadPacer {
   spend(sizeBytes: number): void {
     if (sizeBytes < SMALL_SHARE * sliceBytes.value) return;
     this.#spentBytes += sizeBytes;
-    // Schedule the reset of `#spentBytes` at half the limit, so that steady traffic never has to wait for the timer.
+    // Start the timer that resets `#spentBytes` when half the limit is spent. Under steady traffic, it then fires
+    // before the limit is reached, and no read has to wait.
     if (2 * this.#spentBytes >= sliceBytes.value) this.#schedule();
   }
 

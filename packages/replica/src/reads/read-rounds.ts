@@ -6,14 +6,15 @@ const readsMax = new Threshold('replica.pendingReadsMax', 16_384, [2, 8]);
 /** Limits the unconfirmed ReadIndex rounds. Reads that arrive meanwhile share the next round. */
 const ROUNDS_IN_FLIGHT_MAX = 2;
 /**
- * With distant voters, `ROUNDS_IN_FLIGHT_MAX` would delay even occasional reads. So while rounds have few reads, up to
- * `SMALL_ROUNDS_IN_FLIGHT_MAX` may be in flight. They must start at least this far apart on average.
+ * The minimum average gap between the starts of rounds, when more than `ROUNDS_IN_FLIGHT_MAX` are in flight. With
+ * distant voters, rounds are slow, and that limit would delay even occasional reads. So up to
+ * `SMALL_ROUNDS_IN_FLIGHT_MAX` rounds are allowed, as long as they average fewer than `READS_OF_LOAD` reads.
  */
 const extraRoundMs = new Threshold('replica.extraReadRoundMs', 2, [0, 2]);
 const SMALL_ROUNDS_IN_FLIGHT_MAX = 8;
 /**
- * A round costs the cluster as much as about thirty reads. So while a round with at least `READS_OF_LOAD` reads is in
- * flight, the next waits to collect `READS_WORTH_A_ROUND` reads, but no longer than `GROW_MAX_MS` plus a tick.
+ * A round in flight with this many reads indicates load. The next round then waits until it has `READS_WORTH_A_ROUND`
+ * reads, because a round costs the cluster as much as about thirty reads. It waits at most `GROW_MAX_MS` plus a tick.
  */
 const READS_OF_LOAD = 3;
 const READS_WORTH_A_ROUND = 32;
@@ -98,7 +99,7 @@ export class ReadRounds {
     this.#waiting = reads;
   }
 
-  /** The leader confirmed: nothing committed before the round began lies above `index`. */
+  /** Handles the leader's confirmation of a round. `index` covers every entry committed before the round began. */
   onReadState(context: number, index: number, nowMs: number): void {
     const round =
       this.#rounds.get(context) ?? [...this.#rounds.values()].find(({ retries }) => retries?.includes(context));

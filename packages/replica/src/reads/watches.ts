@@ -131,8 +131,8 @@ export class Watches {
       watch.from = page.next;
       if (page.events.length === 0) return false;
       target.reply(number, 'watch', page);
-      // Charge the copied events to the memory budget here. A connection charges only what it sends, which would miss
-      // the copies for a closed connection that still has hundreds of watchers.
+      // Charge the copied events to the memory budget here, because a connection charges only what it sends. A closed
+      // connection sends nothing, but may still have hundreds of watchers that each get a copy.
       this.#spend(page.events.reduce((sum, { data }) => sum + EVENT_BYTES + (data?.length ?? 0), 0));
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;

@@ -5,7 +5,10 @@ import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
 import { openSurvivor } from './survivor.ts';
 
 export interface DowngradeOutcome {
-  /** Whether files were rewritten. Never: until the version switch, all formats are ones that the previous release reads. */
+  /**
+   * Whether files were rewritten. Always false, because the previous release can read every file until the state
+   * machine version is switched.
+   */
   readonly changed: boolean;
   readonly machineVersion: number;
   readonly sessions: number;

@@ -72,7 +72,6 @@ export async function replayLog(
   }
 }
 
-/** Undefined if the log has no entry after `appliedIndex`. */
 export function entriesAfter(log: Log, appliedIndex: LogIndex): DroppedEntries | undefined {
   const [firstIndex, lastIndex] = [appliedIndex + 1, log.lastIndex()];
   if (firstIndex > lastIndex) return undefined;

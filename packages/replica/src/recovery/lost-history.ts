@@ -19,7 +19,10 @@ export interface LostHistory {
   readonly namedIds: ReadonlySet<string>;
   /** The lost sessions that entries after `firstKnownIndex` may have changed. */
   readonly changedIds: ReadonlySet<string>;
-  /** Changes to lost sessions are known only after this index, so older backups are distrusted. `all`: every backup is. */
+  /**
+   * Changes to lost sessions are known only after this index. A backup that ends earlier may hold outdated copies, and
+   * is not trusted. `all` means that no backup is trusted.
+   */
   readonly firstKnownIndex: LogIndex | 'all';
 }
 
@@ -29,8 +32,9 @@ export function newestBackupIndex(machine: SessionMachine): LogIndex {
 }
 
 /**
- * Finds the lost sessions that changed after the newest backup. Older backups are distrusted as a whole: judging their
- * sessions one by one would need a tombstone with the revision of each change, and the log does not record revisions.
+ * Finds the lost sessions that changed after the newest backup, whose copies in that backup are outdated. Older backups
+ * are not trusted for any lost session. Deciding per session would need a tombstone with the revision of each change,
+ * but the log does not record revisions.
  */
 export function historyOfLost(machine: SessionMachine, log: Log | undefined, all: readonly Salvage[]): LostHistory {
   const salvages = all.filter(hasLostSessions);

@@ -20,7 +20,6 @@ interface SalvagedLog {
   readonly problem?: string;
 }
 
-/** Whether the log ends before the entry at `index` and `term`. */
 export function endsBefore(log: Log, index: LogIndex, term: Term): boolean {
   return index > log.lastIndex() || term > (log.term(log.lastIndex()) ?? term);
 }

@@ -98,8 +98,9 @@ async function salvage(
   }
   const { appliedIndex } = machine;
   const entries = (log && entriesAfter(log, appliedIndex)) ?? null;
-  // Unapplied entries may hold acknowledged writes if a gap precedes them, or if the replay failed on a damaged state.
-  // If it failed on an intact state, no node can have applied them.
+  // The entries that were not replayed may hold acknowledged writes in two cases: there is a gap between the state and
+  // the log, or the replay failed on a damaged state. An entry that fails on an intact state fails on every node, so
+  // neither it nor a later entry was ever applied.
   const hasLostWrites = !continues || (isLossy && failure !== undefined);
   const lostWrites = hasLostWrites ? (entries?.writes ?? []) : [];
   const lostIds = new Set(lostWrites.flatMap(({ ids }) => ids));

@@ -1,13 +1,16 @@
 /**
- * Chooses the epoch, revision and term of a recovered cluster. They must exceed values that the surviving node never
- * saw. Fixed gaps are added to exceed whatever the lost members reached. Wall clock time is added to exceed the values
- * of any earlier recovery from another node.
+ * Chooses the epoch, revision and term of a recovered cluster. They must exceed all earlier values, even those that the
+ * surviving node never saw. The lost members may have been ahead of it, so fixed gaps are added. The cluster may also
+ * have been recovered before from another node, so wall clock time is added too.
  */
 import { invalid, RECOVERY_REVISION_GAP } from '@holdfast/protocol';
 
 /** The start of 2025, UTC. */
 const CLOCK_ORIGIN_MS = 1_735_689_600_000;
-/** An epoch is a time in seconds whose low bits are those of the node id, so that simultaneous recoveries differ. */
+/**
+ * An epoch is the time in seconds, rounded down to a multiple of this step, plus `nodeId % EPOCH_STEP`. The node ID
+ * gives different epochs to simultaneous recoveries.
+ */
 const EPOCH_STEP = 16;
 /** A higher write rate than any cluster sustains. */
 const REVISIONS_PER_SECOND = 2 ** 17;

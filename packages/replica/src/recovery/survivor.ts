@@ -29,9 +29,9 @@ export interface Survivor {
 }
 
 /**
- * Applies the whole log by default: the leader may have acknowledged entries that this node did not know to be
- * committed. Such entries could also still be overwritten, so they are applied to a copy of the state, and the node can
- * still rejoin.
+ * Opens a stopped node's state and, by default, applies its whole log. That includes entries past its commit index,
+ * because the leader may have acknowledged them. They may also be uncommitted, so they are applied to a copy of the
+ * state. The node can then still rejoin its old cluster.
  * @throws {StorageError | RequestError}
  */
 export async function openSurvivor(
