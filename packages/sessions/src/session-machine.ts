@@ -252,7 +252,6 @@ export class SessionMachine {
     return this.#applier.apply(entry, revisionMax, filter);
   }
 
-  /** Applies a configuration change entry. `conf` is the resulting Raft configuration. */
   applyConfChange(index: LogIndex, term: Term, conf: ConfState): void {
     this.#applier.applyConfChange(index, term, conf);
   }

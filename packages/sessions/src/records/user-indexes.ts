@@ -19,7 +19,10 @@ export interface UserIndex {
 export const userIndexAt = { untracked: 0, count: 4, ids: 6 } as const;
 export const ID_LENGTH_BYTES = 2;
 const RETAINED_BYTES_PER_REMOVAL = 1_024;
-/** `expectRemovals` retains blocks up to this multiple of the table's cache size, which makes 1/4 of the session cache. */
+/**
+ * Limits the blocks that `expectRemovals` keeps cached, as a multiple of this table's own cache size. The limit comes
+ * to a quarter of the whole session cache.
+ */
 const RETAINED_FACTOR_MAX = 4;
 const empty: UserIndex = { ids: [], untracked: 0 };
 

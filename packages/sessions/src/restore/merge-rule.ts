@@ -2,9 +2,11 @@
  * What a restore may bring back. A session of the backup is restored unless
  *
  * 1. it has expired,
- * 2. the cluster has recorded its deletion since the restore point: as a tombstone or, if the session was missing at the
- *    time, as a missed deletion of its ID, of its user's sessions or of a whole database, within the caller's scope, or
+ * 2. the cluster has recorded its deletion since the restore point, or
  * 3. the restore is a merge, and the cluster has a live session with that ID.
+ *
+ * Deleting an existing session leaves a tombstone. If the session was absent, a "missed deletion" is recorded instead.
+ * It covers an ID, a user's sessions or a whole database, within the scope of the client that deleted them.
  */
 import { isInScope, sinceVersion } from '@holdfast/protocol';
 import type { Context } from '../commands/context.ts';
@@ -41,14 +43,15 @@ export class MergeRule {
     const isTaken = existing !== undefined && isLive(existing, this.#timeMs);
     if (!isLive(session, this.#timeMs)) return 'skipped';
     if (this.hasTombstone(session, () => session.createdAt)) return 'deleted';
-    // Look for a deletion even if a new session has reused the ID: the tombstone that this writes keeps the backup's
-    // session out of later restores.
+    // Check for a missed deletion even if a new session has reused the ID. The check writes a tombstone, which keeps
+    // the backup's session out of later restores.
     const mayBeMissed = !isTaken || existing.createdRevision > this.#ports.state.misses.sinceRevision;
     if (mayBeMissed && this.tombstoneIfMissed(session) && !isTaken) return 'deleted';
     if (existing === undefined) return 'restored';
     if (isTaken && this.#restore.mode === 'merge') return 'skipped';
     if (this.#hasEndedEarly(session, existing)) return 'deleted';
-    // In a non-blocking restore, `existing` is a copy of a served session. Replacing it would free its pages twice.
+    // In a non-blocking restore, `existing` is a staged copy of a session that is still in the live state. Replacing
+    // the copy would free the session's collection pages twice.
     if (this.#restore.generation !== null) return 'skipped';
     const { state, tombstones } = this.#ports;
     // The expired session is overwritten before it is swept, so write the tombstone that the sweep would have written.
@@ -102,7 +105,10 @@ export class MergeRule {
     return !this.#isOfOtherCluster || deletedAt > createdAt();
   }
 
-  /** Whether `existing` was changed after the backup. It has expired, so the backup's later expiry is then outdated. */
+  /**
+   * Whether `existing`, which has expired, was changed after the backup was taken. If so, its expiry is the current
+   * one, and the backup's copy must not bring the session back with a later expiry.
+   */
   #hasEndedEarly(session: SessionRecord, existing: SessionRecord): boolean {
     const { state, tombstones } = this.#ports;
     const { deletedAfter } = this.#restore;

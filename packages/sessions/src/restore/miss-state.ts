@@ -28,7 +28,10 @@ export interface MissState {
   includesDeleted: boolean;
   /** The recorded deletions exceeded their size limit and were discarded, so the current restore cannot commit. */
   hasOverflowed: boolean;
-  /** The key from which a restore's uploaded sessions must still be checked against new deletions. Null if none must. */
+  /**
+   * Before a restore commits, its uploaded sessions may need a scan for deletions that arrived after their upload. This
+   * is the key at which the scan continues, or null if no scan is needed.
+   */
   recheckFrom: Uint8Array | null;
 }
 

@@ -26,7 +26,10 @@ import { tombstoneRetention } from './tombstones.ts';
 /** The limit on all recorded deletions: about three million IDs of 40 bytes. */
 const recordBytesMax = new Threshold('sessions.missedDeletionBytes', 256 * 1_048_576, [64, 4_096]);
 const ROW_OVERHEAD_BYTES = 24;
-/** One row holds a user's deletions, or all flushes. Every change rewrites it, so it may hold only several hundred. */
+/**
+ * One row holds all recorded deletions of a user's sessions, or all database flushes. Each addition rewrites the row,
+ * so it is limited to several hundred deletions.
+ */
 const ROW_BYTES_MAX = 16_384;
 /** 0xfe and 0xfd do not occur in UTF-8, so these keys cannot collide with session IDs. */
 const USER_KEY_BYTE = 0xfe;
@@ -92,8 +95,8 @@ export class MissedDeletions {
   }
 
   /**
-   * Records the removal of a session written since recording began. An expiry may leave no tombstone, so the backup's
-   * older version would otherwise be restored.
+   * Records the removal of a session that was written after recording began. If the session expired, it may have no
+   * tombstone. Without this record, a restore would bring back its older version from the backup.
    */
   noteEnded({ id, revision }: SessionRecord): void {
     if (this.isRecording && revision > this.#state.misses.sinceRevision) this.addId(id);

@@ -32,8 +32,8 @@ export const restoreIdleMs = new Threshold('sessions.restoreIdleMs', 60_000, [50
 /** The next entry drops a restore that has been idle for this long. */
 const abandonedMs = new Threshold('sessions.restoreAbandonedMs', 600_000, [300, 5_000]);
 /**
- * A non-blocking restore gives its sessions a revision this far above the one at which it began. Ordinary writes must
- * not reach that revision before the commit, so the gap covers hours of writes at full speed.
+ * A non-blocking restore gives its sessions the revision `revision at its start + REVISION_GAP`. Ordinary writes
+ * continue meanwhile, and must not reach that revision before the commit. The gap allows hours of writes at full speed.
  */
 const REVISION_GAP = 1_000_000_000;
 
@@ -51,7 +51,8 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
   const deletedAfter =
     isNonBlocking || version >= sinceVersion.missedWrites ? Math.min(givenAfter ?? revision, revision) : givenAfter;
   if (version >= sinceVersion.mergeRule && open(state, id)?.chunks === 0 && restore?.mode === mode) {
-    // A repeated `restore-begin` corrects `deletedAfter`, which the client knows only after replaying its backup.
+    // The client has resent `restore-begin` to correct `deletedAfter`. In a point-in-time restore, it learns the exact
+    // revision only by replaying the backup's log.
     restore.deletedAfter = Math.min(restore.deletedAfter ?? revision, deletedAfter ?? revision);
     restore.timeMs = times.timeMs;
     return done('restore-begin', { nextChunk: 0 });

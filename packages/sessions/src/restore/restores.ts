@@ -17,7 +17,10 @@ import { isMoving } from './restore-state.ts';
 import { Tombstones } from './tombstones.ts';
 import { Version5Marks } from './version-5-marks.ts';
 
-/** Stands for a backup of another cluster, which predates all of this cluster's deletions and has no index in its log. */
+/**
+ * The position used for another cluster's backup. Revision 0 puts the backup before all of this cluster's deletions.
+ * The index is a placeholder, because the backup has no position in this cluster's log.
+ */
 export const positionOfOtherCluster: BackupPosition = { revision: 0, index: Number.MAX_SAFE_INTEGER };
 
 /** Creates the records of deleted sessions, which a restore consults so that it does not bring them back. */
@@ -102,8 +105,9 @@ export class Restores {
   }
 
   /**
-   * Nonzero if a recovery dropped damaged sessions and no backup was merged since. Only backups below this revision
-   * hold those sessions. State machine versions before 6 do not record merges, so a recent recovery gives undefined.
+   * If a recovery dropped damaged sessions and no backup was merged since, only backups below this revision hold those
+   * sessions. Otherwise 0. Before state machine version 6, it is undefined after a recent recovery, because those
+   * versions do not record whether a backup was merged.
    */
   get salvageRevision(): number | undefined {
     const { version, misses } = this.#ports.state;
@@ -117,7 +121,6 @@ export class Restores {
     return state.version >= sinceVersion.mergeRule ? misses : marks;
   }
 
-  /** The outcome of the restore with this client-chosen ID. */
   outcome(id: string, backup?: BackupPosition, withSalvage = false): RestoreOutcome {
     const { restore } = this.#ports.state;
     const salvageRevision = withSalvage ? this.salvageRevision : undefined;

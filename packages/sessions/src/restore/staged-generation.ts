@@ -128,7 +128,10 @@ export class StagedGeneration {
     this.#target.replace(staged, current && plain(current));
   }
 
-  /** Copies pending page cleanup jobs to the staged state. `follow` cannot, as live and staged job numbers may clash. */
+  /**
+   * Adds the live state's pending page cleanup jobs to the staged state's queue. `follow` cannot copy them like other
+   * records, because each state numbers its own jobs, and the numbers may clash.
+   */
   #adoptLiveJobs(): void {
     const { state, contents } = this.#ports;
     for (let number = state.collections.firstJob; number < state.collections.nextJob; number++) {
@@ -139,8 +142,8 @@ export class StagedGeneration {
   }
 
   /**
-   * Whether a live collection's page or cleanup job survives the merge. If `copy` is unset, the cluster had no sessions
-   * when the merge began, so older collections are garbage.
+   * Whether a live collection's page or cleanup job survives the merge. If `restore.copy` is unset, the cluster had no
+   * sessions when the merge began. Collections from before then were already deleted, so their records are dropped.
    */
   #isKept(record: Pick<SessionRecord, 'id' | 'data'>): boolean {
     return this.#restore.copy !== undefined || collectionIdOf(record) >= (this.#restore.collections?.firstId ?? 0);

@@ -20,13 +20,17 @@ export const tombstoneRetention = new Threshold('sessions.tombstoneKeptMs', 7 * 
 export const TOMBSTONE_KEPT_MS = tombstoneRetention.defaultValue;
 const SALVAGE_RETENTION_MS = 3_650 * 86_400_000;
 /**
- * The `deletedAfter` of another cluster's backup, whose revisions mean nothing here. A session then stays deleted if
- * its tombstone is newer than its creation time. Before state machine version 4, this value acts as null.
+ * The value of `deletedAfter` for restoring another cluster's backup. Revisions of two clusters cannot be compared, so
+ * times are used: a session stays deleted if `tombstone.deletedAt > session.createdAt`. Before state machine version 4,
+ * this value acts as null, and deleted sessions are restored too.
  */
 export const REVISION_OF_OTHER_CLUSTER = Number.MAX_SAFE_INTEGER;
 /** From version 5, `Version5Marks` stores metadata under this prefix, so sessions with it get no tombstones. */
 export const RESERVED_PREFIX = '\0holdfast:';
-/** Expiries are rounded up to a multiple of this, so that jitter in a recomputed TTL rarely causes a tombstone. */
+/**
+ * Expiries are rounded up to a multiple of this before they are compared. Otherwise jitter in a recomputed TTL would
+ * often look like a shortened expiry, which needs a tombstone.
+ */
 const RESOLUTION_MS = 1_000;
 /** A tombstone is f64 `revision` and f64 `untilMs`. From state machine version 4, f64 `deletedAt` follows. */
 export const TOMBSTONE_BYTES = 16;
@@ -85,7 +89,8 @@ export class Tombstones {
     const earlier = this.get(record, timeMs);
     if (!isDeleted && earlier === undefined) return;
     // Keep a deletion's tombstone for at least `tombstoneRetention`, because a backup may hold the session with a later
-    // expiry or none. Keys that have no user and were written once, such as locks, are too numerous for this minimum.
+    // expiry or none. Keys that have no user and were written only once, such as locks, are exempt: they would leave
+    // too many tombstones.
     const isLikeLock = record.user === null && record.revision === record.createdRevision;
     const minimumMs =
       isDeleted && version >= sinceVersion.deletionTime && !isLikeLock ? timeMs + tombstoneRetention.value : 0;
@@ -123,8 +128,10 @@ function isReserved(id: string, version: number): boolean {
 
 /**
  * Whether a key that was just created gets its first TTL, as with INCR then EXPIRE. Treating that as a shortened expiry
- * would keep a tombstone for every rate limiter key for days. False from state machine version 4 if the session had a
- * user, and from version 6 if it gets one now.
+ * would keep a tombstone for every rate limiter key for days.
+ *
+ * This exemption is not for users' sessions. From state machine version 4, `before` must have no user. From version 6,
+ * `after` must have none either.
  */
 function isPartOfCreation(before: SessionRecord, after: SessionRecord, timeMs: number, version: number): boolean {
   if (version >= sinceVersion.mergeRule && after.user !== null) return false;

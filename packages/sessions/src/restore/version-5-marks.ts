@@ -73,7 +73,6 @@ export class Version5Marks {
     }
   }
 
-  /** The recorded revocations that cover a session with this ID and user. */
   revocationsOf(id: string, user: string, timeMs: number): Tombstone[] {
     if (this.#state.version < sinceVersion.missedWrites || this.#get(markIds.ofUser(user), timeMs) === undefined)
       return [];

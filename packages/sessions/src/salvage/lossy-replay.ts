@@ -51,7 +51,10 @@ export class LossyReplay {
   readonly #doubtfulUsers: Set<string>;
   /** Users whose sessions are all dropped, because a skipped write affected more of them than their index lists. */
   readonly #droppedUsers = new Set<string>();
-  /** Names of tokens that may have existed originally. `create-token` is skipped for them: it may have been a duplicate. */
+  /**
+   * The names of tokens that the replay may lack, although the original run had them. `create-token` is skipped for
+   * these names, because it may originally have been refused as a duplicate.
+   */
   readonly #doubtfulTokens = new Set<string>();
   /** IDs where a `store` may have overwritten a lost session. Only `createdAt` and `createdRevision` may be wrong. */
   readonly #overwritten = new Set<string>();
@@ -59,8 +62,9 @@ export class LossyReplay {
   #doubtfulRound: number | undefined;
   /** Whether the latest `effects` command with writes was applied. */
   #areEffectsInStep = true;
-  /** Upper bounds on the size of a lost or outdated session, and on the quota usage and work of the skipped writes. */
+  /** An upper bound on the size of a lost or outdated session. */
   #sessionBytesMax: number;
+  /** Upper bounds on the quota usage and work that the skipped writes would have added. */
   readonly #uncounted = { sessions: 0, sizeBytes: 0, workBytes: 0 };
 
   private constructor(
@@ -170,8 +174,9 @@ export class LossyReplay {
   }
 
   /**
-   * If `lostHashes` is unknown, any absent ID may be a lost session, but an unconditional `store` is still safe to
-   * replay. In that case, this adds the absent IDs that the command stores to `#overwritten`, and returns them.
+   * Adds the absent IDs that this command stores unconditionally to `#overwritten`, and returns them. It is needed only
+   * if `lostHashes` is unknown, so that any absent ID may be a lost session. An unconditional `store` is still safe to
+   * replay then, because it replaces whatever was there.
    */
   #overwrite(command: Command): string[] {
     if (this.#salvage.lostHashes !== undefined) return [];
@@ -202,8 +207,9 @@ export class LossyReplay {
     if (command.type === 'effects') {
       const { dependencies, revision, index } = command;
       if (dependencies !== undefined) return dependencies.round === this.#doubtfulRound;
-      // After a skipped write, the replay's revision may lag, so it cannot show whether these effects were stale.
-      // Effects that name their log `index` are still safe to replay, provided that the previous effects were applied.
+      // Effects are the writes that the leader computed for Redis commands. They are refused as stale if the revision
+      // has changed since. After a skipped write, the replay's revision may lag, so that check is unreliable. Effects
+      // that name their log `index` are still safe to replay, provided that the previous effects were applied.
       return this.#drift.max > 0 && revision !== null && (index === undefined || !this.#areEffectsInStep);
     }
     if (command.type === 'create-token') return this.#doubtfulTokens.has(command.name);
@@ -262,8 +268,9 @@ export class LossyReplay {
       .map((effect) =>
         effect.type === 'delete' ? { ...effect, ids: effect.ids.filter((id) => !doubted.has(id)) } : effect,
       );
-    // Revisions may differ in the replay, so do not validate the keys that the leader read, except those that have
-    // expired since. Nothing but expiry can have changed them.
+    // Applying effects normally checks that the keys which the leader read are unchanged. In the replay, their
+    // revisions may differ, and fail that check wrongly. Only expiry can really have changed these keys, so check only
+    // the expired ones.
     const hasExpired = ({ expiresAt }: KeyRead) => expiresAt !== null && expiresAt <= machine.logTimeMs;
     const dependencies = command.dependencies && {
       ...command.dependencies,

@@ -40,8 +40,9 @@ export class LostClients {
   }
 
   /**
-   * Whether a write may be a retry of one in the checkpoint. It is certainly new only if its sequence number is above
-   * all applied ones, and the client had already received the reply to its first write in the readable log.
+   * Whether a write may be a retry of a write that the checkpoint includes. It is certainly new only if both hold:
+   * - Its sequence number is above all that the readable log shows as applied.
+   * - The client sent it after receiving the reply to `firstSequence`, its first write in the readable log.
    */
   mayRepeat(identity: RequestIdentity, timeMs: number): boolean {
     const { firstSequence, appliedSequence } = this.#see(identity, timeMs);

@@ -58,7 +58,8 @@ export function loadReadableSegment(source: SegmentSource, fields: Fields): void
   }
   const segment = set.addSegment(new Run(), rebuilt?.firstBlock ?? lastBlock - directory.blocks, directory);
   const live = liveBitmapOf(io.engine, segment, liveRows, rebuilt?.isTruncated === true);
-  // A rebuilt directory that matches no bitmap of live rows may lack its first blocks, so unknown keys may be lost.
+  // Without a matching bitmap of live rows, nothing confirms that a rebuilt directory is complete. It may lack the
+  // segment's first blocks, whose keys would then be lost and unknown.
   damage.hasUnknownHashes ||= rebuilt !== undefined && live === undefined;
   const scan = new SegmentScan(source, segment, live);
   for (let block = 0; block < directory.blocks; block += 1) scan.add(block);
@@ -84,7 +85,7 @@ function liveBitmapOf(
 ): Uint8Array | undefined {
   const { rows } = segment.directory;
   const bitmap = unlessDamaged(() => engine.get(bitmapKey(segment.firstBlock)));
-  // A segment's live rows only decrease, so a bitmap with the expected count is current.
+  // The number of live rows in a segment only decreases, so an outdated bitmap would have too many bits set.
   if (bitmap !== undefined && bitCount(bitmap) === liveRows) return bitmap;
   const isAllLive = isTruncated ? bitmap === undefined && rows <= liveRows : rows === liveRows;
   return isAllLive ? new Uint8Array(Math.ceil(rows / 8)).fill(0xff) : undefined;

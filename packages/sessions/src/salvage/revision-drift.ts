@@ -32,7 +32,10 @@ export class RevisionDrift {
     return logged !== null && Math.min(logged, own) > this.#lastExact && logged <= own + this.max;
   }
 
-  /** @param written in a transaction, the revision that its earlier operations may have given to a session */
+  /**
+   * Whether the lag could change the command's outcome.
+   * @param written in a transaction, the revision that its earlier operations may have given to a session
+   */
   affects(command: Command | TxnOperation, written?: number): boolean {
     const check = (id: string, logged: number | null) =>
       this.isAmbiguous(logged, written ?? this.#machine.get(id)?.revision);

@@ -78,7 +78,6 @@ export function hasLostSessions({ lostHashes }: Salvage): boolean {
   return lostHashes?.size !== 0;
 }
 
-/** Whether an ID that the salvaged state lacks may be that of a lost session. */
 export function mayBeLost({ lostHashes }: Salvage, id: string): boolean {
   return lostHashes?.has(hashId(id)) ?? true;
 }

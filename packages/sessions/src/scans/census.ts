@@ -11,7 +11,7 @@ export type CountVisitor = Parameters<Lister['count']>[2];
 /** Maps a session ID to its group. There must be few groups. */
 type GroupOf = (id: string) => number;
 
-/** Expiry times are divided by this, and quotients and remainders are summed separately. One sum would exceed 2^53. */
+/** A sum of expiry times would exceed 2^53, so it is kept in two parts: `high * HALF + low`. */
 const HALF = 2 ** 26;
 
 interface Sums {

@@ -73,8 +73,9 @@ export class DueFinder {
       address = entries.find(hash, view, valueAt - keyAt, keyAt);
       if (address === 0) return textOf(bytes, keyAt, valueAt);
     }
-    // A cache entry does not override the stored row if both are the same version, as when a running checkpoint has
-    // just written it. Only overridden rows are hidden from later expiry scans.
+    // The key is also in the cache. The cached entry may be the same version as the stored row, for example if a
+    // running checkpoint has just written it. Otherwise the row is outdated: clear its expiry, so that later scans skip
+    // it.
     const isCurrent =
       !changes.isFresh(address) &&
       !entries.hasMark(address, marks.deleted) &&

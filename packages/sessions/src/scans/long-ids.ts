@@ -59,8 +59,9 @@ function firstPage(members: readonly Member[], limit: number): Member[] {
 }
 
 /**
- * Reorders a scan from `scanStartOf(after)`, so that long IDs with a common prefix are sorted by `positionOf`. The
- * caller must stop after one page plus one result, because later IDs may have been dropped.
+ * Reorders a scan that began at `scanStartOf(after)`, so that long IDs with the same stem are sorted by `positionOf`.
+ * Of each such group, only enough IDs for one page plus one result are kept. The caller must not read further, or it
+ * could miss IDs.
  */
 export async function* inListOrder(
   slices: AsyncIterable<readonly SessionHead[]>,

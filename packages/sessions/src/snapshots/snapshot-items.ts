@@ -38,13 +38,11 @@ export const ITEM_HEAD_BYTES = 5;
 /** The size limit of an item, which must fit a whole log entry in an incremental backup. */
 const ITEM_BYTES_MAX = limits.entryBytesMax + 1_024;
 
-/** An item as it was read. */
 export interface ItemBytes {
   readonly kind: number;
   readonly payload: Uint8Array;
 }
 
-/** An item to be written. */
 export interface Item {
   readonly kind: number;
   readonly parts: readonly Uint8Array[];
@@ -84,7 +82,8 @@ export async function* toChunks(slices: AsyncIterable<readonly Item[]>): AsyncGe
 }
 
 /**
- * The items that end in each chunk. Payloads are views of the chunks; only an item that spans chunks is copied.
+ * Parses chunks into items. For each chunk, yields the items that it completes. Payloads are views of the chunks; only
+ * an item that spans chunks is copied.
  * @throws {RequestError} CORRUPT
  */
 export async function* itemBatches(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<ItemBytes[]> {

@@ -39,7 +39,6 @@ export async function* verifiedBatches(
   if (!hasTrailer) throw damagedSnapshot('it is truncated');
 }
 
-/** Like `verifiedBatches`, one item at a time. */
 export async function* verifiedItems(...parameters: Parameters<typeof verifiedBatches>): AsyncGenerator<ItemBytes> {
   for await (const items of verifiedBatches(...parameters)) yield* items;
 }
