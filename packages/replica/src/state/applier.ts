@@ -51,7 +51,7 @@ export class Applier {
     this.#ports = ports;
   }
 
-  /** When the entries that are being applied were known to be committed. */
+  /** The time at which this node learned that the entries now being applied are committed. */
   get committedAtMs(): number {
     return this.#queue[0]?.committedAtMs ?? this.#ports.nowMs();
   }

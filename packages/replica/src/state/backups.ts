@@ -132,7 +132,8 @@ export class Backups {
     backup.timer = this.#closeLater(backupId);
     const { chunks, recent } = backup;
     for (; backup.count <= number && number < backup.count + limits.backupReadsMax; backup.count += 1) {
-      // Chain the reads, because a failed iterator would report a normal end to the next read.
+      // Chain each read to the previous one, so that an error fails all later reads too. An iterator that has thrown
+      // reports `done` from then on, which would look like the end of a complete backup.
       const next = Promise.resolve(recent.get(backup.count - 1)).then(() => chunks.next());
       recent.set(backup.count, awaitedLater(next.then(({ done, value }) => (done === true ? null : value))));
       recent.delete(backup.count - limits.backupReadsMax);

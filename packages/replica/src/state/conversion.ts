@@ -54,7 +54,8 @@ export async function convertEngine(
     try {
       const machine = await SessionMachine.install(target, chunks, options, await readEventRows(source));
       await machine.close();
-      // False (not durable) is acceptable: the engine can be rebuilt from the unchanged snapshot files and log.
+      // `checkpoint` returns false if the engine is not durable. That is acceptable, because the engine can be rebuilt
+      // from the unchanged snapshot files and log.
       await target.checkpoint();
     } finally {
       await target.close();

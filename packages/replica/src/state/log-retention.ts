@@ -5,15 +5,15 @@ import type { Log } from '@holdfast/storage';
 import type { Clock } from '../time/clock.ts';
 
 /**
- * Compaction is due once the log reaches this multiple of `logKeepBytes`, or `DUE_FACTOR_LATER` if the last attempt was
- * at least `LATER_MS` ago.
+ * Compaction is due once the log exceeds `DUE_FACTOR * logKeepBytes`. If the last attempt was at least `LATER_MS` ago,
+ * the lower `DUE_FACTOR_LATER` applies instead.
  */
 const DUE_FACTOR = 5;
 const DUE_FACTOR_LATER = 1.25;
 const LATER_MS = 600_000;
 /**
- * The log kept for a lagging follower is limited to this multiple of `logKeepBytes`, or to half the data size (at most
- * `FOLLOWER_BYTES_MAX`) if that is more. Beyond that, sending a snapshot is cheaper.
+ * Limits the log kept for a lagging follower. Beyond this size, sending a snapshot is cheaper:
+ * `max(FOLLOWER_FACTOR * logKeepBytes, min(data size / 2, FOLLOWER_BYTES_MAX))`
  */
 const FOLLOWER_FACTOR = 3;
 const FOLLOWER_BYTES_MAX = 2_048 * 1_048_576;

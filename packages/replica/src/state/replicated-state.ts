@@ -159,7 +159,7 @@ export class ReplicatedState {
     return this.#space.freeBytes;
   }
 
-  /** When the entries that are being applied were known to be committed. */
+  /** The time at which this node learned that the entries now being applied are committed. */
   get committedAtMs(): number {
     return this.#applier.committedAtMs;
   }

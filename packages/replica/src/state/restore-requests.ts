@@ -76,7 +76,10 @@ export class RestoreRequests {
     }
   }
 
-  /** Checks the remaining uploaded sessions against recent deletions. A commit requires that, but a client may skip it. */
+  /**
+   * Finishes checking the uploaded sessions against recent deletions, in case the client has not. A restore cannot be
+   * committed until this check is complete.
+   */
   async #finishRecheck(restoreId: string, deadlineMs: number): Promise<void> {
     const { proposals, machine, nowMs } = this.#ports;
     const body = encodeCommandBody({ type: 'restore-copy', restoreId });

@@ -34,7 +34,6 @@ export class Scrubber {
     });
   }
 
-  /** A running scrub never resumes from its pause. */
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();

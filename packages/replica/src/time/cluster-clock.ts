@@ -27,7 +27,10 @@ interface ClockMembers {
 export interface ClusterStart {
   readonly stoppedAtMs: number;
   readonly startedAtMs: number;
-  /** The part of the apparent downtime that is not counted, because it is assumed to undo an earlier backward clock jump. */
+  /**
+   * The wall clocks may have been set back before the stop, and corrected while the cluster was down. This much of
+   * their advance is assumed to be such a correction, and does not count as downtime.
+   */
   readonly correctionMs: number;
   /** By how much the clocks differed if no majority of them agreed, or else 0. */
   readonly undecidedMs: number;
@@ -93,8 +96,8 @@ export class ClusterClock {
   }
 
   /**
-   * Whether the wall clocks were recently set back and are still behind. A cluster restart would then treat apparent
-   * downtime as the clocks being set forward again.
+   * Whether the wall clocks were recently set back and are still behind. If the cluster restarted now, it would take
+   * their advance during the stop for a correction of the clocks, rather than for downtime.
    */
   awaitsCorrection(): boolean {
     return this.#members.steps.uncorrectedMs() > AGREEMENT_MS;
@@ -155,15 +158,17 @@ export class ClusterClock {
   }
 
   /**
-   * Takes the log time from a leader's frame. Frames can be delayed, so that time is only a lower bound: this clock
-   * jumps forward to it, but slews back. It jumps back only if it is further ahead than any delay explains, or ahead of
-   * a new leader, which may have chosen an earlier log time after a full cluster restart.
+   * Takes the log time from a leader's frame. Frames can be delayed, so that time is only a lower bound. If this clock
+   * is behind it, the clock jumps forward. If this clock is ahead, it normally just slows down.
+   *
+   * The clock jumps back if it is further ahead than any delay explains. It also jumps back to the time of a new
+   * leader, which may have chosen an earlier log time after a full cluster restart.
    */
   observeLeader(logTimeMs: number, term: Term): void {
     const monotonicMs = this.#monotonicMs();
     const heardMs = logTimeMs - monotonicMs;
     const sinceHeardMs = Math.max(0, monotonicMs - this.#slewedAtMs);
-    // After a pause of this process, frames have also waited for the length of the pause.
+    // If this process was paused, the frame may have waited throughout the pause, so allow `sinceHeardMs` more delay.
     const toleratedMs = term > this.#term ? AGREEMENT_MS : FRAME_LATE_MAX_MS + sinceHeardMs;
     if (this.#term === 0 || this.#offsetMs - heardMs > toleratedMs) {
       this.#offsetMs = Math.max(logTimeMs, this.#entryMs) - monotonicMs;
@@ -226,9 +231,12 @@ export class ClusterClock {
   }
 
   /**
-   * Computes the log time at which this node would restart the cluster now, from the median wall clock. An expiry
-   * cannot be undone, so of two middle clocks the earlier one counts. A clock that is behind the last entry is ignored.
-   * After a recent backward step of the clocks, apparent downtime first counts as the correction of that step.
+   * Computes the log time at which this node would restart the cluster now, from the median wall clock. With an even
+   * number of clocks, the earlier of the middle two is used, because an expiry cannot be undone. A clock that is behind
+   * the last entry is ignored.
+   *
+   * A recent backward step of the clocks is assumed to have been corrected during the stop. For example, if they were
+   * set back by 60 s and now show 70 s of downtime, only 10 s count.
    */
   #start(monotonicMs: number): ClusterStart {
     const { steps } = this.#members;
@@ -266,7 +274,10 @@ export class ClusterClock {
     return Math.abs(driftMs) > AGREEMENT_MS && this.#members.steps.wallOffsetMs() !== undefined;
   }
 
-  /** How far a majority of the voters' wall clocks is at least ahead of log time (negative: behind). Otherwise 0. */
+  /**
+   * The drift from log time that a majority of the voters' wall clocks confirms. Positive means that they are ahead.
+   * For example, clocks at +5, +2 and -1 s give +2 s. Returns 0 if no majority is ahead and no majority is behind.
+   */
   #driftMs(monotonicMs: number): number {
     const [leastMs, mostMs] = this.#quorumRangeMs(monotonicMs);
     return Math.min(Math.max(this.#offsetMs, leastMs), mostMs) - this.#offsetMs;

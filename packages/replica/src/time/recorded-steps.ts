@@ -50,7 +50,10 @@ export class RecordedSteps {
     return machine.version >= sinceVersion.wallOffset ? machine.wallOffsetMs : undefined;
   }
 
-  /** How far the wall clocks were recently set back, less how far they were set forward since, as of the last entry. */
+  /**
+   * How much of a recent backward step of the wall clocks is still uncorrected, as of the last entry. For example, a
+   * step of -60 s followed by one of +20 s leaves 40 s.
+   */
   uncorrectedMs(): number {
     const { logTimeMs, stepBack } = this.#machine();
     const version = Math.max(this.#machine().version, this.#loggedVersion);

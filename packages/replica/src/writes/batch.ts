@@ -40,8 +40,9 @@ export interface Postponed {
 }
 
 /**
- * Checks whether each command's client still waits, and fails the expired and abandoned commands. If that is not known
- * yet, the command moves to `postponed`, or, if the batch was proposed before, the whole batch must wait.
+ * Fails the commands that have expired, or whose clients have given up. It may not be known yet whether a client still
+ * waits. Its command then moves to `postponed`, unless the batch was proposed before: in that case the whole batch
+ * waits.
  * @returns the time at which a proposal of the remaining commands expires, or `later` if the batch must wait
  */
 export function consultSenders(
@@ -71,8 +72,9 @@ export function consultSenders(
 }
 
 /**
- * Aligns an applied entry's replies with `batch.commands`. Each new proposal of a batch can only omit more commands, so
- * the number of logged commands identifies the omitted ones.
+ * Aligns an applied entry's replies with `batch.commands`. The entry may come from any proposal of the batch, and later
+ * proposals omit more commands. `batch.omitted` only grows, so an entry that is n commands short lacks the first n of
+ * that list.
  * @param logged the commands of the applied entry
  */
 export function alignReplies<Reply>(

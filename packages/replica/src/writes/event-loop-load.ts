@@ -3,7 +3,10 @@ import type { Clock } from '../time/clock.ts';
 
 /** The event loop counts as busy at or above this utilization. A threshold of 0 makes it always busy. */
 const busyPercent = new Threshold('replica.busyPercent', 40, [0, 1]);
-/** Below this write rate the node does not count as busy, as a batch would wait for milliseconds to gain a single write. */
+/**
+ * Below this write rate the node never counts as busy. Writes then arrive milliseconds apart, so holding a batch back
+ * would add latency and hardly enlarge the batch.
+ */
 const WRITES_PER_SECOND_MIN = 500;
 /** The window of the moving averages: a sample's weight is its duration divided by this, up to 1. */
 const WINDOW_MS = 150;

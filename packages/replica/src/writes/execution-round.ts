@@ -77,7 +77,7 @@ export class ExecutionRound {
   /** Callbacks that raise sessions' read counts. A pipelined round runs them only if the batch ends without a conflict. */
   #counts: (() => void)[] = [];
   /**
-   * The previously unread sessions that this batch reads, which a quota could otherwise evict as never read. Each
+   * The sessions that this batch reads for the first time. A quota may evict sessions that were never read, so each
    * `access` is logged with the batch. If the entry has no space for it, `count` records the read in the background.
    */
   #firstReads: { readonly access: Access; readonly count: () => void }[] = [];
@@ -90,7 +90,8 @@ export class ExecutionRound {
 
   /**
    * @param pending makes the round pipelined; it must be up to date, and know the keys of all unapplied entries
-   * @param awaitedBytes the size of earlier results that the requests have waited behind, even if applied by now
+   * @param awaitedBytes the size of the results that earlier rounds produced while requests were waiting. It counts
+   *   toward `backlogBytes` even if those results have been applied since.
    */
   constructor(ports: RoundPorts, pending?: PendingWrites, awaitedBytes = 0) {
     const { raft, clock, clusterClock } = ports;

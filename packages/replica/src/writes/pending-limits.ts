@@ -68,7 +68,7 @@ function budgetOf({ body }: BatchCommand): 'small' | 'large' {
   return isLarge(body.length) ? 'large' : 'small';
 }
 
-/** By how many times `RESERVE_SHARE` a command may exceed the limits. */
+/** Returns n such that the command may exceed the limits by a share of `n * RESERVE_SHARE`. */
 function reservesOf({ identity, operationCode }: BatchCommand): number {
   const definition = definitionOfCode(operationCode);
   if (identity === undefined) return 2;

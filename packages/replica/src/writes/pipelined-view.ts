@@ -63,7 +63,6 @@ export class PipelinedView implements StateView {
     return this.#view.revision;
   }
 
-  /** Starts the next request. */
   begin(): void {
     this.awaitedIndex = 0;
     this.#reads = new IdMap();
@@ -78,7 +77,8 @@ export class PipelinedView implements StateView {
   read(id: string, withData: boolean): ViewedSession | null {
     const { changed } = this.#overlay;
     this.#isPending(id);
-    // Wait if the session's creation is unapplied: its read count needs the creation revision, which may still change.
+    // A read is counted under the session's `createdRevision`. That revision is not final until the session's creation
+    // is applied, so the request must wait.
     if (withData && (changed.get(id)?.createdRevision ?? 0) > this.#appliedRevision) this.#await(WHOLE_LOG);
     const found = this.#view.read(id, withData);
     if (changed.has(id) || this.#reads.has(id)) return found;

@@ -36,9 +36,9 @@ const BUSY_BATCHES_IN_FLIGHT_MAX = 4;
 const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
 /**
- * A Redis or HTTP client's command may enter the log for at least this long, even if its timeout is shorter. A batch
- * expires with its earliest command, so one short timeout would otherwise expire the others too. This is safe, because
- * each proposal first asks the command's `sender` whether the client still waits.
+ * The minimum time for which a Redis or HTTP client's command may be proposed, even if its timeout is shorter. A batch
+ * expires as soon as any of its commands does, so one very short timeout would expire the whole batch. The extra time
+ * is safe, because each proposal first asks the command's `sender` whether the client still waits.
  */
 const EXPIRY_MS_MIN = 1_000;
 
@@ -66,7 +66,7 @@ export interface ProposalsPorts {
   /** Schedules `flush` for the end of this turn of the event loop. */
   readonly wake: () => void;
   readonly writeParts: WriteParts;
-  /** When the entry that is being applied was known to be committed. */
+  /** The time at which this node learned that the entry now being applied is committed. */
   readonly committedAtMs: () => number;
 }
 
@@ -170,7 +170,7 @@ export class Proposals {
     while (this.#queue.length > 0 && !batchesInFlightMax.isReachedBy(this.#inFlight.size)) {
       const batch = this.#queue[0];
       if (batch === undefined || this.#mayGrow(batch)) return;
-      // Send one large batch at a time: an overloaded leader drops a forwarded proposal without a reply.
+      // Send one large batch at a time. Several could overload the leader, which then silently drops forwarded ones.
       if (isLarge(batch.sizeBytes) && [...this.#inFlight.values()].some(({ sizeBytes }) => isLarge(sizeBytes))) return;
       const outcome = this.#propose(batch);
       if (outcome === 'no-leader') return;
@@ -202,7 +202,8 @@ export class Proposals {
         waiter.target.fail(waiter.number, { code: 'INTERNAL', problem: 'the state machine returned no reply' });
       // The cast is safe: callers of system commands ignore the operation.
       else if (reply.ok) waiter.target.reply(waiter.number, reply.operation as Operation, reply.answer);
-      // The outcome is unknown: temporary refusals are not cached, so a duplicate of the batch may still succeed.
+      // The batch was proposed more than once, and this copy got a temporary refusal. Such refusals are not cached, so
+      // another copy may still succeed. Report the outcome as unknown.
       else if (batch.copies > 1 && !isPermanent(reply.failure))
         waiter.target.fail(waiter.number, lateFailure(batch, position));
       else waiter.target.fail(waiter.number, reply.failure);
@@ -298,7 +299,8 @@ export class Proposals {
     }
     if (!batch.waiters.some(isWaiting)) return 'expired';
     const timeMs = logTimeMs + Math.ceil(Math.min(expiresAtMs - nowMs, limits.timeoutMsMax));
-    // Encoded anew each time: the leader writes its time into these bytes, and an earlier copy may be in its log.
+    // Encode a new buffer for each proposal. The leader stamps its time into the buffer in place, which would alter an
+    // earlier entry if the log still held the same buffer.
     const payload = encodeBatch(
       { originNode: self.nodeId, originIncarnation: self.incarnation, batchNumber: batch.number, timeMs },
       awaitedCommands(batch),

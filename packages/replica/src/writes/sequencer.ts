@@ -144,7 +144,8 @@ export class Sequencer {
     const key = `${originNode}:${originIncarnation}:${batchNumber}`;
     const held = isRequest(payload) ? this.#requests : this.#others;
     const earlier = held.get(key);
-    // An identical resend extends the held batch's expiry. A shorter one replaces it, dropping the withdrawn commands.
+    // The batch may be a resend of one that is held. If it has the same size, it only extends the expiry. If it is
+    // smaller, the proposer has withdrawn commands, so it replaces the held batch.
     if (earlier?.payload.length === payload.length) earlier.expiresAtMs = Math.max(earlier.expiresAtMs, expiresAtMs);
     else if (earlier !== undefined && payload.length < earlier.payload.length) {
       this.#heldBytes -= earlier.payload.length - payload.length;

@@ -11,7 +11,7 @@ export interface ResourceStatus {
   readonly disk: DiskState;
   /** The sender is the leader, and refuses writes that add data. */
   readonly refusesStores: boolean;
-  /** The sender's memory is exhausted or, if it is the leader, that of any reachable member. */
+  /** From a follower: its own memory is exhausted. From the leader: some reachable member's memory is exhausted. */
   readonly lacksMemory?: true;
 }
 

@@ -4,7 +4,7 @@ import { PackWriter } from '../pack-writer.ts';
 import type { Reply } from '../types.ts';
 import { decodeReply, droppedReply, FAILURE_CODE, largeBytesOf, writeReply } from './reply-codec.ts';
 
-/** A flush shrinks the buffer if it exceeds twice the size of the replies by more than this. */
+/** A flush shrinks the buffer if `capacity > 2 * used + SPARE_BYTES_MAX`. */
 const SPARE_BYTES_MAX = 1_024;
 /** Between flushes more unused space is allowed, so that a busy client does not allocate for each burst. */
 const SPARE_BYTES_BETWEEN_FLUSHES = 262_144;
@@ -113,8 +113,9 @@ export class CachedReplies {
   }
 
   /**
-   * Replaces replies by `droppedReply` until all fit into `sizeBytesMax`: first large ones, then any, oldest first.
-   * Failures are kept, because `droppedReply` tells a retry that the write was applied.
+   * Replaces replies by `droppedReply` until the cache fits into `sizeBytesMax`. Large replies go first, then the
+   * others, each oldest first. A failure is never replaced, because `droppedReply` would claim that the write was
+   * applied.
    */
   dropBodies(sizeBytesMax: number): void {
     this.#dropLargerThan(largeReplyBytes.value, sizeBytesMax);

@@ -213,7 +213,7 @@ export class ClientTable {
     const { replies } = client;
     invariant(sequence >= client.lowestUnanswered, 'an acknowledged write is not applied');
     this.#count(client, -1);
-    // A temporary refusal has written nothing. If it were kept, no retry could ever succeed.
+    // Do not cache a temporary refusal. It has written nothing, and every retry would get the same refusal back.
     const isKept = isVersion3 || !isTemporaryRefusal(reply);
     const sizeBytes = isKept ? replies.add(sequence, reply) : 0;
     if (!isVersion3) {

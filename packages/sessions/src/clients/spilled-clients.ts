@@ -11,8 +11,10 @@ const writer = new PackWriter(4_096);
 
 /**
  * Clients that were moved from memory to a table. A row holds an expiry time, the numeric fields of `Client` and its
- * raw reply buffer, so moving a client decodes no reply. Checkpoints discard expired rows at different times on each
- * node, but all nodes' lookups ignore them from the same log time on.
+ * raw reply buffer, so moving a client decodes no reply.
+ *
+ * Each node discards expired rows in its own checkpoints. The nodes still agree, because lookups ignore a row as soon
+ * as it has expired in log time.
  */
 export class SpilledClients {
   readonly #table: Table;
