@@ -31,10 +31,13 @@ export interface MachineState extends WallOffset {
   logTimeMs: number;
   /** Incremented by every command that changes a session. */
   revision: number;
-  /** The number of expired sessions removed: so far, and as of the last `expire` command with `endsCleanup`. */
+  /**
+   * `expiredTotal` counts the expired sessions that were removed. `expiredAtCleanup` is its value at the last `expire`
+   * command with `endsCleanup`.
+   */
   expiredTotal: number;
   expiredAtCleanup: number;
-  /** The total number of fields that saves overwrote although they had changed since the save's base revision. */
+  /** Counts lost updates: fields that a save overwrote although they had changed since the save's base revision. */
   conflictsTotal: number;
   members: MemberTable;
   counters: ShardCounters;
@@ -58,9 +61,10 @@ export interface MachineState extends WallOffset {
 }
 
 /**
- * The state machine version of a new cluster: the newest that all initial members support. It is `FIRST_VERSION`
- * instead if a member runs release 0.2.0, which always starts at that version, or if a node bootstraps alone and so
- * stores no initial state. The first log entries then raise the version.
+ * The state machine version of a new cluster: the newest that all initial members support. In two cases the cluster
+ * starts at `FIRST_VERSION` instead, and its first log entries raise the version:
+ * - A member runs release 0.2.0, which always starts at that version.
+ * - A node bootstraps alone, and so stores no initial state.
  */
 function bootstrapVersion(members: NonNullable<Bootstrap['members']>): number {
   const common = Math.min(...members.map(({ machineVersion }) => machineVersion));

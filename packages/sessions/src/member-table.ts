@@ -26,7 +26,6 @@ export class MemberTable {
     return this.#conf;
   }
 
-  /** The id that the next new node gets. */
   get nextNodeId(): NodeId {
     return this.#nextNodeId;
   }
@@ -86,7 +85,7 @@ export class MemberTable {
     return this.all().filter(({ nodeId, machineVersion }) => machineVersion < version && ids.includes(nodeId));
   }
 
-  /** Adopts a configuration. Nodes of the previous one that have no role in it, even as outgoing voters, are removed. */
+  /** Adopts a configuration, and removes the members that have left it. An outgoing voter has not left yet. */
   applyConf(conf: ConfState): void {
     const now = new Set(idsOf(conf));
     for (const nodeId of idsOf(this.#conf)) {

@@ -11,8 +11,9 @@ import { collectionIdOf, isPageId, pageNumberOf } from './record-ids.ts';
 const float = new DataView(new ArrayBuffer(8));
 
 /**
- * Checks that every page has exactly one reference, with the right first key, count and size. It compares a sum of
- * hashes over the references with one over the pages, so it takes records in any order and uses constant memory.
+ * Checks that every page has exactly one reference, with the right first key, count and size. Each reference and each
+ * page is hashed, and the two sums of hashes must be equal. Records can therefore come in any order, and the audit uses
+ * constant memory.
  */
 export class CollectionAudit {
   /** The first decoding error, if any. Errors are expected, because records may come from an unverified backup. */

@@ -1,8 +1,10 @@
 /**
  * Implements Redis collections on `Tree`. Hashes and sets are sorted by a hash of the member's name, which doubles as
- * the scan cursor. Lists are ordered by position, and streams by row name. A sorted set has a tree by score and an
- * index by name. After a long range is removed, that index keeps stale entries until the discarded leaves are
- * reclaimed, so an index entry counts only if the tree by score has it too.
+ * the scan cursor. Lists are ordered by position, and streams by row name.
+ *
+ * A sorted set has a tree by score and an index by name. Removing a long range detaches whole subtrees from the tree by
+ * score, and their members stay in the index until those subtrees are freed. An index entry therefore counts only if
+ * the tree by score has it too.
  */
 import {
   type Collection,

@@ -73,7 +73,10 @@ export class Pager {
     else this.free(overflow.page);
   }
 
-  /** Pushes a subtree onto the garbage stack, to be freed later. A full stack becomes the bottom entry of a new one. */
+  /**
+   * Pushes a subtree onto the garbage stack, to be freed later. The stack is a branch page. When it is full, it is
+   * stored as an ordinary page, and a new stack starts with a reference to that page.
+   */
   discard(child: Child): void {
     const { head } = this;
     if (head.garbage.end + CHILD_BYTES > head.pageBytes) {

@@ -1,6 +1,7 @@
 /**
- * Frees the pages of collections in bounded steps, from a replicated queue of jobs. A deleted collection's job is its
- * last root record. The job of a live collection with discarded pages is: f64 collection ID, u8 255, session ID.
+ * Frees the pages of collections in bounded steps, from a replicated queue of jobs. There are two kinds of job:
+ * - For a deleted collection, the job's data is a copy of the collection's last root record.
+ * - For a live collection with discarded pages, it is: f64 collection ID, u8 255, session ID.
  */
 
 import { copyOf, viewOf } from '@holdfast/base';
@@ -19,7 +20,10 @@ export function namesLiveCollection(job: Uint8Array): boolean {
 
 export class Reclaimer {
   readonly #records: HiddenRecords;
-  /** By collection ID: this command's net change in the number of keys that hold it, and its latest root record. */
+  /**
+   * The collections that the current command has added to keys or removed from them, by collection ID. `balance` is
+   * additions minus removals: -1 for a deletion, and 0 for a rename. `head` is the latest root record.
+   */
   readonly #moves = new Map<number, { readonly balance: number; readonly head: Uint8Array }>();
 
   constructor(records: HiddenRecords) {

@@ -19,8 +19,8 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
 }
 
 /**
- * Counts reads without loading sessions. Not every node can then tell which sessions exist, so to stay deterministic,
- * the result and the charged work include every row.
+ * Counts reads without loading sessions. Whether a node notices that a session is gone then depends on its cache. The
+ * result and the charged work must be the same on all nodes, so they include every row, even a skipped one.
  */
 function countInTable({ state, records, work }: Context, table: AccessTable, accesses: AccessRows): number {
   work.charge(LOOKUP_BYTES * accesses.length);

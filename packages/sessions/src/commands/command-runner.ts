@@ -43,7 +43,6 @@ const refusals: readonly FailureCode[] = ['VALIDATION', 'TOO_LARGE', 'OVERLOADED
 
 type Run<T extends CommandType> = (context: Context, command: RequestOf<T>) => Reply;
 
-/** The handler of each command. The type requires one for every command of the protocol. */
 const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   store: withinQuotas(runStore),
   touch: runTouch,

@@ -11,8 +11,8 @@ import { writtenBytesOf } from './work-meter.ts';
 const noData = new Uint8Array(0);
 
 /**
- * Buffers a transaction's changes, which only its later operations see until `commit`. If a session changes several
- * times, large data of its intermediate versions may be dropped.
+ * Buffers a transaction's changes. Until `commit`, they are visible only to later operations of the same transaction.
+ * If a session changes several times, large data of its intermediate versions may be dropped.
  */
 export class Draft implements SessionChanges {
   readonly #context: Context;

@@ -19,9 +19,12 @@ import { runPersist } from './persist-command.ts';
 import { runDelete, runStore, runTouch } from './session-commands.ts';
 
 /**
- * Applies the writes that the leader computed for Redis commands, or replies `retry` if they are stale. They may build
- * on earlier, unapplied effects, so `index` checks that no other entry came between. If earlier effects were skipped or
- * refused, `revision` or `dependencies.position` no longer matches, so all later ones are refused too.
+ * Applies the writes (effects) that the leader computed for Redis commands, or replies `retry` if they are stale.
+ *
+ * The leader may have computed them on top of earlier effects that were not applied yet. Two checks make that safe:
+ * - The entry must be at the expected `index`, which shows that no other entry came between.
+ * - `revision` or `dependencies.position` must match the state, which shows that no earlier effects were skipped or
+ *   refused.
  */
 export function runEffects(context: Context, command: RequestOf<'effects'>): Reply {
   const { index, revision, dependencies, operations, causes, output } = command;

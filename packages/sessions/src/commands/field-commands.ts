@@ -39,7 +39,7 @@ export function runSave(context: Context, command: RequestOf<'save'>): Reply {
   const { timeMs } = context.times;
   const { id, baseRevision, ownChanges, policy, labels } = command;
   const record = getLive(context, id);
-  // A logout wins: the session that the client read was deleted, even if its ID has been reused since.
+  // The session that the client read was deleted, even if a newer session has its ID. A save must not undo a logout.
   if (record === undefined || record.createdRevision > baseRevision)
     return done('save', { metadata: null, conflicts: 0 });
 

@@ -5,8 +5,9 @@ import { hashFields } from '../hash.ts';
 import type { FieldRevision, SessionRecord } from '../types.ts';
 
 /**
- * How many fields keep their own revision. Older fields share `fieldsRevision`, the newest of the dropped revisions.
- * That is never earlier than their real change, so it can cause a false conflict, but cannot hide one.
+ * Only this many recently changed fields keep their own revision. All others count as changed at `fieldsRevision`, the
+ * newest revision that was dropped from the list. A field may therefore seem newer than it is, but never older. That
+ * can cause a false conflict, but cannot hide a real one.
  */
 const fieldsMax = new Threshold('sessions.fieldRevisions', 256, [1, 4]);
 const none: readonly FieldRevision[] = [];

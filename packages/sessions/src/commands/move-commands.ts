@@ -10,7 +10,10 @@ import { type Context, conflict, done, notFound } from './context.ts';
 import { allChanged } from './field-revisions.ts';
 import { PARSE_BYTES } from './work-meter.ts';
 
-/** Moves a session to a new ID. Its new `createdRevision` blocks saves based on an earlier session with that ID. */
+/**
+ * Moves a session to a new ID. The session gets a new `createdRevision`, so that a client that has read an earlier
+ * session under `newId` cannot save over it.
+ */
 export function runRegenerate({ state, changes, times }: Context, { id, newId }: RequestOf<'regenerate'>): Reply {
   const { timeMs } = times;
   const record = changes.get(id, hashId(id));

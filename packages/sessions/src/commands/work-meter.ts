@@ -14,7 +14,7 @@ export const commandWorkBytes = new Threshold('sessions.commandWorkBytes', limit
 export const LOOKUP_BYTES = 1_024;
 /** The charge for parsing one value, member or ID, which costs far more than copying its bytes. */
 export const PARSE_BYTES = 64;
-/** Editing a user's session index that is already loaded is charged as the index's size divided by this. */
+/** Editing a user's session index that is already loaded costs `index size / USER_INDEX_EDIT_DIVISOR`. */
 const USER_INDEX_EDIT_DIVISOR = 8;
 
 /** The charge for writing a record. */

@@ -13,7 +13,7 @@ import type { Pacer, TableView } from '@holdfast/tables';
 import { eventHeadsKey, eventKinds, rangeOf } from '../engine/keys.ts';
 
 export interface LoadedEvents {
-  /** The oldest positions from which no event is missing: first for `changes`, then for `touches`. */
+  /** The position from which the stored history is complete: one for `changes`, then one for `touches`. */
   readonly keptFrom: readonly [EventCursor, EventCursor];
   readonly changes: readonly StoredPage[];
   readonly touches: readonly StoredPage[];

@@ -6,7 +6,10 @@ import { dataBytesOf, readCursor, readDataBytes, readEvent, writeEvent } from '.
 /** The limits of one page. Never lower them, because stored pages must fit when they are loaded. */
 const PAGE_EVENTS = 128;
 const PAGE_DATA_BYTES = 65_536;
-/** A page with fewer events stays open after a flush and is rewritten, so that frequent flushes leave no tiny pages. */
+/**
+ * A flush closes a page only if it has at least this many events. A smaller page keeps growing and is written again, so
+ * that frequent flushes leave no tiny pages.
+ */
 export const WHOLE_PAGE_EVENTS = 16;
 /** A page is a MessagePack array whose header always takes three bytes. */
 const HEAD_BYTES = 3;

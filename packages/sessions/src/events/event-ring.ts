@@ -9,7 +9,10 @@ import { EventPage, WHOLE_PAGE_EVENTS } from './event-page.ts';
 /** The limit on session data in delete and expire events. See `EventRing` for when it can be exceeded. */
 const dataBytesMax = new Threshold('sessions.keptEventDataBytes', 16 * 1_048_576, [64, 8_192]);
 
-/** Above `dataBytesMax`, each new event evicts old events of about twice its data size, and at least this many bytes. */
+/**
+ * While the ring exceeds `dataBytesMax`, each new event evicts about `max(PUSHED_OUT_BYTES, 2 * its data size)` bytes
+ * of old events.
+ */
 const PUSHED_OUT_BYTES = 4_096;
 /** A new page is allocated with the size of the previous one. These are the initial and the largest capacity. */
 const capacityBytes = { first: 4_096, max: 131_072 } as const;

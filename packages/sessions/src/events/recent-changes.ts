@@ -4,8 +4,8 @@ import { hashId } from '../hash.ts';
 import type { SessionRecord } from '../types.ts';
 
 /**
- * When `#removed` or `#causes` reaches this size (twice the event log's length), it replaces `#removedBefore` or
- * `#causesBefore`, and an empty map takes its place.
+ * Removals and causes are each kept in two maps, a current and a previous one. When the current map reaches this size
+ * (twice the event log's length), it becomes the previous map, and the older entries are forgotten.
  */
 const GENERATION_SIZE = 65_536;
 const removalsMax = new Threshold('sessions.recentRemovals', GENERATION_SIZE, [1, 16]);

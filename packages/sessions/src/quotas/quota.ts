@@ -35,8 +35,9 @@ export function isUnclaimed(session: Evictable): boolean {
 }
 
 /**
- * The limits and usage of one scope. Counting existing sessions is too much work for a log entry, so usage starts at
- * zero and follows every change. It is too low, even negative, until the leader adds those sessions (the baseline).
+ * The limits and usage of one scope. Counting the existing sessions is too much work for one log entry, so a new
+ * quota's usage starts at zero and tracks only changes. The leader later adds the usage of the sessions that already
+ * existed (the baseline). Until then the usage is too low, and deletions can even make it negative.
  */
 export class Quota implements QuotaUsage {
   limits: QuotaLimits;

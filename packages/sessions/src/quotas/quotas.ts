@@ -33,8 +33,9 @@ export class Quotas {
   }
 
   /**
-   * Computes the usage that predates a quota: the scanned total minus the changes that the quota has counted. Both come
-   * from the same state, so later writes cancel out, and it does not matter when or on which node this runs.
+   * Computes the usage that predates a quota: `baseline = total found by a scan - usage that the quota has counted`. A
+   * write changes both terms equally, and both are read from the same state. The result is therefore the same at any
+   * time and on any node.
    * @param index the quota's `countingSince`
    */
   async findBaseline(quota: Readonly<Quota>, index: number): Promise<RequestOf<'quota-baseline'>> {

@@ -58,9 +58,9 @@ export class AccessTable {
     let address: Address;
     if (known !== undefined) address = table.edit(found);
     else {
-      // Ignore reads of a session that is gone. A row with another `createdRevision` means that the key was recreated,
-      // so load the session to see which is current. Without a row, avoid the disk: check only the cache and hash
-      // index.
+      // Ignore the reads if their session is gone. If this table has a row with another `createdRevision`, the key was
+      // recreated, so load the session to see which revision is current. If this table has no row, avoid a disk read:
+      // look for the session only in the cache and the hash index.
       const session =
         found === 0
           ? sessions.entries.find(idHash, accesses.view, to - from, from)

@@ -86,7 +86,8 @@ export class LazyRecords {
     if (after !== undefined) this.#records.put(after, cold === undefined ? before : undefined);
     else if (before !== undefined) this.#records.remove(before);
     if (!isUncached) return;
-    // Flag what is already on disk, so the checkpoint need not read the old data, or rewrite it after a touch.
+    // Mark the new cache entry with the rows that the session already has on disk. The checkpoint then need not read
+    // the old data. If the data is unchanged, as after a touch, it need not rewrite it either.
     const sameOverflow = after !== undefined && this.#origins.get(after.data) === cold ? marks.sameOverflow : 0;
     const overflow = hasOverflowRow(cold) ? marks.storedOverflow | sameOverflow : 0;
     this.#records.table.entries.mark(this.#addressOf(cold), marks.stored | overflow);
