@@ -34,7 +34,7 @@ const HEAD_BYTES = 1;
 const plainHead = Uint8Array.of(FORMAT);
 /** A compressed payload's header adds the uncompressed size, as a u32. */
 const COMPRESSED_HEAD_BYTES = 5;
-/** Larger payloads are stored as they are: reading them would block the event loop for too long. */
+/** Larger payloads are stored uncompressed, because decompressing them would block the event loop for too long. */
 export const COMPRESSIBLE_BYTES_MAX = 2 * 1_048_576;
 /** The largest payload that any release, including older ones, compresses. A larger size in a header means damage. */
 const PAYLOAD_BYTES_MAX = 16 * 1_048_576;

@@ -4,9 +4,10 @@ import { type Segment, writeFloor } from './log-segment.ts';
 const syncsPerFloor = new Threshold('storage.syncsPerFloor', 64, [1, 4]);
 
 /**
- * The floor is the sequence number of the last log record known to be durable. This class decides when to write it to
- * the segment header. Records store the floor too, but damage at the end of the log destroys those copies. Without the
- * header's copy, recovery would mistake that damage for a torn write.
+ * Decides when to write the floor to the segment header. The floor is the sequence number of the last log record known
+ * to be durable. Recovery treats an invalid record at or below the floor as damage, rather than as a torn write.
+ *
+ * Records store the floor too, but damage at the end of the log can destroy those copies, so the header needs its own.
  */
 export class FloorSchedule {
   /** `poll` schedules an update of the header only once the floor exceeds this sequence number. */

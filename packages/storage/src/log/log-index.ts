@@ -62,7 +62,6 @@ export class EntryIndex {
     };
   }
 
-  /** Adds the entry after the last one. */
   push(term: Term, typeCode: number, sizeBytes: number, checksum: number): void {
     if (this.#count > this.#mask) this.#grow();
     this.#count += 1;

@@ -117,8 +117,9 @@ function entryHeads(meta: Uint8Array): readonly EntryHead[] {
 }
 
 /**
- * Searches from `offset` for records of this segment, and returns their highest `floor`, or 0. A record's `floor` is
- * the last sequence number that was durable when it was written. An invalid record up to that number is damage.
+ * Searches from `offset` for records of this segment, and returns their highest `floor`, or 0. Each record stores as
+ * its `floor` the last sequence number that was durable when the record was written. An invalid record at or below that
+ * number had been synced, so it is damaged rather than torn.
  */
 export async function floorBeyond(window: FileWindow, offset: number, segmentId: Uint8Array): Promise<number> {
   let floor = 0;

@@ -258,8 +258,9 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 
   /**
-   * Call periodically. By the second call after a record is synced, the segment header marks it as durable, so that
-   * recovery cannot mistake its corruption for a torn write. This costs an extra sync only if the log is idle.
+   * Notes in the segment header which records are durable, so that recovery cannot mistake their corruption for a torn
+   * write. Call it periodically: a synced record is covered within two calls. It costs an extra sync only if the log is
+   * idle.
    */
   recordDurableEnd(): void {
     if (this.#writer.pollFloor()) this.append({ entries: [], mustSync: true }, () => {});

@@ -27,8 +27,8 @@ const CACHED_BLOCKS_MAX = 1_024;
 /** Each operation adds this to a batch's size, so that a batch of deletions, which have no value, also fills up. */
 const OPERATION_BYTES = 256;
 /**
- * `send` waits until a batch this large is written. Otherwise the write would run during the caller's next throttling
- * pause, which is meant to be idle.
+ * `send` normally returns while its batch is still being written, but it waits for a batch this large. The caller may
+ * pause next to leave time for requests, and a long write would use up that pause.
  */
 const LARGE_BATCH_BYTES = 3 * 1_048_576;
 

@@ -1,6 +1,9 @@
 import { finish } from '../murmur3.ts';
 
-/** These values give 0.5% false positives, or 15% after two calls of `halve`. Three probes are optimal for the latter. */
+/**
+ * A new filter has about 0.5% false positives. After two calls of `halve`, it has 4 bits per key and 15% false
+ * positives. `PROBES` is optimal for that smaller size.
+ */
 const BITS_PER_KEY = 16;
 const PROBES = 3;
 

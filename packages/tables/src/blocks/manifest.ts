@@ -130,7 +130,8 @@ export class Manifest {
     for (let ordinal = 0; ordinal < directory.rows; ordinal += 1) {
       if (bitmap === undefined || isSet(bitmap, ordinal)) set.activate(segment, ordinal, 0);
     }
-    // A segment's live rows only decrease, so an outdated bitmap has a different count than the root.
+    // The root record holds the segment's count of live rows. Rows are only ever removed from a segment, so an outdated
+    // bitmap would show more rows than that.
     if (segment.liveRows !== liveRows) {
       throw engine.reportDamage(`the bitmap of segment ${segment.firstBlock} is missing or outdated`);
     }

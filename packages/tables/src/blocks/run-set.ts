@@ -136,7 +136,10 @@ export class RunSet {
     return segment;
   }
 
-  /** Makes a row live. @param source if compaction copied the row, the location of the original, which dies; otherwise 0 */
+  /**
+   * Makes a row live.
+   * @param source 0 for a new row. For a row copied by compaction, the location of the original, which is marked dead.
+   */
   activate(segment: Segment, ordinal: number, source: number): void {
     const hash = segment.directory.hashOf(ordinal);
     segment.setLive(ordinal, true);

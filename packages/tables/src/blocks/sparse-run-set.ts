@@ -17,12 +17,15 @@ const BASE_CACHE_BYTES = 64 * 1_048_576;
  */
 const SWEPT_SHARE = 1 / 8;
 const sweepDelayMs = new Threshold('sessions.segmentSweepDelayMs', 3_600_000, [0, 500]);
-/** An upper limit on `mergeWidth`, the number of similar-sized runs that starts a merge. Low, since lookups try each run. */
+/**
+ * Caps `mergeWidth`, the number of runs of similar size that starts a merge. A lookup may have to search every run, so
+ * this table merges early to keep the runs few.
+ */
 const MERGE_WIDTH_MAX = 4;
 /** The memory of a segment's objects, and of each block in its index. */
 const overheadBytes = { segment: 1_536, block: 10 } as const;
 
-/** When the first live row of a segment expires, and when `SWEPT_SHARE` of them have. */
+/** Two times for a segment: when its first live row expires, and when `SWEPT_SHARE` of its live rows have expired. */
 type Expiries = readonly [firstMs: number, shareMs: number];
 
 export interface SparseOptions {
@@ -129,8 +132,8 @@ export class SparseRunSet extends RunSet {
   }
 
   /**
-   * Shrinks the indexes of the sorted run that uses the most index memory. A lookup visits each run once, whatever its
-   * size, so this choice adds the fewest disk reads per byte freed.
+   * Shrinks the indexes of the sorted run that uses the most index memory. A lookup visits each run once, so halving
+   * any run's indexes adds a similar number of disk reads. The largest run frees the most memory for that cost.
    */
   #shrinkIndexes(): void {
     const runs = this.runs.map(({ segments }) => {

@@ -8,7 +8,8 @@ import { messageOf } from '../level-failures.ts';
  */
 export async function loadLevelDb(): Promise<typeof ClassicLevel> {
   try {
-    // Import it directly. Through a wrapper ES module, a failure would also be an unhandled rejection on Node.js 20.
+    // Import the package directly. If an ES module of ours imported it, Node.js 20 would report a failure to load it
+    // twice: here, and as an unhandled rejection.
     return (await import('classic-level')).default.ClassicLevel;
   } catch (cause) {
     const [reason] = messageOf(cause).split('\n');

@@ -1,7 +1,10 @@
 /**
- * Keeps data blocks (immutable values under ascending keys), their deletions, and metadata in separate table files, by
- * flushing the memtable between them. Files of blocks then overlap nothing, so LevelDB moves them between levels
- * without rewriting them. The flushes also make blocks durable before the metadata that refers to them.
+ * Keeps three kinds of write in separate LevelDB table files: data blocks, deletions of blocks, and metadata. It does
+ * so by flushing the memtable between them.
+ *
+ * Blocks are immutable and have ascending keys, so a file that holds only blocks overlaps no older file of blocks.
+ * LevelDB can then move it between levels without rewriting it. The flushes also make blocks durable before the
+ * metadata that refers to them.
  */
 import type { ClassicLevel } from 'classic-level';
 import { blockNumberOf, isBlockKey } from '../block-keys.ts';
