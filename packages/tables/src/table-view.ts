@@ -152,7 +152,10 @@ export class TableView {
     yield results;
   }
 
-  /** The keys that follow `key`, or all if it is empty, in the order of `scan`. It never pauses, so take only a few. */
+  /**
+   * Yields the keys after `key` in the order of `scan`, or all keys if `key` is empty. The iteration blocks the event
+   * loop, so take only a few.
+   */
   *keysAfter(key: Uint8Array): Generator<Uint8Array> {
     const { partitions } = this.#table.format;
     const after = key.length === 0 ? undefined : { partition: murmur3(key, key.length, 0) % partitions, key };
@@ -196,8 +199,9 @@ export class TableView {
   }
 
   /**
-   * Returns true if the entry is a deletion marker and the hash index alone tells which stored row, if any, it deletes.
-   * That row's location is added to `deleted`, so that a scan neither sorts the entry nor reads the row.
+   * Tries to resolve a deletion marker from the hash index alone, which saves a scan from sorting the marker and
+   * reading the deleted row. If the marker deletes a stored row, that row's location is added to `deleted`.
+   * @returns true if the entry is a deletion marker and was resolved
    */
   #resolveDeletion(address: Address, deleted: Set<number>): boolean {
     const { changes, stored, format } = this.#table;

@@ -128,7 +128,7 @@ export class StreamChannel implements Channel {
       clearInterval(stalled);
     }
     // If the peer's half is still open, wait up to `FAR_CLOSE_MS` for the stream's close event. Do not reset the stream
-    // even then, because a peer that reads slowly would lose data.
+    // when that time is up, because a peer that reads slowly would lose data.
     if (this.#receiver.farEnded) this.#finish(undefined);
     else if (!this.#isClosed()) this.#farTimer = setTimeout(() => this.#finish(undefined), FAR_CLOSE_MS);
   }
@@ -150,8 +150,8 @@ export class StreamChannel implements Channel {
   #streamClosed(error: Error | undefined): void {
     if (error !== undefined) this.#finish(this.#broken(error));
     else if (this.#state === 'closing') this.#finish(undefined);
-    // A close that the peer did not announce is an error. Otherwise the receiver closes the channel after its last
-    // frame.
+    // If the peer has not closed its half gracefully, the connection was lost. If it has, `#receiver` closes the
+    // channel after delivering the last frame.
     else if (!this.#receiver.farEnded) this.#finish(this.#broken(undefined));
   }
 

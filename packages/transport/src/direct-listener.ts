@@ -12,8 +12,8 @@ import { clearTimeout, monotonicMs, setImmediate, setTimeout } from './timers.ts
 /** The first byte of TLS. libp2p begins with 19, the length of a protocol name. */
 const TLS_HANDSHAKE = 0x16;
 /**
- * The TLS alert `internal_error`, which tells a client that the node refuses more connections. After a silent close, an
- * older client would assume that the node supports only libp2p, and connect again.
+ * The TLS alert `internal_error`, which tells a client that the node refuses more connections. If the node closed the
+ * socket without an alert, an older client would assume that it supports only libp2p, and connect again.
  */
 const refusalAlert = Buffer.from([0x15, 3, 3, 0, 2, 2, 80]);
 const REFUSAL_TIMEOUT_MS = 500;
@@ -22,7 +22,10 @@ const REFUSAL_TIMEOUT_MS = 500;
  * other work, such as leading the cluster.
  */
 const HANDSHAKES_PER_TURN = 4;
-/** If the event loop is late, one extra handshake starts per this much delay, so that the handshake rate holds. */
+/**
+ * A busy event loop has fewer turns per second. To keep up the handshake rate, a turn that comes late starts
+ * `delay / TURN_MS_PER_HANDSHAKE` extra handshakes.
+ */
 const TURN_MS_PER_HANDSHAKE = 10;
 
 /** An accepted socket that has not finished its handshake. */

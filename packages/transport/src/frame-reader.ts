@@ -2,7 +2,10 @@ import { TransportError } from './errors.ts';
 
 /** Bytes of the big-endian length before every frame. */
 const HEADER_BYTES = 4;
-/** A partial frame's buffer grows 16-fold up to this size, so that most frames are copied once. Larger buffers double. */
+/**
+ * A partial frame's buffer grows to `LEAP_FACTOR` times the bytes received, so that most frames need only one buffer.
+ * Beyond `LEAP_BYTES_MAX`, the buffer only doubles.
+ */
 const LEAP_BYTES_MAX = 262_144;
 const LEAP_FACTOR = 16;
 

@@ -89,8 +89,9 @@ export class FrameReceiver {
     try {
       this.#deliver();
       if (this.#streamPaused && !this.#held()) {
-        // The stream emits its buffered data during `resume`, and would forget a `pause` that a frame handler called
-        // then. So `#delivering` stays set, which only queues that data. It is delivered after `resume` returns.
+        // The stream emits its buffered data from inside `resume`. If a frame handler called `pause` at that point, the
+        // stream would forget it. Keeping `#delivering` set queues the data, so handlers run only after `resume`
+        // returns.
         this.#resumeStream();
         this.#deliver();
       }

@@ -84,8 +84,9 @@ export class GossipsubGossip implements Gossip {
   }
 
   /**
-   * Reopens missing gossip streams and announces the topics again. Gossipsub does so only for a new connection. If its
-   * connection breaks while another to the same peer stays open, as after a short partition, gossip would stop forever.
+   * Reopens missing gossip streams and announces the topics again, which gossipsub itself does only for a new
+   * connection. After a short partition, a peer may have two connections. If the one that carries gossip breaks, no new
+   * connection is made, so gossip with that peer would stop forever.
    */
   #repair(): void {
     this.#repairedAtMs = monotonicMs();
@@ -126,9 +127,9 @@ export class GossipsubGossip implements Gossip {
 }
 
 /**
- * Resets a non-member's stream when its first bytes arrive, without reading them. An immediate reset could arrive with
- * the protocol negotiation, where the peer's gossipsub misses it. That peer would then never reopen the stream, even
- * after joining the cluster.
+ * Resets a non-member's stream when its first bytes arrive, without reading them. An immediate reset could reach the
+ * peer while it is still negotiating the protocol, and its gossipsub would miss the reset. The peer would consider the
+ * stream open and never reopen it, even after joining the cluster.
  */
 function refuse(stream: Stream): void {
   const reset = (): void => stream.abort(restricted());

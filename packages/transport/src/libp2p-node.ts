@@ -38,7 +38,6 @@ export interface HostOptions {
   readonly copyDescriptor?: CopyDescriptor;
 }
 
-/** A node, and the gossip service if it has one. */
 export interface RunningNode {
   readonly libp2p: Libp2p;
   /** The IP address and port it listens on. */

@@ -84,7 +84,8 @@ export class AddressTable {
     const slots = this.#slotsOf(hash);
     const mask = slots.length - 1;
     this.#count(hash, -1);
-    // Later entries shift back into the hole, but never before their home slot, so that no probe ends early.
+    // A lookup stops at the first empty slot, so fill the hole by shifting later entries back. An entry must not move
+    // before its home slot, where lookups for it start.
     let hole = this.#slotOf(slots, hash, address);
     for (let at = (hole + 2) & mask; slots[at + 1] !== 0; at = (at + 2) & mask) {
       const wanted = homeOf(slots[at] as number) & mask;

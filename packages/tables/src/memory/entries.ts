@@ -52,8 +52,8 @@ const STEPS_PER_ENTRY = 8;
 /** A new entry adds one eviction step per this many bytes, because a large entry must displace many small ones. */
 const BYTES_PER_STEP = 64;
 /**
- * Even recently used entries are evicted once the cache is over budget by this much, or by 1/64 of the budget if that
- * is more. This limits peak memory, which the process never returns to the system.
+ * Once the cache exceeds its budget by `max(EXCESS_BYTES_MIN, budget / 64)`, even recently used entries are evicted.
+ * This limits peak memory, which the process never returns to the system.
  */
 const EXCESS_BYTES_MIN = 1_048_576;
 const MOVES_PER_TURN = 64;
@@ -126,8 +126,8 @@ export class Entries {
   }
 
   /**
-   * Loads entries into the CPU cache. A lookup has several consecutive cache misses, which take a fifth of a read's
-   * time. In a tight loop, the misses of many entries overlap.
+   * Loads entries into the CPU cache. A single lookup waits for several cache misses in a row, which take a fifth of a
+   * read's time. This tight loop lets the CPU fetch the memory of many entries in parallel.
    * @param hashes overwritten with the loaded bytes, so that the compiler cannot eliminate the loads
    */
   prefetch(hashes: Uint32Array): void {
@@ -318,8 +318,8 @@ export class Entries {
   }
 
   /**
-   * Does a bounded amount of freeing retired entries, evicting and defragmenting. Call it only when no address is held
-   * outside the hash table, the change lists and open views, as between log entries.
+   * Frees retired entries, evicts and defragments, each by a bounded amount. This invalidates any address held outside
+   * the hash table, the change lists and open views. Call it only when there is none, such as between log entries.
    */
   freeMemory(extraSteps = 0): void {
     if (this.heap.usedBytes === 0) return;

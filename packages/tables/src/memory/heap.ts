@@ -44,7 +44,10 @@ const SLOT_BYTES_MIN = SLAB_BYTES_MAX >> SLOT_BITS;
 /** Larger allocations get a slab of their own. */
 const sharedBytesMax = new Threshold('sessions.sharedSlabEntryBytes', 32_768, [128, 2_048]);
 const NONE = -1;
-/** Defragmentation empties a slab only if it is over 1/4 free, and its size class has over two slabs' worth free. */
+/**
+ * Defragmentation empties a slab only if more than `SPARSE_FROM` of its slots are free, and the free slots of its size
+ * class add up to more than `SPARE_SLABS` slabs.
+ */
 const SPARE_SLABS = 2;
 const SPARSE_FROM = 0.25;
 
