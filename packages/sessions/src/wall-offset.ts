@@ -29,15 +29,18 @@ export function afterStep(before: WallOffset, wallOffsetMs: number, timeMs: numb
   return { wallOffsetMs, stepBack: { fromOffsetMs, atMs: timeMs } };
 }
 
-/** How far the clocks have recently gone back, less how far they have gone forward since. */
+/**
+ * The part of a recent backward clock step that is still uncorrected. For example, it is 40 s if the clocks went back
+ * 60 s and later forward 20 s.
+ */
 export function uncorrectedMs({ wallOffsetMs, stepBack }: WallOffset, timeMs: number): number {
   if (stepBack === null || recentStepMs.isReachedBy(timeMs - stepBack.atMs)) return 0;
   return Math.max(0, stepBack.fromOffsetMs - wallOffsetMs);
 }
 
 /**
- * The last backward clock step. State machine version 5 stores only the sum of all steps, so there a negative sum
- * counts as one step at `timeMs`.
+ * The last backward clock step. State machine version 5 records no steps, only their sum, `wallOffsetMs`. In that
+ * version, a negative sum is treated as one backward step at `timeMs`.
  */
 export function stepBackOf(state: WallOffset & { readonly version: number }, timeMs: number): StepBack | null {
   if (state.version !== sinceVersion.wallOffset) return state.stepBack;

@@ -6,7 +6,7 @@ import type { Scheduler } from '../world/scheduler.ts';
 
 /** The chance that the process stalls when it reads the monotonic clock. */
 const STALL_CHANCE = 0.03;
-/** After a stall, no other begins for this multiple of its length, so that the cluster can keep up. */
+/** A stall of n ms is followed by `n * REST_PER_STALL` ms without stalls, so that the cluster can catch up. */
 const REST_PER_STALL = 9;
 /**
  * How many clock readings a stall is spread over. It varies, because time limits treat one long pause differently from
@@ -34,7 +34,10 @@ export class BusyHost {
     this.#world = world;
   }
 
-  /** Wraps a clock so that reading it may stall the process. Only by reading a clock can code notice that it was slow. */
+  /**
+   * Wraps a clock so that reading it may stall the process. Stalls are injected here because code can notice a stall
+   * only by reading a clock.
+   */
   slowDown(clock: Clock): Clock {
     const { scheduler, profile, random } = this.#world;
     let lastYieldAtMs = 0;

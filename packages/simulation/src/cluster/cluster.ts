@@ -6,7 +6,6 @@ import type { World } from '../world/world.ts';
 import { Machine } from './machine.ts';
 import type { RunningNode } from './node.ts';
 
-/** The machines of one simulation. */
 export class Cluster {
   readonly machines: readonly Machine[];
   readonly proxies: ProxyMachine[] = [];

@@ -92,7 +92,8 @@ export class Machine extends Hardware {
     if (startArguments === undefined) return;
     const world = this.#world;
     const incarnation = this.#newIncarnation();
-    // Start with no compiled scripts. All simulated nodes share this cache, and its misses affect virtual time.
+    // Start with no compiled scripts. The cache is global, and a miss affects virtual time, so leftover scripts would
+    // change the timing of this run.
     lua.images.clear();
     const log: Logger = (level, message, fields) => incarnation.isAlive && this.#log(level, message, fields);
     const machineNameOf = (id: NodeId) => this.#machines().find(({ member }) => member?.nodeId === id)?.name;
@@ -239,14 +240,13 @@ export class Machine extends Hardware {
   get isInDoubt(): boolean {
     const { node } = this;
     if (this.#isRolledBack && node !== undefined && node.replica.raft.lead !== NONE) {
-      // The doubt ends only when all peers have reconnected, because any of them may still detect the rollback.
+      // Any peer may detect the rollback when it reconnects, so keep the flag until all peers are connected.
       const peers = this.#machines().flatMap((other) => (other === this ? [] : (other.member ?? [])));
       if (peers.every(({ nodeId }) => node.isPeerConnected(nodeId))) this.#isRolledBack = false;
     }
     return this.isSuspect || this.isMarked || this.#isRolledBack;
   }
 
-  /** Calls `run` when the process that runs now has ended. */
   onDeath(run: () => void): () => void {
     this.#deathWatch.add(run);
     return () => this.#deathWatch.delete(run);

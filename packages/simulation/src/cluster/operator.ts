@@ -103,8 +103,9 @@ export class Operator {
   }
 
   /**
-   * Whether nodes still start with `--expect`. As in a deployment file, the flag stays until the set of machines
-   * changes, the cluster is recovered offline, or the flag could bootstrap a second cluster.
+   * Whether nodes still start with `--expect`. Users leave the flag in their deployment files, so it stays after the
+   * bootstrap. It is dropped if the set of machines changes, after an offline recovery, or if wiped nodes could
+   * bootstrap a second cluster.
    */
   get #keepsExpect(): boolean {
     const { profile, counts } = this.#world;
@@ -202,7 +203,8 @@ export class Operator {
     const { voters, learners } = state.conf;
     const members: NodeId[] = [...voters, ...learners];
     const wanted = [...this.wanted];
-    // Match by peer ID: if a node rejoins with the same private key, the cluster removes its old node ID by itself.
+    // Match by peer ID, not node ID. A node that rejoins with its private key keeps its peer ID, and the cluster then
+    // removes the old member without the operator.
     const unwanted = members.filter((id) => !wanted.some(({ peerId }) => peerId === state.member(id)?.peerId));
     // Remove stopped members first: while they count toward the quorum, the cluster refuses to remove a running one.
     const down = unwanted.find((id) => this.#cluster.machineOf(id)?.node === undefined);

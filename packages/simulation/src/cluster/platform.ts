@@ -19,7 +19,10 @@ export const rootSecret: Uint8Array = Buffer.from('the root secret of a simulate
 
 /** Callbacks chained to this promise run after the current event's inputs. Cheaper than `queueMicrotask`. */
 const endOfTurn = Promise.resolve();
-/** Pretends that `touch` needs the newest state machine version, so that native clients meet refusals before an upgrade. */
+/**
+ * The state machine version that a command needs. `touch` is made to need the newest version, so that native clients
+ * get some requests refused until the cluster has upgraded.
+ */
 const ofCommand = (code: number, body: Uint8Array): number =>
   code === operationCodes.touch ? MACHINE_VERSION_MAX : versionNeededBy(code, body);
 /** The number of state machine shards. It is small, because their hashes are compared after every entry. */
@@ -68,8 +71,8 @@ export function platformOf(world: World, hardware: Hardware, incarnation: Incarn
   const { network, profile, random } = world;
   const storage = storagePorts(world, hardware, incarnation, hooks.report);
   const { disk, randomBytes, yieldTurn } = storage;
-  // Without a CPU clock, simulated stalls count as CPU time, so that scripts reach their time limits. Only runs with
-  // the `even-slowness` fault get such a clock.
+  // Only runs with the `even-slowness` fault get a CPU clock. In other runs, the node counts simulated stalls as CPU
+  // time, which lets Lua scripts reach their time limits.
   const cpuClock = profile.faults.has('even-slowness') && { cpuMs: () => incarnation.cpuMs };
   const clock = world.host.slowDown({ ...hardware.clock.of(incarnation), ...cpuClock });
   const peerIdOf = (key: Uint8Array): string => `peer-${Buffer.from(key).toString('hex')}`;
@@ -115,7 +118,8 @@ export function platformOf(world: World, hardware: Hardware, incarnation: Incarn
     },
     instruments: {
       ...hooks,
-      // Do not report a copied node's entries to the reference model: a copy of the only voter commits its own.
+      // A duplicate node, started on a copied disk, does not report to the reference model. A duplicate of the only
+      // voter can commit entries that the real cluster never had.
       storage: hooks.isCopy ? storageOverrides : observed(world, storageOverrides),
       // These limits are smaller than a user may configure, so that a short run reaches them.
       settings: {

@@ -72,7 +72,8 @@ export class SimulatedEngine implements Engine {
         batch,
         (write): Change => [nameOf(write.key), write.type === 'put' ? Buffer.from(write.value) : undefined],
       );
-      // As the Engine interface allows, blocks are not atomic with the rest of their batch.
+      // Append new blocks first, then other keys, and block deletions last. The Engine interface allows a crash between
+      // these parts of a batch.
       const blocks = changes.filter(([key]) => key.startsWith(BLOCK_PREFIX));
       this.#append(blocks.filter(([, value]) => value !== undefined));
       if (blocks.length > 0) await delay();

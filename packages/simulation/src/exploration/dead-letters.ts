@@ -2,9 +2,11 @@ import { isLeader, type LocalState, type LocalStep, termOf } from './local-state
 import type { NetworkMessage } from './network-message.ts';
 
 /**
- * Whether a message can never have an effect, so that the search may drop it. It must have no effect now, and be of a
- * kind that cannot gain one later, even if its receiver crashes: a message from an older term, a vote (it counts only
- * in its own campaign), or an acknowledgement to a node that no longer leads that term.
+ * Whether a message can never have an effect, so that the search may drop it. Delivering it now must change nothing. It
+ * must also be one of these kinds, which stay without effect even if the receiver crashes:
+ * - a message from an older term;
+ * - a vote, which counts only in its own campaign;
+ * - an acknowledgement to a node that no longer leads that term.
  * @param step computes the effect of delivering the message now
  */
 export function isDead(receiver: LocalState, { message }: NetworkMessage, step: () => LocalStep): boolean {

@@ -152,7 +152,10 @@ export class LocalSteps {
     }
   }
 
-  /** Queues a disk write. The commit index is not stored, so a write with no other change and no responses is skipped. */
+  /**
+   * Queues a disk write. This disk does not store the commit index, so a write that changes only that index is skipped,
+   * unless responses wait for the write.
+   */
   #queueWrite({ writes, disk }: Draft, work: Message): void {
     const last = writes.findLast(({ term }) => term > 0);
     const { term, vote } = last ?? { term: disk.durableTerm, vote: disk.durableVote };

@@ -1,6 +1,5 @@
 /** Lists that hold millions of states in few bytes each. */
 
-/** A list of numbers that grows; 32 bits each. */
 class NumberList {
   #numbers = new Int32Array(1_024);
   #length = 0;

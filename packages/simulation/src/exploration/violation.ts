@@ -3,7 +3,6 @@ import { commitOf, type LocalState, termOf } from './local-state.ts';
 import { describeEntry, describeMessage } from './network-message.ts';
 import type { Worlds } from './world.ts';
 
-/** A violated invariant and the events that lead to it. */
 export interface Violation {
   readonly problem: string;
   /** The events from the initial state on. The last one violated the invariant. */

@@ -53,7 +53,7 @@ export class Worlds {
   events({ locals, network, used }: World): Event[] {
     const events: Event[] = [];
     const scope = this.#scope;
-    // Symmetry reduction: nodes that have had no event are interchangeable, so only the first of them may be next.
+    // Symmetry reduction: nodes that have had no event are interchangeable, so explore only the one with the lowest ID.
     const nodeMax = countUsed(used, 'touched') + 1;
     const isLeft = (budget: Exclude<Budget, 'touched'>) => countUsed(used, budget) < scope[budget];
     let previous: NetworkMessage | undefined;

@@ -6,9 +6,8 @@ const HOUR_MS = 3_600_000;
 const jumpsMs = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HOUR_MS];
 /** How long a fault waits for the leader to record a wall clock jump in the log. */
 const STEP_RECORDED_MS = 15_000;
-/** The faults that set wall clocks. */
 const wallClockFaults = ['clock-jump', 'crash-after-step', 'skewed-start'] as const;
-/** Faults that can remove voters. They could leave a wrong clock without a majority of correct ones to outvote it. */
+/** Faults that can remove voters. Afterwards, too few correct clocks may remain to outvote a wrong one. */
 const shrinkingFaults = ['membership', 'removals', 'stalled-change'] as const;
 
 /** Until this time, no further multi-stage clock fault begins, so that the current one can finish. */
@@ -113,7 +112,8 @@ export const clockFaults = {
       else if (rank < minority) machine.clock.jump(nemesis.pick(jumpsMs) + ownErrorMs(nemesis));
       scheduler.after(nemesis.between(0, withinMs), () => world.hasHealed || machine.start());
     }
-    // All clocks end with this error. The cluster cannot tell a step to a wrong time from a correction by NTP.
+    // The NTP step leaves all clocks `errorMs` from the true time. The error need not be zero, because the cluster does
+    // not know the true time.
     const errorMs = beforeMs + (isMinority ? 0 : nemesis.pick([2 * HOUR_MS, 2 * HOUR_MS, -HOUR_MS]));
     const stepAfterMs = withinMs + nemesis.between(1_000, 4_000);
     busyUntilMs.set(world, scheduler.nowMs + stepAfterMs + nemesis.between(1_000, 6_000));
@@ -124,8 +124,8 @@ export const clockFaults = {
   },
 
   /**
-   * Advances one machine's uptime by a day. If its wall clock jumps too, the node concludes that it was suspended for a
-   * day. So the wall clock is advanced only if a majority of correct clocks can overrule that node.
+   * Advances one machine's uptime by a day. If a majority of voters have correct clocks, it advances the wall clock
+   * too. The node then wrongly concludes that it was suspended for a day, and that majority must overrule it.
    */
   'uptime-jump': ({ world, cluster }) => {
     const { faults } = world.profile;

@@ -110,9 +110,9 @@ function flipBit({ world }: Target, machine: Machine): void {
 }
 
 /**
- * Copies the disk now, and later crashes the node and restores the copy. Peers persist a node's progress every five
- * seconds, so they are sure to detect the rollback only if the node was down for that long while they all ran.
- * Otherwise the copy is not restored.
+ * Copies the disk now, and later crashes the node and restores the copy. Peers detect the rollback from their record of
+ * the node's progress, which they persist every five seconds. To be sure that this record is current, the copy is
+ * restored only if all peers kept running for `MEMORY_MS` after the crash.
  */
 function rollBack({ world, operator }: Target, machine: Machine): void {
   const { scheduler, random } = world;

@@ -229,7 +229,7 @@ const focuses: readonly Focus[] = [
   },
 ];
 
-/** Each block of this many consecutive seeds uses every focus once. Its nine other seeds are entirely random. */
+/** Seeds are grouped into blocks of this size. A block has one seed per focus, plus nine entirely random seeds. */
 export const SEEDS_PER_ROUND = focuses.length + 9;
 
 /** The seed's focus. Each block of seeds shuffles the focuses, so that short searches do not all miss the same ones. */

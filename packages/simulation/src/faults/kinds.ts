@@ -99,7 +99,7 @@ const presets = [
   'callers',
 ] as const;
 type Preset = (typeof presets)[number];
-/** All client workloads. Each that is not a preset runs beside the mixed workload, and adds checks of its own. */
+/** All client workloads. The presets select parts of the mixed workload. The others run beside it, with their own checks. */
 export const workloadKinds = [
   ...presets,
   'restores',

@@ -7,7 +7,10 @@ import type { LinkState } from '../host/network-link.ts';
 import type { Target } from './fault.ts';
 import type { FaultKind } from './kinds.ts';
 
-/** Faults that can change or disable voters. The cluster must recover from them before it can spare a minority. */
+/**
+ * Faults that can change or disable voters. The cluster must recover from them before a minority is broken, or it could
+ * lose its quorum.
+ */
 export const unsettlingFaults: readonly FaultKind[] = [
   'membership',
   'removals',

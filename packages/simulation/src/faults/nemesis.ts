@@ -33,11 +33,17 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
   ...slowFaults,
 };
 
-/** Maximum delays from a trigger to its fault. After a write, they hit the write itself, its fsync or its replication. */
+/**
+ * Choices for the maximum delay from a trigger to its fault. If the trigger is a disk write, the fault then falls
+ * during the write, its fsync or its replication.
+ */
 const delaysMs = [0, 0.2, 2, 6];
 const AWAIT_MS = 300;
 const RARITY = 5;
-/** The most faults aimed at each of `recoverySteps`. Each causes another recovery, so more could starve all requests. */
+/**
+ * The most faults aimed at each of `recoverySteps`. Each fault starts another recovery, so without a limit the cluster
+ * might never serve requests.
+ */
 const SECOND_FAULTS_MAX = 2;
 /** Maximum delays from a recovery action, such as an election, to the fault that is meant to interrupt it. */
 const secondDelaysMs = [0.2, 3, 20, 200];
@@ -63,7 +69,6 @@ export class Nemesis {
     if (secondFaults.length > 0) for (const step of recoverySteps) this.#interrupt(step, SECOND_FAULTS_MAX);
   }
 
-  /** Ends every fault. */
   stop(): void {
     this.#isOver = true;
     for (const end of [...this.#open]) end();

@@ -12,14 +12,15 @@ export const processFaults = {
   'memory-pressure': (target) => {
     const { nemesis } = target.world.random;
     const machines = nemesis.chance(0.25) ? target.cluster.machines : [nemesis.pick(target.cluster.machines)];
-    // At these shares of its memory limit, a node shrinks its caches, disconnects clients, and refuses writes.
+    // Each value is just above a threshold of the memory limit. A node shrinks its caches at 75%, disconnects clients
+    // at 80%, and refuses writes at 85%.
     const share = nemesis.pick([0.77, 0.82, 0.9]);
     const set = (machine: Machine, memoryShare: number, retainsMemory = false): void => {
       Object.assign(machine, { memoryShare, retainsMemory });
     };
     for (const machine of machines) set(machine, share);
-    // Memory use may stay high after the fault, unless the seed lowers `clientBytesMin`. The node would then keep
-    // disconnecting even clients with tiny buffers.
+    // Sometimes leave memory use high after the fault. Never do so if the seed lowers `clientBytesMin`, because the
+    // node would keep disconnecting even clients with tiny buffers.
     const mayRetain = !('frontend.clientBytesMin' in target.world.profile.thresholds) && nemesis.chance(0.5);
     return () => {
       for (const machine of machines) {

@@ -169,11 +169,12 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const mayGrow = focus.nodes === 3 && isPreset(workload) && focus.faults?.includes('idle') !== true;
   const isEnlarged = mayGrow && new Random(seed, 'size').chance(ENLARGED_CHANCE);
   const nodes = options.nodes ?? (isEnlarged ? 5 : (focus.nodes ?? drawn));
-  // `breadth` scales the random extra faults and thresholds. It is usually small, so they do not mask `focus.faults`.
+  // `breadth` scales how many random faults and lowered thresholds are added to the focus. It is usually small, so that
+  // the additions do not mask `focus.faults`.
   const breadth =
     focus.faults === undefined ? 1 : new Random(seed, 'breadth').pick([0, 0, 0.05, 0.1, 0.1, 0.2, 0.2, 1]);
   const share = breadth * random.pick([0.1, 0.2, 0.2, 0.5]);
-  // Inject quorum loss rarely: it wipes or restarts every node, which would hide one that other faults left stuck.
+  // Inject quorum loss rarely. It wipes or restarts every node, and so hides bugs that leave a node stuck.
   const losesQuorum = new Random(seed, 'lost-quorum').chance(0.1 * breadth);
   const routes = new Random(seed, 'routes');
   const isOfProxies = (kind: FaultKind): boolean => proxyFaultKinds.some((other) => other === kind);
@@ -189,8 +190,8 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     if (kind === 'upgrade') return random.chance(0.2 * breadth);
     // Drawn often, because this fault is cheap and happens only once per run.
     if (kind === 'bootstrap' && nodes > 1) return new Random(seed, kind).chance(0.4);
-    // Each kind has its own random stream, so adding one changes no other. `forwarding` is favored, because few other
-    // faults make a node forward requests.
+    // Each kind has its own random stream, so adding a kind does not change the draws of the others.
+    // `forwarding` is favored, because few other faults make a node forward requests.
     return new Random(seed, kind).chance(kind === 'forwarding' ? 0.5 * breadth : share);
   };
   const swarm = new Random(seed, 'swarm');

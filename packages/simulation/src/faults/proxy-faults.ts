@@ -3,7 +3,10 @@ import { type Fault, installed, type Target } from './fault.ts';
 
 /** A scheduled crash happens within this many of the proxy's next frames and replies. */
 const EFFECTS_MAX = 20;
-/** Partition lengths, near a proxy's timeouts for changing nodes, failing a command and distrusting a cached token. */
+/**
+ * Partition lengths. They are close to the timeouts after which a proxy switches nodes, fails a command, or stops
+ * trusting a cached token.
+ */
 const cutsMs = [300, 1_500, 5_500, 12_000];
 
 export const proxyFaults = {

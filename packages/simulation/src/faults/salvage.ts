@@ -58,7 +58,8 @@ export async function checkSalvage(
   const named = new Set(losses.sessions.map(({ id }) => id));
   if (!awaitsBackup) check('a salvage reports its losses', [...named], 'are dropped, but await no merge');
   const unnamed = [...expected.keys()].filter((id) => !found.has(id) && !named.has(id));
-  // Missing sessions must be named or counted in `losses`, unless the repair skipped a restore of unknown size.
+  // `losses` must name or count every missing session. The exception is a repair that skipped a restore, because the
+  // number of sessions in that restore is unknown.
   if (!losses.lostRestore) check('a salvage reports its losses', unnamed, 'are missing', losses.unidentifiedSessions);
   counts.salvages += 1;
   counts.sessionsLostInSalvages += losses.sessions.length + losses.unidentifiedSessions;

@@ -28,7 +28,10 @@ export function throttledDisk({ random }: World, syncMs: number): Slowness {
   };
 }
 
-/** Pauses the process for `share` of each period. The pause counts as its CPU time if `busy`, but not if `starved`. */
+/**
+ * Pauses the process for `share` of each period. A `busy` process is computing, so the pause counts as its CPU time. A
+ * `starved` process is waiting for a CPU, and is not charged.
+ */
 export function shortOfCpu(
   { scheduler, random }: World,
   share: number,

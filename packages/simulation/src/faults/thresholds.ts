@@ -36,7 +36,7 @@ export function drawThresholds(seed: number, lowest: readonly string[] | undefin
   const share = breadth * new Random(seed, 'thresholds').pick([0, 0.2, 0.5, 0.5, 0.9]);
   const values: Record<string, number> = {};
   for (const threshold of allThresholds()) {
-    // Each threshold has its own random stream, so adding one changes no other.
+    // Each threshold has its own random stream, so adding a threshold does not change the values of the others.
     const random = new Random(seed, threshold.name);
     const chance = throttles.includes(threshold.name) ? THROTTLE_SHARE * share : share;
     if (lowest?.includes(threshold.name)) values[threshold.name] = threshold.simulatedRange[0];
