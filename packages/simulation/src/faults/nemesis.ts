@@ -34,8 +34,8 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
 };
 
 /**
- * Choices for the maximum delay from a trigger to its fault. If the trigger is a disk write, the fault then falls
- * during the write, its fsync or its replication.
+ * Choices for the maximum delay from a trigger to its fault. If the trigger is a write request, the fault then falls
+ * during the write itself, its fsync or its replication.
  */
 const delaysMs = [0, 0.2, 2, 6];
 const AWAIT_MS = 300;

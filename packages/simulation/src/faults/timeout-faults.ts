@@ -10,14 +10,17 @@ import { type Fault, installed, type Target, victim } from './fault.ts';
 const lagsMs = [150, 600, 1_500, 1_500, 2_500, 6_000];
 /** Outage lengths, just above the timeouts of a Redis command and of an HTTP request. */
 const outagesMs = [3_500, 3_500, 5_500];
-/** `timeout` delays one of this many next requests to a replica: about the most that one client command causes. */
+/**
+ * The `timeout` fault delays one of the next `FOLLOW_UPS_MAX` requests to a replica. One client command causes at most
+ * about that many.
+ */
 const FOLLOW_UPS_MAX = 6;
 const REQUEST_WAIT_MS = 2_000;
 
 export const timeoutFaults = {
   /**
-   * Packets to or from one node queue up, and arrive in order but ever later. Heartbeats keep arriving, so nobody starts an
-   * election, and the node acts on responses to requests that it has long since repeated.
+   * Delays the packets to or from one node by a growing amount, without reordering them. Heartbeats keep arriving, so
+   * no election starts. Responses arrive long after the node has retried their requests.
    */
   lag: (target) => {
     const { scheduler, random } = target.world;
@@ -53,7 +56,10 @@ export const timeoutFaults = {
   },
 } satisfies Record<string, Fault>;
 
-/** Hangs all disks or stalls all links from the node's peers, so that the request also times out if forwarded to a peer. */
+/**
+ * Makes a request time out, by hanging all disks or by stalling all links from the node's peers. Either way, the node
+ * cannot get a response by forwarding the request to a peer.
+ */
 function withholdResponses(target: Target, machine: Machine, kind: 'write' | 'read'): void {
   const { scheduler, random, counts, trace } = target.world;
   const machines = installed(target);

@@ -1,7 +1,10 @@
 import { type Channel, defaultHostLimits, type Remote, TransportError } from '@holdfast/transport';
 import type { TcpConnection } from './tcp-connection.ts';
 
-/** As in the real channel, `onDrain` fires when a queue that has reached `DRAIN_BYTES_MIN` is below `DRAIN_BYTES`. */
+/**
+ * As in the real channel, `onDrain` is armed once `DRAIN_BYTES_MIN` bytes are queued. It fires only when fewer than
+ * `DRAIN_BYTES` remain.
+ */
 const DRAIN_BYTES_MIN = 65_536;
 const DRAIN_BYTES = 524_288;
 /** How long `close` waits for the far end to close too. */

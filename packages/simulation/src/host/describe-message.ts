@@ -1,6 +1,5 @@
 import type { Message } from '@holdfast/raft';
 
-/** Messages of one frame in a few words. */
 export function describeMessages(messages: readonly Message[]): string {
   return messages.map(describeMessage).join(', ');
 }

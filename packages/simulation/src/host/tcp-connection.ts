@@ -40,7 +40,6 @@ export class TcpConnection {
   #isOpen = true;
   #isDelivering = false;
 
-  /** Creates both ends. */
   constructor(medium: Medium, near: Endpoint, far: Endpoint, farEnd?: TcpConnection) {
     this.endpoint = near;
     this.#medium = medium;

@@ -42,7 +42,10 @@ export class Checker {
   readonly #seen = new Map<NodeId, Seen>();
   readonly #leaders = new Map<Term, NodeId>();
   readonly #removed = new Set<NodeId>();
-  /** For each node, the configuration changes that it had not yet applied when it last appended such a change. */
+  /**
+   * Each node's configuration changes that are appended but not yet applied. The list is updated only when the node
+   * appends another change.
+   */
   readonly #openChanges = new Map<NodeId, { readonly index: LogIndex; readonly term: Term }[]>();
 
   mirror(nodeId: NodeId): LogMirror {

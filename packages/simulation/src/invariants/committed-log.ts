@@ -78,8 +78,8 @@ export class CommittedLog {
     const { written } = mirror;
     for (let index = this.#lastIndex; index > written.base.index; index -= 1) {
       const committed = this.#entries.get(index);
-      // Skip entries that may have been committed in this term or later, which a stale leader may lack. By log
-      // matching, it suffices to check the newest remaining entry.
+      // Skip entries that may have been committed in this leader's term or later, because a stale leader may lack them.
+      // Check only the newest of the other entries: by log matching, a log that has it has all earlier ones.
       if (committed === undefined || committed.knownInTerm >= term) continue;
       if (written.term(index) === committed.term) return;
       throw new Violation(

@@ -2,9 +2,10 @@ import type { Replica } from '@holdfast/replica';
 import { Violation } from './violation.ts';
 
 /**
- * Checks that a node that is connected to a peer refuses a duplicate running on a copy of that peer's disk. Without
- * that connection, the node cannot tell a duplicate from an address change. Preventing that case is the operator's job,
- * so this hook then refuses the duplicate in the node's place.
+ * Checks that a node refuses a duplicate of a peer, that is, a second process running on a copy of the peer's disk.
+ *
+ * The node can detect a duplicate only while it is connected to the original. At other times, the duplicate looks like
+ * the peer at a new address. Operators must prevent that case, so this hook then refuses the duplicate itself.
  * @param copyIncarnations the process identifiers that the copies present
  */
 export function watchCopies(

@@ -15,8 +15,9 @@ import { Violation } from './violation.ts';
 
 const LOOKUP_BYTES = 1_024;
 /**
- * How many times an entry may process all stored data, on top of its work budgets. One write and one deletion may start
- * within budget and run to completion, and each of them may read and write everything once.
+ * How many times an entry may process all stored data, on top of its work budgets. A command that starts within budget
+ * runs to completion, so one write and one deletion may overrun. Each may read all data and write all data: 2 × 2
+ * passes.
  */
 const PASSES_MAX = 4;
 /** An allowance for lookups of absent sessions and of pages. */
@@ -24,7 +25,10 @@ const SLACK_BYTES = 64 * LOOKUP_BYTES;
 /** The work, in bytes, that parsing one field or one value counts as, whatever its size. */
 const [FIELD_BYTES, VALUE_BYTES] = [256, 64];
 
-/** Checks that applying an entry costs at most its work budgets plus a few passes over the data, not one per operation. */
+/**
+ * Checks that applying an entry costs at most its work budgets plus a few passes over the data. The number of passes
+ * must not grow with the number of operations in the entry.
+ */
 export class WorkBound {
   /** The peak size of all data. It bounds `reclaim`, which reads the pages of collections that are already deleted. */
   #dataBytes = 0;
@@ -74,8 +78,8 @@ function widestParseBytes(machine: SessionMachine, entry: LogEntry): number {
 }
 
 /**
- * The size of the field names in the `fields` of each session that the entry's `access` commands rewrite. Rewriting
- * them counts as work, but session sizes do not include them.
+ * The total size of the names in `fields`, over all sessions in the entry's `access` commands. An access rewrites these
+ * names with the session's record. They need their own allowance, because session sizes do not include them.
  */
 function accessedNameBytes(machine: SessionMachine, entry: LogEntry): number {
   let sizeBytes = 0;

@@ -85,7 +85,10 @@ export class RestartCheck {
     this.#world.counts.checkedRestarts += 1;
   }
 
-  /** Copies the disk as after a power cut. Usually only `changedDirectory` keeps its unsynced changes: the worst case. */
+  /**
+   * Copies the disk as a power cut would leave it. Most copies model the worst reordering: `changedDirectory` keeps its
+   * unsynced changes, and all other directories lose theirs.
+   */
   #cutPower(changedDirectory: string): DiskCopy {
     const isWorst = this.#random.chance(0.7);
     const copy = this.#hardware.disk.copyAfterCrash(this.#random.next, (directory) =>

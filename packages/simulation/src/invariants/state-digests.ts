@@ -9,7 +9,7 @@ const WHOLE_EVERY = 8;
 
 interface ReplyDigest {
   readonly nodeId: NodeId;
-  /** Hash of the replies without outputs above `CACHED_OUTPUT_BYTES_MAX`. `whole` includes those outputs. */
+  /** A hash of the replies that omits outputs larger than `CACHED_OUTPUT_BYTES_MAX`. `whole` is the hash with them. */
   readonly digest: number;
   readonly whole: number;
   readonly longOutputs: number;

@@ -19,7 +19,7 @@ const LATE_MS_MAX = 5_000;
 /** Extra tolerance if machines are suspended, since nodes measure a suspension only to about a second. */
 const SLEEP_ERROR_MS = 2_000;
 
-/** An offset of wall time from log time that the cluster has recorded, and the last log time at which it applied. */
+/** A wall offset (wall time minus log time) that the cluster has recorded. It was in force until the log time `untilMs`. */
 interface Recorded {
   readonly offsetMs: number;
   untilMs: number;
@@ -40,7 +40,7 @@ interface Start {
   /** When that leader's process began. */
   readonly sinceMs: number;
   readonly quorum: number;
-  /** For each voter that has run since `sinceMs`, every offset from true time that its wall clock has had since then. */
+  /** One list per voter that has run since `sinceMs`: the errors (wall clock minus true time) that it has had since then. */
   clocks: readonly (readonly number[])[];
 }
 
@@ -56,10 +56,12 @@ interface Measurement {
 }
 
 /**
- * Checks `docs/reference/clock-rules.md` against the simulator's true time. Sessions and tokens expire by the leader's
- * time, which may gain or lose on true time only by gradual adjustment (slewing). Only a restart of the whole cluster
- * may make it jump, by as much as the wall clocks' errors explain. The checker detects those restarts from which
- * processes ran, not from what nodes report.
+ * Checks `docs/reference/clock-rules.md` against the simulator's true time.
+ *
+ * Sessions and tokens expire by the leader's time. Its difference from true time may change only gradually (slewing).
+ * The exception is a restart of the whole cluster, when the leader derives its time from the wall clocks. It may then
+ * jump by as much as those clocks are wrong. The checker detects such restarts from which processes ran, and does not
+ * rely on what nodes report.
  */
 export class TimeChecker {
   readonly #processes = new Map<NodeId, Process>();
@@ -77,8 +79,8 @@ export class TimeChecker {
   #lateMs = 0;
   #isInDoubt = false;
   /**
-   * For the first leader after a full restart, a function that records the voters' wall clock errors. It runs after
-   * each event until that leader has derived log time from those clocks, because a clock may still jump until then.
+   * Holds a function for the first leader after a full restart, which records the voters' wall clock errors. A clock
+   * may still jump before the leader derives log time from it, so the function runs after each event until then.
    */
   readonly #clockReaders = new Map<Replica, () => void>();
 
@@ -175,8 +177,8 @@ export class TimeChecker {
     const trueMs = WALL_START_MS + realMs;
     const offsetsMs = this.#history.slice(steps - 1).map(({ offsetMs }) => offsetMs);
     const recentMs = allThresholds().find(({ name }) => name === 'sessions.recentStepMs')?.value ?? 0;
-    // After a recent backward clock jump, downtime looks like the clocks being set forward again. Log time may then
-    // omit that downtime, up to the size of the jump.
+    // Suppose that the clocks recently jumped back an hour. The cluster cannot tell up to an hour of downtime from a
+    // correction of that jump, so log time may omit that much downtime.
     const mayForgive = this.#hasRunVersion5 || entryMs - this.#steppedBackAtMs < recentMs;
     const highestMs = Math.max(...offsetsMs, ...(mayForgive ? this.#history.map(({ offsetMs }) => offsetMs) : []));
     let [leastMs, mostMs] = [aheadMs, aheadMs];
@@ -186,8 +188,9 @@ export class TimeChecker {
         return trueMs + mostMs + WRONG_MS - untilMs < recentMs && (index === 0 || !this.#hasRunVersion5);
       });
       const returnMs = Math.max(...recent.map(({ offsetMs }) => offsetMs), Math.min(...offsetsMs));
-      // Upper bound: the median clock of the quorum that is furthest ahead. Of two middle clocks the earlier counts,
-      // unless the leader may have ignored a clock for being behind the last entry.
+      // Upper bound: take the `quorum` clocks that are furthest ahead, and use their median. With an even count, use
+      // the earlier of the two middle clocks. Use the later one if some clock is behind the last entry's time, because
+      // the leader may have ignored that clock.
       const lastEntryMs = Math.min(this.#logTimeMs - WALL_START_MS - sinceMs, mostMs) + Math.max(...offsetsMs);
       const mayIgnore = Math.min(...clocks.flat()) < lastEntryMs - 0.9 * WRONG_MS;
       const fastestMs = clocks.map((errorsMs) => Math.max(...errorsMs)).sort((a, b) => b - a);
@@ -203,7 +206,10 @@ export class TimeChecker {
   }
 }
 
-/** Whether cluster time has converged: on no node is it more than `WRONG_MS` ahead of, or behind, most voters' clocks. */
+/**
+ * Whether cluster time has converged. It has not if some node's cluster time is more than `WRONG_MS` ahead of a
+ * majority of the voters' wall clocks, or that far behind a majority.
+ */
 export function followsClocks(nodes: readonly { readonly clock: MachineClock; readonly replica: Replica }[]): boolean {
   const voters = nodes.filter(({ replica }) => replica.machine.conf.voters.includes(replica.raft.id));
   return nodes.every(({ replica: { machine, clusterClock } }) => {

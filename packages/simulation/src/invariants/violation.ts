@@ -1,4 +1,3 @@
-/** A violated invariant. */
 export class Violation extends Error {
   override readonly name = 'Violation';
   readonly invariant: string;

@@ -132,7 +132,8 @@ export class LateWrites implements Scenario {
     const isForwarded = isCutOff && new Promise((resolve) => triggers.wait('forward', 50, resolve));
     await Promise.all([isCutOff ? write(1, 0) : write(4, 1), isForwarded]);
     const some = running.filter((other) => random.chance(isCutOff && other !== target ? 0.8 : 0.5));
-    // Short pauses mostly hit one node, because a logout needs a running quorum to overtake the write.
+    // Short pauses mostly hit only one node. A quorum must keep running for the logout to commit before the stuck
+    // write.
     const frozen = (isLong || random.chance(0.2) ? some : [random.pick([target, target, leader])]).map(
       ({ incarnation }) => incarnation,
     );
@@ -147,7 +148,7 @@ export class LateWrites implements Scenario {
     await Promise.all([...writes, scheduler.sleep(isLong ? 2_000 : 500)]);
   }
 
-  /** Most pauses end soon after the clients have failed over, because those are the hardest for a node to notice. */
+  /** Most pauses end soon after the clients have failed over, because a short pause is the hardest for a node to detect. */
   #shortPauseMs(): number {
     const random = this.#random;
     return random.chance(0.6) ? random.between(TIMEOUT_MS, 2 * TIMEOUT_MS) : 500 + 4_500 * random.next() ** 2;
@@ -217,8 +218,8 @@ export class LateWrites implements Scenario {
     const steps: string[] = [];
     let machine = first;
     /**
-     * The proxy processes at which the client abandoned a save. Only they can keep those saves from undoing the logout,
-     * so this logout is not checked if one of them has died.
+     * The proxy processes through which the client sent a save that it then abandoned. Only the process that relayed a
+     * save can stop it from undoing the logout. If one of these processes has died, the logout is not checked.
      */
     const fencers: (Incarnation | undefined)[] = [];
     for (const action of ['save', 'logout'] as const) {
@@ -248,8 +249,8 @@ export class LateWrites implements Scenario {
   }
 
   /**
-   * Whether writes may be delayed between this proxy and the nodes. Nodes cannot detect that, so a logout is then safe
-   * only through the same proxy.
+   * Whether writes may be delayed between this proxy and the nodes. Nodes cannot detect such a delay, so a late save
+   * could undo a logout that went through another proxy.
    */
   #mayDelay(server: Server): boolean {
     const { faults } = this.#world.profile;

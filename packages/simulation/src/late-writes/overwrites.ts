@@ -16,10 +16,11 @@ const RACE_MS = 200;
 const DELAYED_MS = 1_000;
 
 /**
- * Clients give up a write through a proxy while the leader is paused, and never return to that connection. The key is then
- * written through another proxy or a node. Once that is acknowledged, nobody may read the abandoned value.
+ * Checks that an abandoned write cannot overwrite a later one. While the leader is paused, a client writes through a
+ * proxy, gives up, and never uses that connection again. The key is then written through another proxy or a node. Once
+ * the second write is acknowledged, nobody may read the abandoned value.
  *
- * The manual promises this for a pause alone, so a round that meets any other fault has no verdict.
+ * The manual promises this only if the pause is the sole fault, so rounds with other faults are not checked.
  */
 export class Overwrites {
   readonly #world: World;

@@ -29,7 +29,10 @@ export interface Caller {
   abandon?(): boolean;
 }
 
-/** Call when sending a request. On the reply, the returned function gives the states that it may reflect. */
+/**
+ * Call when sending a request, and call the returned function when the reply arrives. It returns the range of the
+ * model's states that the reply may reflect.
+ */
 export function beginWindow(world: World): () => Window {
   const { leader, model } = world;
   const from = model.history.position;

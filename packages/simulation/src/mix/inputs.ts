@@ -46,7 +46,7 @@ export class Inputs {
   begin(scope: Scope | undefined, focus?: readonly string[]): this {
     this.#scope = scope && { ...scope, db: 0 };
     this.#focus = focus;
-    // Independent draws would almost never give many options at once.
+    // Sometimes make every option likely. At the usual chance, a request would almost never combine many options.
     this.#optionShare = this.random.chance(0.2) ? 0.85 : this.#usualOptionShare;
     return this;
   }

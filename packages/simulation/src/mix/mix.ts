@@ -217,7 +217,7 @@ export class Mix implements Scenario {
     // While this is false, bursts stay short, because an unavailable node would only refuse them.
     let isServed = true;
     const open = new Map<Caller, Promise<void>>();
-    // A caller's next request may repair damage from its last one and hide a bug, so some callers leave for good.
+    // Some callers stop for good after abandoning a burst. Their next request might repair a bug's damage and hide it.
     let hasDeparted = false;
     const abandon = (own: Caller): void => {
       if (own.abandon?.() !== true) return;
@@ -254,7 +254,8 @@ export class Mix implements Scenario {
       if (random.chance(NEW_HABITS_CHANCE)) habits = drawHabits(random, this.#shape);
       if (random.chance(SILENCE_CHANCE)) silentUntilMs = scheduler.nowMs + random.between(0, profile.faultMs / 2);
       if (scheduler.nowMs < silentUntilMs) continue;
-      // With a small budget of log entries, callers often skip a wave, so that waves get smaller instead of rarer.
+      // If the run has a small budget of log entries, callers often skip a wave. Waves then stay frequent, but are
+      // smaller.
       if (!random.chance(this.#world.profile.entries / (ENTRIES_PER_CALLER * this.#shape.callers.length))) continue;
       open.set(caller, work(caller));
     }
@@ -274,7 +275,6 @@ export class Mix implements Scenario {
     }
   }
 
-  /** The share of the run that has passed. */
   get #progress(): number {
     return (this.#world.scheduler.nowMs - this.#startMs) / this.#world.profile.faultMs;
   }
@@ -287,7 +287,7 @@ export class Mix implements Scenario {
     return size;
   }
 
-  /** All callers work at once and then rest, so that few requests make many races. */
+  /** Resolves when the next wave begins. All callers send at once, so that even a few requests produce many races. */
   #nextWave(): Promise<void> {
     this.#wave ??= this.#rest()
       .then(() => this.#pause)

@@ -73,7 +73,7 @@ export class RedisCaller implements Caller {
     const sent: Promise<boolean>[] = [];
     for (let left = size; left > 0 && session !== undefined && !session.client.isClosed; left -= 1) {
       const drawn = inputs.random.pick(habits.forms);
-      // WATCH waits for all earlier replies, so long bursts have it seldom.
+      // Use WATCH rarely in long bursts, because the caller must then wait for all earlier replies.
       const form = drawn === 'watch' && !inputs.random.chance(6 / size) ? 'command' : drawn;
       if (inputs.random.chance(0.3 / size)) this.#select(session);
       const watched = form === 'watch' ? await this.#watch(session, habits) : new Map();

@@ -27,7 +27,7 @@ export interface Shape {
   readonly abandonChance: number;
 }
 
-/** Sometimes limits a caller to a few kinds of request, because varied requests may repair and so hide a bug's damage. */
+/** Sometimes limits a caller to a few kinds of request. Other kinds might repair a bug's damage before a check sees it. */
 export function drawHabits(random: Random, shape: Shape): Shape {
   if (random.chance(0.6)) return shape;
   const few = <T>(all: readonly T[]): T[] => Array.from({ length: random.pick([1, 2, 5]) }, () => random.pick(all));

@@ -29,7 +29,6 @@ function decode(data: Uint8Array): unknown {
   return decodeStored(new Uint8Array(data));
 }
 
-/** Formats a value for an error message. */
 export function show(value: unknown): string {
   return inspect(readable(value), {
     depth: 8,

@@ -35,7 +35,10 @@ export interface Application {
   readonly writtenBefore?: readonly string[];
 }
 
-/** Tracks all calls of an identical request. Only one may be pending, so each logged execution has a known caller. */
+/**
+ * Tracks all calls that send the same request content. Only one such call may be pending at a time, so that each
+ * execution in the log can be matched to its call.
+ */
 export class Account {
   isPending = false;
   /** The executions since the latest call began. */
@@ -82,7 +85,11 @@ export class Account {
     throw new Violation(this.#calls === 0 ? 'errors are true' : 'commands once', problem);
   }
 
-  /** Forbids this request to write after `position`, if exactly one of its calls may write. @throws {Violation} */
+  /**
+   * Forbids this request to write after `position`. Applies only if exactly one of its calls may write, because the
+   * writes of several calls cannot be told apart.
+   * @throws {Violation}
+   */
   fence(position: Position): void {
     if (this.#calls !== 1) return;
     this.#fence = Math.min(this.#fence, position);

@@ -247,8 +247,8 @@ export class Model {
     if (command.type !== 'delete') return command;
     const rest = { type: 'delete', ids: command.ids.slice(-left) } as const;
     const name = nameOfCommand(rest);
-    // The node deletes the rest with a follow-up request, which needs an `Account` now. Otherwise, if a client sent an
-    // identical request first, the follow-up would count as its duplicate.
+    // The node deletes the remaining keys with a follow-up request. Record that now in the follow-up's `Account`. A
+    // client may send an identical request, and the two executions must not be reported as one write applied twice.
     if (this.#accounts.has(nameOfCommand(command)) && !this.#accounts.has(name))
       this.#accounts.set(name, new Account(() => show(rest)));
     this.#accounts.get(name)?.allowOneMore();
@@ -320,7 +320,8 @@ export class Model {
       );
       if (first === undefined || version !== 2 || isForeign) return undefined;
       const { requester, database } = first;
-      // The model cannot run a batch that spans databases, which a node forwards to poll for its blocked clients.
+      // The model cannot run a batch that spans databases. A node sends such batches to poll keys for its blocked
+      // clients.
       if (calls.some((call) => call.database !== database)) return undefined;
       const principal = this.tokens.get(requester.principal.name) ?? requester.principal;
       units.push({ principal, database, commands, isTransaction: watched !== undefined });
