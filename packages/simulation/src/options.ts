@@ -30,7 +30,6 @@ npm run simulate -- --seed N [--trace] [--history FILE]   replay one seed
 Such a run has proxies only with --proxies, or with a fault of proxies.
 Exit codes: 0 all invariants held, 1 invariant violated, 2 usage error.`;
 
-/** One seed to replay. */
 export interface Replay {
   readonly profile: ProfileOptions;
   readonly seed: number;
@@ -45,7 +44,6 @@ interface SeedRange {
   readonly to: number;
 }
 
-/** Many seeds to run. */
 export interface Search {
   readonly profile: ProfileOptions;
   readonly seeds: SeedRange;

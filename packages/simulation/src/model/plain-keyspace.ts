@@ -37,7 +37,7 @@ export class PlainKeyspace {
   readonly nowMs: number;
   readonly view: { readonly nowMs: number; readonly wallOffsetMs: number };
   readonly environment = { random: (): number => 0, subscriberCount: (): number => 0 };
-  /** Every key that was used. Undefined: it is absent. */
+  /** Every key that a command has accessed. The value is undefined if the key does not exist. */
   readonly keys = new Map<string, Key | undefined>();
   /** The key of each change, in order. `ended` holds the keys that were deleted at some point. */
   readonly written: string[] = [];
@@ -253,7 +253,10 @@ class PlainList<Item> {
   }
 }
 
-/** A stream's rows, sorted by name. The product also sorts by score, so a wrong score shows up as a mismatch. */
+/**
+ * A stream's rows, sorted by name alone. The product also sorts them by score. If it computes a wrong score, its order
+ * differs from the model's, which reveals the bug.
+ */
 class PlainRows extends PlainList<CollectionMember> {
   /** This size decides how much approximate trimming (`~`) removes. */
   get sizeBytes(): number {

@@ -46,7 +46,7 @@ export const service = {
 } as unknown as RequestService;
 
 const unordered = /^(smembers|sunion|sinter|sdiff|hgetall|hkeys|hvals|keys|[hsz]?scan)$/;
-/** For each command that picks at random, one that returns all candidates. */
+/** Maps each command that returns random members to a command that returns all members. */
 const candidates: Readonly<Record<string, (key: string) => Words>> = {
   spop: (key) => ['smembers', key],
   srandmember: (key) => ['smembers', key],

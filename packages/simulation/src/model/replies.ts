@@ -24,14 +24,20 @@ import { type Expected, metadataOf, Write } from './session-writes.ts';
 export interface Window {
   readonly from: Position;
   readonly to: Position;
-  /** The cluster's time when the call began, or 0 if unknown. Needed because log time stands still between entries. */
+  /**
+   * The cluster's time when the call began, or 0 if unknown. A state has only the time of its log entry, and sessions
+   * may have expired between that entry and the call.
+   */
   readonly earliestMs: number;
 }
 
 /** Maps each watched key to the latest position at which its WATCH may have taken effect. */
 export type Watched = ReadonlyMap<string, Position>;
 
-/** The first position in the window whose state satisfies `fits`, both at its own log time and at `earliestMs`. */
+/**
+ * The first position in the window whose state satisfies `fits`. A state older than `earliestMs` must also satisfy it
+ * without the sessions that have expired by `earliestMs`.
+ */
 function firstFit({ history }: Model, { from, to, earliestMs }: Window, fits: (state: State, at: Position) => boolean) {
   for (let position = Math.ceil(from); position <= to; position += 1) {
     const state = history.at(position);
@@ -221,7 +227,8 @@ export function checkEvents(
     if ((isModelled && at < 0) || isEarly || !isWanted(event.id, event.metadata.user))
       problem = `reports ${lineOf(event)}`;
   }
-  // A cursor may point between the events of one revision, so require only revisions that are fully covered.
+  // A cursor may point between two events of one revision. So look for missing events only in revisions that lie
+  // entirely between the two cursors.
   const missing = owed.find(
     ({ revision }) => revision < next.revision && (revision > from.revision || from.order === 0),
   );

@@ -93,7 +93,10 @@ export class RestoreOracle {
     };
   }
 
-  /** Records an applied flush. Its allowed scope comes from the clients' requests, not from the log, which is under test. */
+  /**
+   * Records that a flush was applied. Which keys it may delete is taken from the clients' pending flushes, because a
+   * bug could put a wrong scope in the log.
+   */
   flushed(): void {
     for (const deletion of this.#flushes) this.#logged.push({ position: this.#history.position, deletion });
   }
@@ -155,8 +158,8 @@ export class RestoreOracle {
     );
     if (isBack && removal !== undefined) throw undone(restore, id, `it was deleted at ${removal.position}`);
     if (isBack && logout !== undefined) throw undone(restore, id, `${show(logout.deletion)} was acknowledged`);
-    // If a deletion by user kept this session from being restored, its tombstone names only the ID. Later restores may
-    // therefore skip that ID, whoever owns it.
+    // A deletion by user may have kept this session from being restored. The cluster then leaves a tombstone with the
+    // session's ID but no user. Record a deletion by ID, because later restores may skip that ID for any owner.
     const mayBeMissed = !isBack && removal === undefined && history.at().version >= sinceVersion.mergeRule;
     const missed = logged.findLast((write) => write.position > restore.start && 'user' in write.deletion);
     if (mayBeMissed && missed !== undefined) this.#logged.push({ position: missed.position, deletion: { id } });

@@ -275,7 +275,10 @@ export class Write {
     return { ...session, expiresAt: endMs === never ? null : endMs };
   }
 
-  /** Stores `after`. Unless it has this command's revision, only its expiry may change, and no event is emitted. */
+  /**
+   * Stores `after`. If it has this command's revision and differs from the current session, that is a change, with an
+   * event. Otherwise it is a touch: it is stored only if the expiry has moved, and emits no event.
+   */
   #revise(id: string, after: Session): object {
     if (after.revision === this.#revision && after !== this.#get(id) && this.#differs(id, after))
       return this.#put(id, after);

@@ -2,7 +2,6 @@ import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { patchedEnvironment, type SourcePatch } from '../patching/source-patch.ts';
 
-/** How a run of tests ended. */
 export interface TestRun {
   /** The first test that failed, or how the process ended otherwise; undefined: all passed. */
   readonly failedBy: string | undefined;

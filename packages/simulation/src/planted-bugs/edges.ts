@@ -13,7 +13,10 @@ const keepsLongNames: SourcePatch = {
   replace: '',
 };
 
-/** Removes the checks that a Redis command's effects are logged directly after the state that they were computed from. */
+/**
+ * The leader computes a Redis command's effects from the state at log index n, so they are valid only as entry n + 1.
+ * These patches remove the checks of that rule.
+ */
 export const noPositionChecks: readonly SourcePatch[] = [
   { file: sequencer, find: ' && raft.lastIndex === round.baseIndex', replace: '' },
   { file: sequencer, find: 'if (raft.lastIndex !== index)', replace: 'if (false)' },

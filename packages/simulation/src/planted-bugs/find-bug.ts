@@ -12,7 +12,6 @@ const STUCK = 'a run ends';
 /** V8 flags for processes that live only seconds, too briefly for aggressive JIT optimization to pay off. */
 const NODE_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=16', '--no-turbo-inlining'];
 
-/** The result of searching for one bug. */
 export interface Hunt {
   readonly bug: PlantedBug;
   /** Undefined if no seed revealed the bug. */
@@ -41,8 +40,8 @@ const checks = new Map<string, Promise<boolean>>();
 /**
  * Runs up to `seedsMax` seeds with the bug planted, until a seed violates one of the bug's `foundBy` invariants but
  * passes without the bug.
- * @param unaimedSeconds runs default seeds for this much CPU time instead, without the bug's options and setting. Any
- *   invariant counts.
+ * @param unaimedSeconds if given, the search ignores `bug.options` and `bug.setting`, and runs default seeds for this
+ *   much CPU time. A violation of any invariant then counts.
  */
 export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?: number): Promise<Hunt> {
   const { name, patches } = bug;
@@ -67,7 +66,10 @@ export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?
   return { bug, found: undefined, unproven, cpuSeconds };
 }
 
-/** Whether this violation reveals the bug. A failed trial restart counts for bugs that are expected to stop a node. */
+/**
+ * Whether a violation of `invariant` reveals the bug. A bug that is expected to stop a node may first fail the check
+ * that starts a node on a copy of its disk, so that failure counts too.
+ */
 export function isFoundBy({ foundBy }: PlantedBug, invariant: string): boolean {
   if (invariant === 'what is durable would start' && foundBy.includes('a node stops only for its disk')) return true;
   return foundBy.includes(invariant);

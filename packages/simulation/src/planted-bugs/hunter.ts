@@ -11,7 +11,6 @@ export interface HuntTask {
   readonly cpuSecondsMax: number;
 }
 
-/** The result of one seed. */
 export interface HuntReport {
   readonly seed: number;
   /** Undefined: every invariant held. */

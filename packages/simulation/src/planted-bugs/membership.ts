@@ -127,7 +127,7 @@ export const membershipBugs: readonly PlantedBug[] = [
         find: '    if (this.trust.isRemoved(from)) return;\n',
         replace: '',
       },
-      // Without this patch, they would disconnect from the removed node.
+      // Without this patch, the members would disconnect from the removed node.
       {
         file: 'packages/node/src/member.ts',
         find: 'replace(machine.members, machine.removedMemberIds,',

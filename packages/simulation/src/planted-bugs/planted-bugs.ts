@@ -26,7 +26,6 @@ import { streamBugs } from './streams.ts';
 import { timeBugs } from './time.ts';
 import { unaimedBugs } from './unaimed.ts';
 
-/** All bugs that the simulation must find. */
 export const plantedBugs: readonly PlantedBug[] = [
   ...electionBugs,
   ...replicationBugs,

@@ -64,7 +64,7 @@ export const replicationBugs: readonly PlantedBug[] = [
     ],
     foundBy: ['a leader counts its own term only'],
     setting: [oneEntryPerMessage],
-    // With only two nodes, the one that has uncommitted entries always wins the next election, as this bug requires.
+    // The bug needs a new leader with uncommitted entries. Of two nodes, the one with such entries always wins.
     options: aimedAt(['split-vote', 'isolation'], 2),
   },
   {
@@ -138,8 +138,8 @@ export const replicationBugs: readonly PlantedBug[] = [
         find: 'if (index < this.offset || this.term(index) !== term) return;',
         replace: 'if (index < this.offset || this.term(index) === undefined || term === 0) return;',
       },
-      // Also accept storage responses from older terms. Dropping them masks the bug, as only a new term replaces
-      // entries.
+      // Also accept storage responses from older terms. Entries are replaced only in a new term, so the term check
+      // would drop the old write's response and mask the bug.
       {
         file: 'packages/raft/src/step.ts',
         find: 'if (message.term !== 0 && message.term < core.term) {',

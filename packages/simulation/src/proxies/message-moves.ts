@@ -12,7 +12,10 @@ const MOVES = 3;
 const FAILURES = 2;
 const DELIVERY_MS = 5_000;
 const POLL_MS = 20;
-/** How long `subscribeLate` waits before subscribing, because messages up to a round trip old may validly arrive. */
+/**
+ * How long `subscribeLate` waits before subscribing. The wait is needed because a new subscriber is allowed to receive
+ * messages that were published up to a round trip earlier.
+ */
 const EARLIER_MS = 1_500;
 /**
  * A proxy delays a PUBLISH until a pending SUBSCRIBE is in effect, but for a second at most. If a PUBLISH takes longer
@@ -64,8 +67,8 @@ export async function moveMessages(target: Target): Promise<void> {
 }
 
 /**
- * Subscribes through a new proxy at a restarted node, which knows no earlier messages. The proxy then moves to a node
- * that still has them in its backlog, and must not deliver them.
+ * Checks that a subscriber gets no message from before its subscription. It subscribes through a new proxy whose node
+ * has just restarted, and so has an empty backlog. The proxy then moves to a node that still has the old messages.
  */
 async function subscribeLate(target: Target): Promise<void> {
   const { world, cluster } = target;
@@ -121,7 +124,10 @@ async function until({ scheduler }: World, holds: () => boolean, withinMs = Numb
 interface Publisher {
   readonly proxy: ProxyMachine;
   sent: number;
-  /** The successfully published messages, each with every subscriber's `countedLosses` at the time of sending. */
+  /**
+   * The successfully published messages. `losses` holds each subscriber's `countedLosses` when the message was sent. A
+   * subscriber may miss the message only if that count has changed since.
+   */
   readonly accepted: { readonly number: number; readonly losses: readonly number[] }[];
 }
 

@@ -11,7 +11,10 @@ import { simulatedTarget, withRequester } from './simulated-target.ts';
 
 const READERS = 4;
 const WRITERS = 2;
-/** Each key is contended for this long. Most are then left alone, so that no later write hides a lost invalidation. */
+/**
+ * Clients read and write each key for this long. Most keys are then left alone, because a later write would invalidate
+ * the key again and hide a lost invalidation.
+ */
 const GENERATION_MS = 400;
 const KEYS_PER_GENERATION = 4;
 const AUDIT_INTERVAL_MS = 200;

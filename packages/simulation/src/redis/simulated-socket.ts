@@ -12,7 +12,6 @@ export interface RedisServer {
   readonly who: string;
   readonly incarnation: Incarnation | undefined;
   readonly redisPort: RedisPort | undefined;
-  /** Calls `run` when the process that runs now has ended. */
   onDeath(run: () => void): unknown;
 }
 

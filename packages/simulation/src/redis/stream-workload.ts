@@ -119,7 +119,10 @@ export class StreamWorkload implements Scenario {
     return entries;
   }
 
-  /** Reads one entry as a group consumer. A consumer that times out must not swallow an entry or another's wake-up. */
+  /**
+   * Reads one entry as a group consumer. Some reads have a short timeout, to check that a timeout neither loses an
+   * entry nor leaves another consumer blocked.
+   */
   async #consume(redis: ReconnectingClient, key: string, group: string, name: number): Promise<Delivery> {
     for (; ; await this.#target.sleep(RETRY_MS)) {
       const timeoutMs = this.#random.pick([0, 0, 0, 2, 10]);
@@ -133,7 +136,10 @@ export class StreamWorkload implements Scenario {
     }
   }
 
-  /** A client cannot know when `$` is resolved, so entries are added until the reader gets one. */
+  /**
+   * Tests `XREAD ... $`. A client cannot know when the server replaces `$` with the stream's last ID, so the producer
+   * keeps adding entries until the reader gets one.
+   */
   async #readNewest(
     reader: ReconnectingClient,
     producer: ReconnectingClient,
@@ -182,7 +188,10 @@ function entriesIn(reply: Resp): Entry[] {
   return entries;
 }
 
-/** The stream holds no value twice and all acknowledged entries in their order, and each reader has seen a prefix of it. */
+/**
+ * Checks that the stream has no duplicate values, and has all acknowledged entries in order. Each reader must have seen
+ * a prefix of the stream.
+ */
 function checkEntries(key: string, stored: Entry[], added: Entry[], followed: Entry[][]): void {
   const isComplete = String(stored.filter((entry) => added.includes(entry))) === String(added);
   const isUnique = new Set(stored.map((entry) => entry.split(',')[2])).size === stored.length;
@@ -190,7 +199,10 @@ function checkEntries(key: string, stored: Entry[], added: Entry[], followed: En
   throw new Violation('entries arrive once and in order', show({ key, stored, added, followed }));
 }
 
-/** The pending entries must be a prefix of the stream, each delivered once, and owned by a consumer that may have got it. */
+/**
+ * Checks a group's pending entries. They must be a prefix of the stream, each with a delivery count of 1. Each consumer
+ * must own exactly what it received, or at most one entry if the outcome of its read is unknown.
+ */
 function checkGroup(key: string, stored: Entry[], deliveries: Delivery[], pending: Resp[][]): void {
   const isPrefix = pending.every(([id, , , count], at) => id === idOf(stored[at] ?? '') && count === 1);
   const isOwned = deliveries.every((delivered, name) => {

@@ -23,7 +23,8 @@ type Failure = (target: Target, machine: Machine) => () => void;
 const starve: Failure = ({ world }, machine) => {
   const { nemesis } = world.random;
   const periodMs = nemesis.between(250, nemesis.pick([500, 500, 1_000]));
-  // Only followers are limited to `TURN_MS`. Such a leader would avoid an election, yet need seconds for each write.
+  // Only followers get as little as `TURN_MS` of CPU per period. A leader with so little would still prevent an
+  // election, but would take seconds for each write.
   const isSingleTurn = machine.node?.replica.raft.isLeader === false && nemesis.chance(0.7);
   const share = isSingleTurn ? 1 - nemesis.between(0.1, TURN_MS) / periodMs : nemesis.between(0.5, 0.97);
   return slowDown(world, machine, shortOfCpu(world, share, 'starved', periodMs));

@@ -122,7 +122,8 @@ async function checkRecovery(
   const early = clients.run(RECOVERY_MS, rates.checked / 2);
   await world.scheduler.sleep(RECOVERY_MS);
   const late = await clients.run(3_000, rates.checked);
-  // Sometimes measure longer: once idle, the slow node must not appear healthy and attract its clients again.
+  // Sometimes measure for longer. The slow node is idle once its clients have left, and may then look healthy. The
+  // clients must not return to it.
   if (nemesis.chance(0.2)) late.push(...(await clients.run(nemesis.between(20_000, 70_000), rates.unchecked)));
   await early;
   checkLatency(late, healthy, fault);

@@ -44,7 +44,6 @@ export class TimedClients {
     return this.#native.address;
   }
 
-  /** Resolves when all requests have ended. */
   async run(durationMs: number, perSecond: number): Promise<Timing[]> {
     const { scheduler, random } = this.#world;
     const endMs = scheduler.nowMs + durationMs;

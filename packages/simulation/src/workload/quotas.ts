@@ -24,9 +24,9 @@ const VISITORS = 4;
 const EVICTION_MS_MAX = 30_000;
 
 /**
- * Sets quotas on two key prefixes while clients write. Under one, clients change a few keys with many kinds of write.
- * Under the other, unread sessions ("bots") force evictions, which must spare "visitors": sessions that were read, have
- * a user or have no TTL.
+ * Sets quotas on two key prefixes while clients write. Under the first prefix, clients change a few keys with many
+ * kinds of write. Under the second, they force evictions by creating sessions that are never read ("bots"). Eviction
+ * must spare sessions that were read, have a user or have no TTL ("visitors").
  */
 export class QuotaWorkload implements Scenario {
   readonly #world: World;

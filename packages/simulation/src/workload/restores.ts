@@ -111,7 +111,8 @@ export class RestoreWorkload implements Scenario {
     model.oracle.restores.set(restoreId, restore);
     trace.line('operator', () => `restores ${parts.length} links: ${JSON.stringify({ ...restore, ...point })}`);
 
-    // Kill the command only if restore timeouts are lowered. Otherwise its restore would block all later ones.
+    // A killed command leaves its restore open, which blocks later restores until it times out. So kill the command
+    // only if the seed has lowered a restore timeout.
     const mayDie = impatient.slice(0, 2).some((name) => name in profile.thresholds);
     const command = this.#start(this.#machines, mayDie && random.chance(0.3));
     const onRegistered = (): void => {
@@ -209,7 +210,8 @@ export class RestoreWorkload implements Scenario {
     if (failure.code === 'CORRUPT' || failure.code === 'INTERNAL') return false;
     if (message.includes('cannot record them all')) return RECORD_BOUND in profile.thresholds;
     const isImpatient = impatient.some((name) => name in profile.thresholds) || isTimeInDoubt;
-    // Recovery from quorum loss also cancels an unfinished restore, by skipping the revision that it reserved.
+    // Recovery from quorum loss also cancels an unfinished restore, because it advances the cluster's revision past the
+    // one that the restore reserved.
     if (/restore is not open|has dropped this restore/.test(message))
       return isImpatient || counts.losslessRecoveries > 0;
     return isImpatient || profile.faults.size > 0;

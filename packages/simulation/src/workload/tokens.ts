@@ -69,8 +69,9 @@ export class TokenWorkload implements Scenario {
   #names = 0;
   #isCutOff = false;
   /**
-   * Set while a node is cut off from the leader but still reaches a follower. If that follower had a token that the
-   * node lacks, the node would stop trusting its token table, which would mask revocation bugs.
+   * No tokens are created while a node is cut off from the leader but still reaches a follower. The follower would get
+   * the new token, and the node would learn from it that its own token table is stale. The node would then stop
+   * trusting the table, which would mask revocation bugs.
    */
   #isIssuingPaused = false;
   #isOver = false;
@@ -163,7 +164,10 @@ export class TokenWorkload implements Scenario {
     return false;
   }
 
-  /** Cuts a node off from peers (not clients) for longer than it trusts its token table. Other faults may heal it early. */
+  /**
+   * Cuts a node off from its peers, but not from clients, until it must have stopped trusting its token table. Another
+   * fault may reopen the links earlier.
+   */
   #cutOff({ name }: Machine): void {
     if (this.#isCutOff || this.#isOver) return;
     const { network, scheduler, trace } = this.#world;

@@ -46,7 +46,6 @@ export class WorkloadClient {
     return outcome.ok ? outcome.answer : undefined;
   }
 
-  /** Undefined if there is no such session. */
   async get(id: string): Promise<Session | undefined | 'fail'> {
     const outcome = await this.#call({ type: 'get', id, stale: false });
     if (outcome.ok) return outcome.answer;
@@ -92,7 +91,8 @@ export class WorkloadClient {
       if (outcome.ok) this.#world.counts.acknowledged += 1;
       if (outcome.ok || isFinal(outcome.failure) || isPermanent(outcome.failure)) return outcome;
       const { failure, cause } = outcome;
-      // No retry can succeed until the cluster's time reaches the creation time of the client ID.
+      // The node refuses the client ID because its timestamp is ahead of the cluster's time. Give up, since every retry
+      // would fail until the cluster's time has caught up.
       if (cause !== undefined && createdInFutureMs(cause) !== undefined) return { ok: false, failure: cause };
       if (failure.code === 'OUTCOME_UNKNOWN') requestId = failure.requestId;
     }

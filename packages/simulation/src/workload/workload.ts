@@ -23,7 +23,6 @@ import { WorkloadClient } from './workload-client.ts';
 /** The run fails if a healthy, idle cluster refuses this many new clients in a row as overloaded. */
 const OVERLOADS_MAX = 10;
 
-/** All clients of a run. */
 export class Workload {
   /** The operations recorded for the linearizability checker. */
   readonly operations: readonly Operation[];

@@ -56,8 +56,8 @@ export function newCounts() {
     statesSent: 0,
     resumedSnapshots: 0,
     /**
-     * Node starts that requested a snapshot after losing their state, or (`lostLogs`) a new node ID after losing the
-     * log.
+     * Node starts that requested a snapshot after losing their state. `lostLogs` counts starts that requested a new
+     * node ID after losing the log.
      */
     lostStates: 0,
     lostLogs: 0,
@@ -110,7 +110,7 @@ export function newCounts() {
     latencyRecoveries: 0,
     membershipChanges: 0,
     concurrentRemovals: 0,
-    /** Recoveries from quorum loss in which the surviving node had every committed entry, or (`lossyRecoveries`) did not. */
+    /** Recoveries from quorum loss. A recovery is lossless if the surviving node had every committed entry. */
     losslessRecoveries: 0,
     lossyRecoveries: 0,
     salvages: 0,
