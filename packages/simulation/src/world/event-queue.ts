@@ -1,4 +1,3 @@
-/** Something that happens at a moment of virtual time. */
 export interface QueuedEvent {
   readonly atMs: number;
   /** Breaks ties: events with equal times run in the order in which they were scheduled. */

@@ -56,8 +56,9 @@ export class Scheduler {
   }
 
   /**
-   * Runs events until `isOver`, which is checked after each. Every event gets its own immediate, because Node.js drains
-   * microtasks between immediates. A batch of immediates costs a tenth as much as separate turns of the event loop.
+   * Runs events until `isOver` returns true. Each event runs in its own `setImmediate` callback, so that Node.js
+   * finishes its microtasks before the next event. The callbacks are queued in batches, which costs a tenth as much as
+   * one event loop turn per event.
    */
   run(isOver: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {

@@ -30,7 +30,6 @@ export function checksum(bytes: Uint8Array, seed = 0): number {
   return bytes.length === 0 ? seed : crc32(bytes, seed);
 }
 
-/** Writes fields sequentially. */
 export class ByteWriter {
   readonly #buffer = new ByteBuffer();
 

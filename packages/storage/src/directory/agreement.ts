@@ -12,7 +12,10 @@ export interface Agreement {
   readonly clusterId: string;
   readonly shards: number;
   readonly founders: readonly InitialMember[];
-  /** This node has withdrawn from the agreement. It enters no other until it knows that no peer still supports it. */
+  /**
+   * This node has withdrawn from the agreement. It accepts a new agreement only once it knows that no peer still
+   * supports this one.
+   */
   readonly isWithdrawn: boolean;
 }
 

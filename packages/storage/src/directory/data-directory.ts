@@ -46,8 +46,8 @@ export class DataDirectory {
     }
     const disk = new NodeDisk();
     const lock = await acquireLock(path).catch(async (error: unknown) => {
-      // On a full disk, delete the file that reserves space, and retry. No other process is using that file: if one
-      // held the lock, the error would be `DIRECTORY_LOCKED`.
+      // On a full disk, delete the ballast and retry. That is safe without the lock: if another process were using the
+      // directory, the error would have been `DIRECTORY_LOCKED`.
       if (!(error instanceof StorageError) || error.code !== 'NO_SPACE') throw error;
       await freeSpaceForStartup(disk, path);
       return acquireLock(path);
@@ -86,7 +86,6 @@ export class DataDirectory {
   get engineDirectory(): string {
     return this.#pathOf('engine');
   }
-  /** The path of the node's private key. */
   get keyFile(): string {
     return this.#pathOf(KEY_FILE);
   }

@@ -8,7 +8,10 @@ import { LOCK_FILE, lockBySystem } from './system-lock.ts';
 const LOCK_DIRECTORY = 'lock';
 /** The lock that excludes other threads of this process. It must be acquired before `BETWEEN_PROCESSES`. */
 const IN_PROCESS = 'in-process';
-/** The lock that excludes other processes. A second attempt by its holder would release it: see `lockBySystem`. */
+/**
+ * The lock that excludes other processes. The holding process would lose it by trying to take it again (see
+ * `lockBySystem`). `IN_PROCESS` prevents such attempts.
+ */
 const BETWEEN_PROCESSES = 'between-processes';
 const HOLDER_FILE = 'holder';
 const NOTE = 'do not remove this directory: the lock is released automatically';

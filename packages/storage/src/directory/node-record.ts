@@ -32,7 +32,10 @@ export interface NodeRecord {
   readonly recovery?: {
     readonly fromEpoch: number;
     readonly retired: readonly KnownMember[];
-    /** The address of a former member that was also recovered. To avoid a split brain, this node then refuses to start. */
+    /**
+     * Set if another former member was also recovered, which created a second cluster. Holds that member's address.
+     * This node then refuses to start, to avoid a split brain.
+     */
     readonly rival?: string;
   };
   readonly nodeId: number;
@@ -47,8 +50,8 @@ export interface NodeRecord {
   /** Raised at every start. */
   readonly bootCounter: number;
   /**
-   * The `bootCounter` of the last start by a release that refuses peers older than 0.6.0. If it differs from
-   * `bootCounter`, an older release ran here last, so the node checks its peers' versions before it opens its data.
+   * Releases that refuse peers older than 0.6.0 copy `bootCounter` here at each start. If the two numbers differ, an
+   * older release ran here last. The node then checks its peers' versions before it opens its data.
    */
   readonly peersCheckedBoot?: number;
   /** False until the Raft log has been created. After that, a missing log means data loss, and must not be recreated. */

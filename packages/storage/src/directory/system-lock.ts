@@ -15,7 +15,7 @@ const ATTEMPTS = 3;
  * empty LevelDB database. LevelDB locks its directory before reading it (with `fcntl`, or an unshared file on Windows),
  * and tracks its locks across all threads of the process.
  *
- * If the holding process calls this again, the call is refused, but other processes can then take the lock: the call
+ * A second call by the holding process is refused, but it also unlocks the file for other processes. The refused call
  * opens and closes the file, and closing any descriptor drops the process's locks on that file (`fcntl(2)`).
  *
  * @returns a database that holds the lock until closed, or undefined if the lock is already held

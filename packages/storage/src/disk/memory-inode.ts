@@ -66,7 +66,8 @@ export function beginSync(inode: Inode): { succeed: () => void; fail: () => void
     succeed: () => {
       // All earlier writes are durable now, including those of earlier syncs still in flight.
       const earlier = inode.syncing.splice(0, inode.syncing.indexOf(covered) + 1);
-      // A sector whose sync once failed is durable now if it was rewritten since, so a crash may no longer revert it.
+      // An earlier sync of these sectors may have failed. They have now been rewritten and synced, so drop the undo
+      // data of that failure.
       for (const undo of earlier) for (const sector of undo.keys()) forget(inode.undecided, sector);
       if (inode.size === sizeCovered) inode.undoSize = undefined;
       else if (inode.undoSize !== undefined) inode.undoSize = Math.min(sizeCovered, inode.size);

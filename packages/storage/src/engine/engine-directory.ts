@@ -83,8 +83,10 @@ export async function commitStagedEngine(directory: string): Promise<void> {
 
 /**
  * Finishes an engine replacement if the old engine has been renamed. Otherwise deletes the new (staged) engine.
- * @param hasState whether the engine in `directory` holds data. After a crash in mid-replacement, an older release may
- *   have created an engine there and served from it. That engine is then kept, and the outdated staged one deleted.
+ *
+ * There is one exception. After a crash in mid-replacement, an older release may have created a fresh engine in
+ * `directory` and served from it. If that engine holds data, it is kept, and the staged engine is deleted as outdated.
+ * @param hasState whether the engine in `directory` holds data
  */
 export async function settleStagedEngine(directory: string, hasState: () => Promise<boolean>): Promise<void> {
   const { current, stem, staged, replaced } = replacementPaths(directory);

@@ -11,8 +11,9 @@ import { type LevelDatabase, views } from './level-port.ts';
 /** Keys at or above this one are reserved for the engine's own bookkeeping. */
 export const reservedFrom = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
 /**
- * A key used to force a flush, for which LevelDB has no call. Before any compaction, LevelDB writes its memtable to
- * table files and syncs them, the manifest and the directory. Compacting the empty range at this key does only that.
+ * Compacting the empty range at this key forces a flush, for which LevelDB has no API. LevelDB begins every compaction
+ * by writing its memtable to table files, and syncing them, the manifest and the directory. With an empty range, it has
+ * nothing more to do.
  */
 export const beyondAllKeys = new Uint8Array(64).fill(0xff);
 const checkpointKey = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 1);
@@ -51,9 +52,11 @@ function sequenceOf(key: Uint8Array): number {
 }
 
 /**
- * Durably records that all batches up to `sequence` are durable, and deletes the markers of earlier batches. The marker
- * of batch `sequence` is kept to detect data loss: if LevelDB loses the table files that hold it, this checkpoint
- * record may survive in LevelDB's log, and `readMarkers` notices the missing marker.
+ * Writes and syncs a checkpoint record, which says that all batches up to `sequence` are durable. Deletes the markers
+ * of earlier batches.
+ *
+ * The marker of batch `sequence` is kept to detect data loss. That marker is in a table file, whereas the checkpoint
+ * record goes to LevelDB's log. If the table file is lost, `readMarkers` finds a checkpoint without its marker.
  */
 export async function writeCheckpoint(database: LevelDatabase, from: number, sequence: number): Promise<void> {
   const value = new Uint8Array(12);

@@ -66,7 +66,8 @@ function specifierOf(name: string): string {
   try {
     return pathToFileURL(createRequire(join(process.cwd(), 'package.json')).resolve(name)).href;
   } catch (error) {
-    // Let `import` resolve the name relative to Holdfast. Import-only packages can be found only this way.
+    // If `require` cannot resolve the name from the working directory, let `import` resolve it relative to Holdfast. A
+    // package that exports only for `import` always takes this path.
     if (errnoOf(error) === 'MODULE_NOT_FOUND' || errnoOf(error) === 'ERR_PACKAGE_PATH_NOT_EXPORTED') return name;
     throw error;
   }

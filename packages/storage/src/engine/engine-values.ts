@@ -17,7 +17,8 @@ export function wrapValue(key: Uint8Array, ...parts: readonly Uint8Array[]): Uin
 export function wrapInScratch(key: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
   let end = CHECKSUM_BYTES + key.length;
   for (const part of parts) end += part.length;
-  // Put key and value side by side, to checksum both in one call. The sum then replaces the 4 bytes before the value.
+  // Lay out [4 spare bytes][key][value], so that one call checksums key and value. The checksum then overwrites the 4
+  // bytes before the value, and the result is a view of [checksum][value].
   const bytes = end <= scratch.length ? scratch : new Uint8Array(end);
   bytes.set(key, CHECKSUM_BYTES);
   let at = CHECKSUM_BYTES + key.length;

@@ -86,7 +86,7 @@ export interface EngineSnapshot {
 export interface EngineRange {
   /**
    * With encryption, session IDs and user names in keys are stored as hashes (`SecretParts`), which do not preserve
-   * order. So `from` and `to` must not end inside an ID or name, or exactly at its end.
+   * order. So `from` and `to` must end either before an ID or name begins, or at least one byte after it ends.
    */
   readonly from: Uint8Array;
   readonly to: Uint8Array;

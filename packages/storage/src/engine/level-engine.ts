@@ -31,7 +31,7 @@ export class LevelEngine implements Engine {
   readonly #packer: ValuePacker;
   /** Whether each batch writes a numbered marker, so that a gap reveals a lost batch. False for in-memory databases. */
   readonly #hasMarkers: boolean;
-  /** The number of the last batch written. Batches that `#write` exempts from the marker are not numbered. */
+  /** The number in the last marker written. Batches without a marker (see `#write`) get no number. */
   #sequence = 0;
   #checkpoint = 0;
   /** Set once `renewKey` has re-encrypted all records. `forgetOlderKeys` may then drop the key epochs before `number`. */
@@ -204,9 +204,11 @@ export class LevelEngine implements Engine {
       const records = this.#records;
       const perTurn = records.keyTable !== undefined ? ENCRYPTED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
       const { copiesValues = false, ordersBlocks = false } = this.#database.supports;
-      // Batches end with a numbered marker record, so that a gap reveals a lost batch. With `ordersBlocks`, data blocks
-      // are durable before any later marker, so a batch of only blocks omits its own. Marker keys sort after all block
-      // keys, so a marker would make the batch's table file overlap all later ones, which causes compactions.
+      // A batch normally ends with a numbered marker record, so that a gap reveals a lost batch. With `ordersBlocks`, a
+      // batch of only data blocks needs no marker, because the blocks are durable before any later marker is.
+      //
+      // Omitting the marker avoids compactions. Marker keys sort after all block keys, so a table file with both kinds
+      // would overlap the key range of every later table file.
       let needsMarker = !ordersBlocks;
       const packer = this.#packer;
       const put = (key: Uint8Array, packed: readonly Uint8Array[]): void => {

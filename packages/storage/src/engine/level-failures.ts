@@ -11,7 +11,10 @@ export function translate(options: Located, error: unknown): StorageError {
   return isDamage(error) ? damaged(options, messageOf(error), error) : failed(options, messageOf(error), error);
 }
 
-/** Like `translate`, for writes. Here an I/O error does not imply damage, but corruption found by a compaction does. */
+/**
+ * Like `translate`, for writes. A plain I/O error is only a failed write. A corrupt or missing file still counts as
+ * damage: a write can report one that a background compaction has found.
+ */
 export function translateWrite(options: Located, error: unknown): StorageError {
   if (error instanceof StorageError) return error;
   const problem = messageOf(error);

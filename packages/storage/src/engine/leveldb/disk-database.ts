@@ -29,8 +29,9 @@ const options = {
 } as const;
 
 /**
- * This file holds one byte per start since the last clean stop or full verification (`scrub`). A damaged table can
- * crash LevelDB before `scrub` finds it, so after `UNVERIFIED_STARTS_MAX` starts, `open` verifies all tables first.
+ * The size of this file counts the starts since the last clean stop or full verification (`scrub`). A damaged table can
+ * crash LevelDB before `scrub` finds it, again at every start. To end such a crash loop, `open` verifies all tables
+ * once the count reaches `UNVERIFIED_STARTS_MAX`.
  */
 const STARTS_FILE = 'STARTS';
 const UNVERIFIED_STARTS_MAX = 3;

@@ -119,8 +119,8 @@ function indexedBlocks(table: Uint8Array): BlockHandle[] {
 }
 
 /**
- * Finds the data blocks without the index, up to the first that is damaged. It does not search beyond that one, because a
- * stored value could contain what looks like a block.
+ * Finds the data blocks without the index, by reading from the start of the table. It stops at the first damaged block.
+ * Searching for the next block would be unsafe, because a stored value could look like one.
  */
 function leadingBlocks(table: Uint8Array): BlockHandle[] {
   const blocks: BlockHandle[] = [];
