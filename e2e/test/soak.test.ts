@@ -50,8 +50,16 @@ describe('the verdict of the soak test', () => {
     assert.deepEqual(grown(samples.slice(15)), ['n1 descriptors']);
   });
 
-  it('does not take the peak of a compaction for growth', () => {
-    assert.deepEqual(grown(hourOf((minute) => ({ stateBytes: { n1: (minute === 55 ? 200 : 100) * MEBIBYTE } }))), []);
+  it('bounds the peak of the disk, with a margin for compactions', () => {
+    const withPeak = (size: number): string[] =>
+      grown(hourOf((minute) => ({ stateBytes: { n1: (minute === 55 ? size : 100) * MEBIBYTE } })));
+    assert.deepEqual([120, 130].map(withPeak), [[], ['n1 peak']]);
+  });
+
+  it("bounds the proxy's resident memory, with a margin for its young generation", () => {
+    const withPeak = (size: number): string[] =>
+      grown(hourOf((minute) => ({ memoryBytes: { proxy: (minute === 55 ? size : 80) * MEBIBYTE } })));
+    assert.deepEqual([110, 115].map(withPeak), [[], ['proxy memory']]);
   });
 
   it('excuses only the disk space that tombstones, log and backups take', () => {

@@ -1,9 +1,12 @@
 /** Compares the end of a soak test with its middle, and chooses what to plot. */
+import { YOUNG_GENERATION_MB } from '../../../packages/cli/src/garbage-collector.ts';
 import type { Chart } from './plot.ts';
 import type { Sample } from './samples.ts';
 
 const MEBIBYTE = 1_048_576;
 export const GROWTH_MAX = 1.1;
+/** A compaction briefly keeps two copies of what it merges, and the samples catch more or less of that. */
+const DISK_PEAK_GROWTH_MAX = 1.25;
 const MEMORY = 'memory, MiB';
 const DISK = 'disk without tombstones, log and backups, MiB';
 
@@ -15,7 +18,7 @@ type Reading = (sample: Sample) => Readonly<Record<string, number>>;
 export interface Growth {
   readonly metric: string;
   readonly name: string;
-  /** The peak of each period. For the disk it is the low, because a compaction briefly needs space for two copies. */
+  /** The peak of each period. The disk also has a row for its low, which is its compacted size. */
   readonly middle: number;
   readonly end: number;
   readonly isSteady: boolean;
@@ -53,12 +56,15 @@ function linesOf<T>(
 export function growthOf(samples: readonly Sample[], tombstoneBytes: number): Growth[] {
   return Object.entries(steadyMetrics(tombstoneBytes)).flatMap(([metric, read]) => {
     const atEnd = linesOf(samplesIn(samples, periods.end), read);
-    return Object.entries(linesOf(samplesIn(samples, periods.middle), read)).map(([name, values]) => {
-      const levelOf = metric === DISK ? Math.min : Math.max;
-      const [middle, end] = [levelOf(...values), levelOf(...(atEnd[name] ?? [Number.NaN]))];
-      // V8 resizes the proxy's young generation at any time, by more than the rest of its memory. `leaking` judges it.
-      const isExempt = metric === MEMORY && name === 'proxy';
-      return { metric, name, middle, end, isSteady: isExempt || end <= GROWTH_MAX * middle };
+    return Object.entries(linesOf(samplesIn(samples, periods.middle), read)).flatMap(([name, values]) => {
+      const compare = (title: string, levelOf: typeof Math.max, factor: number, margin = 0): Growth => {
+        const [middle, end] = [levelOf(...values), levelOf(...(atEnd[name] ?? [Number.NaN]))];
+        return { metric: title, name, middle, end, isSteady: end <= factor * middle + margin };
+      };
+      if (metric === DISK)
+        return [compare(DISK, Math.min, GROWTH_MAX), compare(`peak of the ${DISK}`, Math.max, DISK_PEAK_GROWTH_MAX)];
+      // V8 resizes the young generation at any time, and it is a large part of a proxy's memory.
+      return compare(metric, Math.max, GROWTH_MAX, metric === MEMORY && name === 'proxy' ? YOUNG_GENERATION_MB : 0);
     });
   });
 }

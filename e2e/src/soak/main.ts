@@ -187,7 +187,7 @@ async function soak(site: Site, rate: number): Promise<string[]> {
     ]),
     ...growth.map(({ metric, name, isSteady }): [boolean, string] => [
       isSteady || isSmoke,
-      `${name} grew by more than 10% in ${metric}`,
+      `${name} grew too much in ${metric}`,
     ]),
     ...leaking(collections, warmUpMs, manual.tombstoneMemoryBytes).map((name): [boolean, string] => [
       isSmoke,
