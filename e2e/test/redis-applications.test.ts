@@ -12,7 +12,7 @@ import { type EventName, events } from '../src/applications/events.ts';
 import { serveExpress } from '../src/applications/express.ts';
 import { plainSite } from '../src/applications/site.ts';
 import { type Stack, stacks } from '../src/applications/stacks.ts';
-import { isDocumented, mayFailRequests } from '../src/applications/verdict.ts';
+import { excessiveFaults, isDocumented, mayFailRequests } from '../src/applications/verdict.ts';
 import { Findings, Visitor } from '../src/applications/visitor.ts';
 import { Balancer } from '../src/balancer.ts';
 
@@ -83,6 +83,22 @@ describe('the verdict of the stress test', () => {
         .map(([name]) => name);
     assert.deepEqual(excusedIn('quorum'), ['phpredis with the default lock wait']);
     assert.deepEqual(excusedIn('freeze'), []);
+  });
+
+  it('bounds how often an excused fault may occur', () => {
+    const stack = stacks['phpredis with the default lock wait'];
+    const limits = { 'increment doubled': 2, 'requests fail': 6, 'event missed': 20, 'lock held twice': 50 };
+    for (const [fault, limit] of Object.entries(limits)) {
+      const excessAt = (count: number): string[] => {
+        const findings = Object.assign(new Findings(), { served: 100, events: 20 });
+        if (fault === 'requests fail') findings.faults.push(fault);
+        findings[fault === 'requests fail' ? 'failures' : 'faults'].push(...Array<string>(count).fill(fault));
+        return excessiveFaults({ stack, concurrency: 3, findings }, 2);
+      };
+      const excess = `${fault} more than ${limit} times`;
+      assert.deepEqual([excessAt(limit), excessAt(limit + 1)], [[], [excess]]);
+      assert.equal(isDocumented({ stack, route: 'proxy' }, { step: 'quorum', fault: excess }), false);
+    }
   });
 
   it('tells a lost or doubled increment from one whose outcome is unknown', async () => {

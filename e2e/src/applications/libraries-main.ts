@@ -83,7 +83,9 @@ await onHosts(async (hosts) => {
     end.abort();
     print(`${event}, ${rounds} times`);
     for (const { one, faults, summary } of await results) {
-      const passes = faults.every((fault) => event !== 'drain' && fault === one.library.withoutMessages);
+      const passes = faults.every(
+        ([fault, count]) => event !== 'drain' && fault === one.library.withoutMessages && count <= rounds,
+      );
       const verdict = passes ? 'passes' : 'FAILS';
       print(`  ${one.name} ${isControl ? 'on Valkey' : verdict}: ${summary}`);
       holds &&= passes;

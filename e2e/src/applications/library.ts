@@ -18,7 +18,7 @@ export interface Library {
   readonly callers: number;
   /** Worker processes that share the jobs. The default is one. */
   readonly workers?: number;
-  /** What the manual says that lost pub/sub messages do to it. */
+  /** What the manual says that lost pub/sub messages do to it. It is excused once for each kill or freeze. */
   readonly withoutMessages?: Fault;
 }
 
@@ -76,7 +76,9 @@ export class RunningLibrary {
   }
 
   /** Makes calls until every worker has run a job after the signal, and waits for the remaining jobs. */
-  async run(signal: AbortSignal): Promise<{ readonly faults: Fault[]; readonly summary: string }> {
+  async run(
+    signal: AbortSignal,
+  ): Promise<{ readonly faults: [fault: Fault, count: number][]; readonly summary: string }> {
     const first = this.#jobs.length;
     let slowestMs = 0;
     let deadlineMs = Infinity;
@@ -114,7 +116,7 @@ export class RunningLibrary {
     const detail =
       exited[0]?.stderr.match(/\S*Error\b.*/g)?.at(-1) ?? exited[0]?.stderr.slice(-1_000) ?? failed[0]?.outcome ?? '';
     return {
-      faults: counts.flatMap(([fault, count]) => (count > 0 ? [fault] : [])),
+      faults: counts.filter(([, count]) => count > 0),
       summary: `${jobs.length} jobs, ${counted}, slowest call ${seconds(slowestMs)} ${detail}`,
     };
   }

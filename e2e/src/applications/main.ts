@@ -17,7 +17,7 @@ import { type Route, routes } from './recipes.ts';
 import { SessionEvents } from './session-events.ts';
 import { lifetimeS, routesOf, type Stack, stacks } from './stacks.ts';
 import { ValkeyDeployment } from './valkey-deployment.ts';
-import { type Fault, isDocumented, isLimitation, mayFailRequests } from './verdict.ts';
+import { excessiveFaults, type Fault, isDocumented, isLimitation, mayFailRequests } from './verdict.ts';
 import { Findings } from './visitor.ts';
 
 /** All cells share one rate of requests, so that they fit on two cores. */
@@ -26,6 +26,8 @@ const startedAtOnce = 3;
 const failoverMsMax = 40_000;
 /** A lock that is lost in a failover shows only if its holder outlasts that. */
 const longHoldMs = 2_000;
+/** No event interrupts the applications more often. */
+const interruptionsMax = sizes.full.rounds;
 const exited = 'application exited';
 
 const text = { type: 'string' } as const;
@@ -92,6 +94,7 @@ async function undergo(name: EventName, deployment: Deployment): Promise<void> {
     if (!mayFailRequests(cell, name) && findings.failures.length > 0) findings.faults.push('requests fail');
     if (cell.application.hasEnded) findings.faults.push(exited);
     if (findings.logouts === 0) findings.faults.push('no logout');
+    findings.faults.push(...excessiveFaults(cell, interruptionsMax));
   }
   report(name);
   if (waits !== undefined) print(`  ${await waits}`);

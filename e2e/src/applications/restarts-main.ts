@@ -19,7 +19,7 @@ import { startIdentityProvider } from './identity-provider.ts';
 import { PATH } from './install.ts';
 import { stacks } from './stacks.ts';
 import { ValkeyDeployment } from './valkey-deployment.ts';
-import { isDocumentedInRestart } from './verdict.ts';
+import { excessiveFaults, isDocumentedInRestart } from './verdict.ts';
 
 const pauseMsMax = 1_500;
 const calmMs = 2_500;
@@ -93,6 +93,7 @@ async function browse<Store extends Deployment>(
     if (findings.failures.length > 0) findings.faults.push('requests fail');
     if (findings.logouts === 0) findings.faults.push('no logout');
     if (application.hasEnded) findings.faults.push('application exited');
+    if (deployment instanceof HeldProxyDeployment) findings.faults.push(...excessiveFaults(cell, restarts));
     print(`  ${cell.summary}`);
     await application.kill();
   }
@@ -145,7 +146,7 @@ const cases = {
     return holds;
   },
 
-  /** Django's pool does not repeat a command that crosses the close. That is counted, but nothing may be lost or doubled. */
+  /** Django's pool does not repeat a command that crosses the close. A few may fail, but nothing may be lost or doubled. */
   async crowd(deployment) {
     const cell = new Cell(`Django with ${crowdFactor} times the users`, stacks.Django, 'proxy');
     const pauseMs = await browse(deployment, restartRepeatedly, [cell], crowdThinkMs, crowdFactor);

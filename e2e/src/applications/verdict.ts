@@ -2,6 +2,7 @@
 import { type EventName, outages } from './events.ts';
 import { type Route, routes } from './recipes.ts';
 import type { Stack } from './stacks.ts';
+import type { Findings } from './visitor.ts';
 
 interface Subject {
   readonly stack: Stack;
@@ -40,4 +41,32 @@ export function isDocumentedInRestart(subject: Subject, fault: string, slowestMs
   if (onClose.includes(fault)) return true;
   if (slowestMs >= timeoutMs && ['requests fail', ...inOutage].includes(fault)) return true;
   return fault === 'event missed' || isLimitation(subject, { step: 'calm', fault });
+}
+
+/**
+ * Returns a further fault, which nothing above excuses on a judged route, for each one that has occurred too often.
+ * Each interruption may affect each request in progress once.
+ */
+export function excessiveFaults(
+  {
+    stack,
+    concurrency,
+    findings,
+  }: { readonly stack: Stack; readonly concurrency: number; readonly findings: Findings },
+  interruptions: number,
+): string[] {
+  const { faults, failures, events, served } = findings;
+  const inProgress = concurrency * interruptions;
+  const countOf = (fault: string): number =>
+    fault === 'requests fail' ? failures.length : faults.filter((one) => one === fault).length;
+  const limitOf = (fault: string): number => {
+    // These last as long as their cause, so they may affect up to half of the events or requests.
+    if (fault === 'event missed') return Math.max(inProgress, events);
+    if (stack.inOutage?.includes(fault)) return Math.max(inProgress, served >> 1);
+    // A cell increments one counter at a time.
+    return fault === 'increment doubled' ? interruptions : inProgress;
+  };
+  return [...new Set(faults)]
+    .filter((fault) => countOf(fault) > limitOf(fault))
+    .map((fault) => `${fault} more than ${limitOf(fault)} times`);
 }

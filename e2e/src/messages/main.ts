@@ -15,6 +15,8 @@ import { print } from '../stress-tests/output.ts';
 import { type Tally, tallyMessages, timePipeline } from './numbered-messages.ts';
 
 const LAG_MS = 400;
+/** The share of the deliveries that kills and freezes may cost. */
+const LOST_SHARE_MAX = 0.01;
 const PIPELINED = 2_000;
 
 interface Site {
@@ -100,6 +102,7 @@ async function measure(
   if (site.executable !== command) return tally;
   assert.equal(tally.twice + tally.reordered, 0, 'messages arrived twice or out of order');
   assert.ok(tally.lost === 0 || counted > 0, 'messages were lost, and no proxy counted that');
+  assertSpeed(tally.lost + tally.failed <= LOST_SHARE_MAX * tally.expected, 'too many messages were lost or refused');
   return tally;
 }
 
