@@ -1,4 +1,4 @@
-// Runs one tier of the tests. The short one checks types, style and unused code too, and the long one has all other tests.
+// Runs one tier of the tests. The short one checks style and unused code too, and the long one has all other tests.
 //   node scripts/test.mjs [--long | --unit] [mocha options]     --unit: only the unit tests, without the checks
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -52,8 +52,8 @@ const shortClusters = [
   'e2e/test/@(cluster|mixed-history|manual-limits|manual-recipes|manual-tables).test.ts',
 ];
 
+/** The build has already checked the types of the source. `npm run test:types` checks those of the tests. */
 const checks = [
-  { name: 'types', program: 'tsc', args: ['-p', 'tsconfig.test.json'] },
   { name: 'style', program: 'biome', args: ['check', '.'] },
   { name: 'unused code', program: 'knip', args: [] },
 ];
