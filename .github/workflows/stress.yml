@@ -8,16 +8,10 @@ on:
 permissions:
   contents: read
 
-env:
-  # The commit of release 0.5.0, from which the tests upgrade.
-  PREVIOUS_RELEASE: 1de1e80cd41b62e361a457009274a4700d548646
-  # clock-corrections needs the last release that stored no record of the clocks' steps back.
-  RELEASE_0_4_0: 7cd00dff46b3452b88f54f44a5a8cd402df4fc0e
-
 jobs:
   list:
     runs-on: ubuntu-latest
-    container: node:20-bookworm
+    container: node:24-bookworm
     timeout-minutes: 15
     outputs:
       tests: ${{ steps.list.outputs.tests }}
@@ -41,12 +35,13 @@ jobs:
         include: ${{ fromJSON(needs.list.outputs.tests) }}
     runs-on: ubuntu-latest
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       options: --privileged --init
     timeout-minutes: ${{ matrix.timeoutMinutes }}
     env:
       NAME: ${{ matrix.name }}
       ROUTE: ${{ matrix.route }}
+      RELEASE_COMMIT: ${{ matrix.releaseCommit }}
     steps:
       - uses: actions/checkout@v7
         with:
@@ -58,11 +53,10 @@ jobs:
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/install-programs
-      - if: ${{ !matrix.needsRelease }}
+      - if: ${{ !matrix.releaseCommit }}
         run: npm run prove -- "$NAME" ${ROUTE:+"$ROUTE"}
-      - if: ${{ matrix.needsRelease }}
+      - if: ${{ matrix.releaseCommit }}
         run: |
-          if [ "$NAME" = clock-corrections ]; then PREVIOUS_RELEASE=$RELEASE_0_4_0; fi
-          git worktree add --detach /tmp/previous "$PREVIOUS_RELEASE"
+          git worktree add --detach /tmp/previous "$RELEASE_COMMIT"
           node /tmp/previous/scripts/setup.mjs
           npm run prove -- "$NAME" /tmp/previous

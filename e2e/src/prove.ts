@@ -1,12 +1,11 @@
-// npm run prove -- NAME [ARGUMENTS | --smoke] [--proxy] | --list | --matrix | --all
-import { spawnSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+// npm run prove -- NAME [ARGUMENTS | --smoke] [--proxy] | --list | --matrix | --all | --release [OPTIONS]
 import { catalog } from './stress-tests/catalog.ts';
-import { releaseTests } from './stress-tests/release-tests.ts';
+import { runSequence, runSource } from './stress-tests/sequence.ts';
 import type { SizedStressTest } from './stress-tests/stress-test.ts';
 
 function usage(): number {
   console.error(`usage: npm run prove -- NAME [SIZE | --smoke] [--proxy] | --list | --all
+       npm run prove -- --release [--previous DIR] [--runtime NODE]
   NAME  one of ${Object.keys(catalog).join(', ')}
   SIZE  a positive integer; --list explains it for each stress test`);
   return 2;
@@ -23,22 +22,17 @@ function list(): number {
   return 0;
 }
 
-/** The jobs of the weekly workflow: every stress test that needs no more than the previous release. */
+/** The jobs of the weekly workflow: every stress test that needs no more than an earlier release. */
 function matrix(): number {
   const jobs = Object.entries(catalog).flatMap(([name, stressTest]) => {
-    const needsRelease = name in releaseTests && 'requires' in stressTest;
+    const releaseCommit = ('program' in stressTest && stressTest.releaseCommit) || '';
     const timeoutMinutes = Math.min(360, 30 + 3 * stressTest.minutes);
-    if ('requires' in stressTest && !needsRelease) return [];
+    if ('requires' in stressTest && releaseCommit === '') return [];
     const routes = stressTest.hasProxyRoute ? ['', '--proxy'] : [''];
-    return routes.map((route) => ({ name, route, needsRelease, timeoutMinutes }));
+    return routes.map((route) => ({ name, route, releaseCommit, timeoutMinutes }));
   });
   console.log(JSON.stringify(jobs));
   return 0;
-}
-
-function runProgram(program: string, args: readonly string[]): number {
-  const path = fileURLToPath(new URL(`../../${program}`, import.meta.url));
-  return spawnSync(process.execPath, [...process.execArgv, path, ...args], { stdio: 'inherit' }).status ?? 1;
 }
 
 async function runSized(stressTest: SizedStressTest, args: readonly string[]): Promise<number> {
@@ -50,22 +44,13 @@ async function runSized(stressTest: SizedStressTest, args: readonly string[]): P
   return 0;
 }
 
-/** Each in its own process, so that a crash does not stop the rest. */
 function runAll(): number {
-  let hasFailed = false;
-  const run = (name: string): string => {
-    console.log(`\n${name}`);
-    const startMs = performance.now();
-    const holds = runProgram('e2e/src/prove.ts', name.split(' ')) === 0;
-    hasFailed ||= !holds;
-    return `${name}: ${holds ? 'holds' : 'DOES NOT HOLD'} (${Math.round((performance.now() - startMs) / 1_000)} s)`;
-  };
-  const results = Object.entries(catalog).flatMap(([name, stressTest]) => {
-    if ('requires' in stressTest) return `${name}: skipped, needs ${stressTest.requires}`;
-    return stressTest.hasProxyRoute ? [run(name), run(`${name} --proxy`)] : run(name);
-  });
-  console.log(`\n${results.join('\n')}`);
-  return hasFailed ? 1 : 0;
+  const steps: string[][] = [];
+  for (const [name, stressTest] of Object.entries(catalog)) {
+    if ('requires' in stressTest) console.log(`${name}: skipped, needs ${stressTest.requires}`);
+    else steps.push([name], ...(stressTest.hasProxyRoute ? [[name, '--proxy']] : []));
+  }
+  return runSequence(steps);
 }
 
 async function main([name = '', ...given]: readonly string[]): Promise<number> {
@@ -73,6 +58,7 @@ async function main([name = '', ...given]: readonly string[]): Promise<number> {
   if (name === '--list' && given.length === 0) return list();
   if (name === '--matrix' && given.length === 0) return matrix();
   if (name === '--all' && given.length === 0) return runAll();
+  if (name === '--release') return runSource('e2e/src/stress-tests/release-main.ts', given);
   const stressTest = Object.hasOwn(catalog, name) ? catalog[name] : undefined;
   if (stressTest === undefined) return usage();
   if (given.includes('--proxy')) {
@@ -89,7 +75,7 @@ async function main([name = '', ...given]: readonly string[]): Promise<number> {
     return 2;
   }
   if (isSmoke) process.env.HOLDFAST_TEST_SMOKE = '1';
-  return 'program' in stressTest ? runProgram(stressTest.program, words) : runSized(stressTest, words);
+  return 'program' in stressTest ? runSource(stressTest.program, words) : runSized(stressTest, words);
 }
 
 process.exitCode = await main(process.argv.slice(2));

@@ -1,6 +1,6 @@
 /** The scripts in `.ci`, and the workflows that run them. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,9 @@ import { skip } from '../../test-kit/src/skip.ts';
 import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { type CommandResult, runProgram } from '../src/program.ts';
 
-const withNode = fileURLToPath(new URL('../../.ci/with-node', import.meta.url));
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const withNode = join(root, '.ci/with-node');
+const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
 describe('.ci/with-node', () => {
   /** Asks for the version of Node.js 99. @param micromamba the script that stands in for it, if it is installed */
@@ -42,7 +44,24 @@ describe('.ci/with-node', () => {
   });
 });
 
+describe('the build', () => {
+  it('checks the types of every package', () => {
+    const checked = JSON.parse(read('tsconfig.json')).references.map(({ path }: { path: string }) => path);
+    for (const parent of ['packages', 'packages/adapters']) {
+      const folders = readdirSync(join(root, parent)).map((name) => `${parent}/${name}`);
+      for (const folder of folders.filter((one) => existsSync(join(root, one, 'src'))))
+        assert.ok(checked.includes(folder), folder);
+    }
+  });
+});
+
 describe('the workflows', () => {
+  it('run the stress tests on the Node.js of the packages', () => {
+    const imagesOf = (name: string) =>
+      new Set(read(`.github/workflows/${name}.yml`).match(/node:\d+/g) ?? assert.fail(name));
+    assert.deepEqual(imagesOf('stress'), imagesOf('release'));
+  });
+
   it('pass actionlint', async function () {
     const bin = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'holdfast', 'actionlint', 'bin');
     if (!existsSync(join(bin, 'actionlint'))) skip(this, 'requires actionlint from .ci/install-programs');

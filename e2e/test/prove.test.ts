@@ -3,6 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { catalog } from '../src/stress-tests/catalog.ts';
+import { EXIT_SKIPPED } from '../src/stress-tests/criteria.ts';
+import { releaseSteps } from '../src/stress-tests/release-steps.ts';
+import { runSequence } from '../src/stress-tests/sequence.ts';
 
 const main = fileURLToPath(new URL('../src/prove.ts', import.meta.url));
 const prove = (...args: string[]) =>
@@ -30,12 +33,42 @@ describe('npm run prove', function () {
   });
 
   it('gives the weekly workflow the tests without a smoke mode too, and says which need a release', () => {
-    const jobs: { name: string; needsRelease: boolean }[] = JSON.parse(prove('--matrix').stdout);
-    const needsRelease = new Map(jobs.map(({ name, needsRelease }) => [name, needsRelease]));
+    const jobs: { name: string; releaseCommit: string }[] = JSON.parse(prove('--matrix').stdout);
+    const needsRelease = new Map(jobs.map(({ name, releaseCommit }) => [name, releaseCommit !== '']));
     assert.deepEqual(
       ['failover', 'adoption', 'upgrade'].map((name) => needsRelease.get(name)),
       [false, false, true],
     );
+  });
+
+  it('checks a release with stress tests that exist, and with no smoke mode', () => {
+    for (const [name = '', ...args] of releaseSteps('previous', 'node'))
+      assert.ok(name in catalog && !args.includes('--smoke'), name);
+  });
+
+  it('reports all that a release check lacks, and starts nothing', () => {
+    const args = [...process.execArgv, main, '--release', '--previous', '/absent', '--runtime', '/absent/node'];
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+      encoding: 'utf8',
+      env: { ...process.env, PATH: '/absent' },
+    });
+    assert.deepEqual([status, stdout], [2, '']);
+    assert.match(stderr, /micromamba is not on the PATH.*nft is missing.*not a built clone.*--runtime/s);
+  });
+
+  it('runs every step of a sequence, which fails if one fails or is skipped', () => {
+    const verdictOf = (...codes: number[]): string => {
+      const lines: string[] = [];
+      const code = runSequence(
+        codes.map((one) => [`${one}`]),
+        ([word]) => Number(word),
+        (line) => lines.push(line),
+      );
+      return `${code} ${lines.at(-1)}`;
+    };
+    assert.match(verdictOf(0, 0), /^0 holds: 2 of 2/);
+    assert.match(verdictOf(1, 0), /^1 DOES NOT HOLD: 1 of 2/);
+    assert.match(verdictOf(0, EXIT_SKIPPED), /^1 DOES NOT HOLD: 1 of 2/);
   });
 
   it('names programs that exist', () => {

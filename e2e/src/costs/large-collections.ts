@@ -53,7 +53,7 @@ const streamSteps: Readonly<Record<string, Step>> = {
   trim: (key, size) => ['XTRIM', key, 'MAXLEN', size],
 };
 
-export async function proveLargeStreams(size: number): Promise<void> {
+async function proveLargeStreams(size: number): Promise<void> {
   print(`stream of ${size} entries, all of them pending`);
   await using cluster = await ClusterProcess.start(0);
   using redis = redisOf(await addNode(cluster));

@@ -19,9 +19,13 @@ export interface SizedStressTest extends Description {
 }
 
 /** Parses its own arguments, and exits with 0 if it passes. */
-export interface ProgramStressTest extends Description {
+interface ProgramStressTest extends Description {
   /** Relative to the repository. */
   readonly program: string;
   /** Arguments without a default. `--all` skips such a program. */
   readonly requires?: string;
+  /** The earlier release of which DIR is a built clone. The weekly workflow builds it. */
+  readonly releaseCommit?: string;
 }
+
+export type StressTests = Readonly<Record<string, SizedStressTest | ProgramStressTest>>;

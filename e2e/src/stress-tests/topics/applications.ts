@@ -1,0 +1,79 @@
+/** The stress tests that run real applications and their libraries. */
+import type { StressTests } from '../stress-test.ts';
+
+export const applicationTests: StressTests = {
+  applications: {
+    does: 'Runs the recipes of six languages through the proxy, HAProxy and Sentinel, under every event. Needs root, and installs its programs. Options: --only, --routes, --events, --store, --size.',
+    passesIf:
+      'no user is logged out, no change lost, no logout undone and no lock held twice; a drain fails no request, nor does any single failure behind the proxy',
+    minutes: 22,
+    program: 'e2e/src/applications/main.ts',
+  },
+  'proxy-restarts': {
+    does: 'Restarts a proxy ten times behind a held socket, beside a blocked BRPOP: under a client that never pauses, under all recipes, and under Django with eight times the users. Shows the faults of libraries on Valkey too. Needs root, and installs its programs. Options: --only, --cases, --restarts.',
+    passesIf:
+      'no connection is refused, the pause is under 1.5 s, and applications suffer only what the manual names; a remote caller gets NOAUTH',
+    minutes: 7,
+    program: 'e2e/src/applications/restarts-main.ts',
+  },
+  'shared-url': {
+    does: 'Runs Celery, Sidekiq, Django Channels, Bull and a rate limiter on two proxies, through twelve drained restarts and twelve kills of nodes. Needs root, and installs its programs. Options: --only, --events, --rounds.',
+    passesIf:
+      'no job is lost or run twice, and no call fails or hangs; a kill may only lose pub/sub messages, which affects at most one job for each kill',
+    minutes: 4,
+    program: 'e2e/src/applications/libraries-main.ts',
+  },
+  'stream-libraries': {
+    does: "Runs BullMQ with QueueEvents, RQ, Taskiq and Socket.IO's streams adapter on two proxies, through twelve drains, twelve kills and twelve freezes, and on Valkey with Sentinel at the same time. Needs root, and installs its programs. Options: --only, --events, --rounds.",
+    passesIf: 'on Holdfast, no job is lost or run twice, no event is missed, and no call or worker fails or hangs',
+    minutes: 10,
+    program: 'e2e/src/applications/streams-main.ts',
+  },
+  'redis-libraries': {
+    does: 'Runs session, lock and rate limit libraries while the leader is killed SIZE times. Lists the Debian packages it needs.',
+    passesIf: 'no session is lost, no lock has too many holders, and no limit is exceeded',
+    minutes: 1,
+    size: 3,
+    load: async () => (await import('../redis-libraries.ts')).proveRedisLibraries,
+  },
+  outage: {
+    does: 'Kills two nodes and then all, for SIZE seconds, under every supported web framework.',
+    passesIf: 'no application exits, every request gets a response, and no session is lost',
+    minutes: 1,
+    smoke: '4',
+    size: 10,
+    load: async () => (await import('../outage.ts')).proveOutage,
+  },
+  'outage-modes': {
+    does: 'Kills two nodes for SIZE seconds under every web framework and onUnavailable mode, with a prefix token. Then revokes a token that a node with --stale-read-grace cannot learn of.',
+    passesIf:
+      'each mode behaves as documented, each store reports one outage and one recovery, and the revoked token makes only stale reads by ID, until the node learns of it',
+    minutes: 2,
+    smoke: '12',
+    size: 60,
+    load: async () => (await import('../../stores/outage-modes.ts')).proveOutageModes,
+  },
+  'bulk-calls': {
+    does: 'Makes every bulk call of every store on SIZE entries with default options, while a visitor uses the same client. Prints the times of connect-redis and @keyv/redis on Valkey too, which it installs with micromamba.',
+    passesIf:
+      'every result is right, memory grows only with the result, and the visitor keeps the session and reads it within 200 ms',
+    minutes: 10,
+    smoke: '1100',
+    size: 300_000,
+    load: async () => (await import('../../stores/bulk-calls.ts')).proveBulkCalls,
+  },
+  'react-router': {
+    does: 'Installs the packed file in a React Router application, and races requests of one session SIZE times.',
+    passesIf: 'concurrent changes both survive, no slow request undoes a logout, and the server exits on SIGTERM',
+    minutes: 2,
+    size: 50,
+    load: async () => (await import('../react-router.ts')).proveReactRouter,
+  },
+  access: {
+    does: 'Tests tokens behind nginx, with Express and Django, revocation and rotation; with CLONE, the commands of a release.',
+    passesIf: 'no access without a token; revocation takes under 1 s; rotation fails no request; no secret is stored',
+    minutes: 2,
+    hasProxyRoute: true,
+    program: 'e2e/src/access/main.ts',
+  },
+};

@@ -1,0 +1,76 @@
+/** The stress tests of installing and upgrading. */
+import { previousCommit } from '../../../../packages/sessions/test/previous-release.ts';
+import type { StressTests } from '../stress-test.ts';
+
+export const installationTests: StressTests = {
+  'npm-start': {
+    does: 'Kills and freezes the leader with the printed commands, under a counter. Stops `npm start` with Ctrl-C, and with SIGTERM and SIGKILL to npm alone, SIZE times.',
+    passesIf: 'the counter goes on, and no process is left',
+    minutes: 1,
+    smoke: '1',
+    size: 1,
+    load: async () => (await import('../npm-start.ts')).proveNpmStart,
+  },
+  adoption: {
+    does: 'Installs the package with npm, pnpm, yarn and Git, and uses it from Jest and TypeScript.',
+    passesIf: 'every installation works',
+    minutes: 10,
+    size: 10,
+    load: async () => (await import('../adoption.ts')).proveAdoption,
+  },
+  toolchains: {
+    does: 'Installs the packed file beside bundlers, test runners, TypeScript, Bun and old frameworks, and uses a cluster from each. Arguments select cases by name.',
+    passesIf:
+      'each build exits by itself, each program stores and reads a session, and the package linters find nothing',
+    minutes: 6,
+    smoke: 'linters esbuild rollup',
+    program: 'e2e/src/toolchains/main.ts',
+  },
+  'debian-package': {
+    does: 'Runs the archive and the package in a Debian root without Node.js, and under load upgrades it, rotates its secrets, restarts all hosts at once ten times, and purges it. Needs root.',
+    passesIf:
+      'no request fails, two voters are never down together, doctor names each unreadable file within a minute, scripts and backups work before the restart, the data stays, and lintian reports no error',
+    minutes: 10,
+    program: 'e2e/src/debian-package/main.ts',
+  },
+  kubernetes: {
+    does: 'Runs the commands of the Kubernetes pages against a real control plane, with real nodes under load. Needs root and micromamba. Options: --only, --lanes, --serve.',
+    passesIf:
+      'every update completes, no acknowledged write is lost, no request fails while a quorum can run, every recovery brings the sessions back, and a plain rolling update causes an outage',
+    minutes: 30,
+    program: 'e2e/src/kubernetes/main.ts',
+  },
+  upgrade: {
+    does: 'Upgrades from 0.6.0, built in DIR, at versions 6 to 3: holds, catches up, rolls back and switches, under load; also without a hold, and with proxies of both releases, which needs systemd-socket-activate.',
+    passesIf:
+      'no acknowledged native or Redis write is lost, the replicas agree after every restart, and streams are refused until the switch',
+    minutes: 10,
+    program: 'e2e/src/upgrade/main.ts',
+    requires: 'DIR',
+    releaseCommit: previousCommit,
+  },
+  'full-stop': {
+    does: 'Upgrades three nodes of the release built in DIR with a full stop, then uses its backups and clients.',
+    passesIf: 'every session survives, the missing member is named, and nodes that cannot run together are refused',
+    minutes: 2,
+    program: 'e2e/src/upgrade/full-stop.ts',
+    requires: 'DIR',
+    releaseCommit: previousCommit,
+  },
+  'old-directories': {
+    does: 'Opens single directories of the release built in DIR on every backend, and restores its backups.',
+    passesIf: 'every session survives, although nodes are killed during a flush and during the conversion',
+    minutes: 2,
+    program: 'e2e/src/upgrade/directories.ts',
+    requires: 'DIR',
+    releaseCommit: previousCommit,
+  },
+  promises: {
+    does: 'Lists the commands, flags, JSON fields, metrics, routes, operations and exports of this build.',
+    passesIf: 'it has everything that e2e/promises records for this release and the earlier ones',
+    minutes: 2,
+    // It has only one size.
+    smoke: '--all',
+    program: 'e2e/src/promises/check.ts',
+  },
+};

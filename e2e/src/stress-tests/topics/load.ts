@@ -1,0 +1,98 @@
+/** The stress tests of overload, memory and large data sets. */
+import type { StressTests } from '../stress-test.ts';
+
+export const loadTests: StressTests = {
+  overload: {
+    does: 'Sends three times the capacity, natively and over Redis; then slow scripts, fifty proxies with slow scripts and large values, short commands with results of 1 and 8 MiB, greedy clients and bulk loads. Options: --seconds, --only, --commands, --sizes.',
+    passesIf:
+      'natively, 70% of the capacity completes within 1 s and latency is normal 2 s later; over Redis, every counter is exact; no outcome is unknown, other clients wait at most 1 s, logouts through proxies take about as long as direct ones, no request fails beside large results, and bulk loads succeed',
+    minutes: 25,
+    smoke: '--seconds 1 --only native,redis,scripts,proxy-mixed',
+    program: 'e2e/src/overload/main.ts',
+  },
+  'library-overload': {
+    does: 'Sends three times the capacity from redis-py, go-redis and Lettuce, and then to Valkey. Needs root, and installs its programs.',
+    passesIf: 'counters are exact with long timeouts; HAProxy marks no node down, and logouts take at most 1 s',
+    minutes: 7,
+    program: 'e2e/src/applications/overload-main.ts',
+  },
+  'memory-limits': {
+    does: 'Runs misbehaving clients, singly and together, against nodes limited to 256 and 512 MiB. Options: --seconds, --limits, --nodes, --only, --election-timeout, --verbose.',
+    passesIf: 'no node dies, no acknowledged write is lost, all ordinary reads succeed, and 400,000 sessions fit',
+    minutes: 40,
+    smoke: '--seconds 1 --limits 512 --nodes 1 --only unread-gets',
+    program: 'e2e/src/memory-limits/main.ts',
+  },
+  soak: {
+    does: 'Runs logins, logouts, expiry, short-lived connections and subscribers, natively and through a proxy, at half of the capacity, with scheduled backups and leader changes. Plots memory, disk, descriptors and latency in soak.svg, and compares the memory after garbage collections. Options: --minutes or --seconds, --rate, --sessions, --out DIR; --churn N makes rare events N times as frequent, and --snapshot-every N saves heap snapshots, which distort the verdict.',
+    passesIf:
+      'no request fails; from minutes 20 to 30 to the last ten, memory after a collection, the peak memory of nodes, descriptors and the compacted disk grow by at most 10%, the peak memory of the proxy by 24 MiB more, and the peak of the disk by 25%; tombstones, log and backups, which count separately, take what the manual says',
+    minutes: 63,
+    smoke: '--seconds 5 --rate 200 --sessions 2000',
+    program: 'e2e/src/soak/main.ts',
+  },
+  tombstones: {
+    does: 'Sets and deletes SIZE distinct keys, also in scripts and transactions and with TTLs, on one node with 1 GiB (384 MiB below ten million keys). Then kills it, backs it up and merges. Prints memory and disk.',
+    passesIf:
+      'memory grows by at most 15% in the second half; no login fails or outlasts the default timeout; the backups from before and after the flood merge, and undo no logout',
+    minutes: 50,
+    smoke: '10000',
+    size: 30_000_000,
+    load: async () => (await import('../../tombstones/prove-tombstones.ts')).proveTombstones,
+  },
+  'bot-flood': {
+    does: 'Sends SIZE anonymous sessions through two followers, against a quota of a tenth of that with eviction.',
+    passesIf: '1,000 users lose nothing, every new login succeeds, usage is exact and at most 120% of the quota',
+    minutes: 5,
+    smoke: '3000',
+    size: 1_000_000,
+    load: async () => (await import('../bot-flood.ts')).proveBotFlood,
+  },
+  'bad-requests': {
+    does: 'Sends SIZE malformed requests to each port, beside 1,000 idle connections.',
+    passesIf: 'writes take under 2 s, memory grows by at most 64 MiB, and idle non-Redis connections close',
+    minutes: 5,
+    smoke: '300',
+    size: 100_000,
+    load: async () => (await import('../bad-requests.ts')).proveBadRequests,
+  },
+  'new-clients': {
+    does: 'Connects SIZE clients at once, then kills a follower and the leader.',
+    passesIf: 'CPU per connect <= 4 ms (node), 10 ms (client); all served in 5 s, 2 s after a kill; no extra election',
+    minutes: 1,
+    smoke: '6',
+    size: 300,
+    load: async () => (await import('../new-clients.ts')).proveNewClients,
+  },
+  'short-lived-clients': {
+    does: 'Sends SIZE simulated callers with request IDs through a restart and a snapshot, then thousands through real followers.',
+    passesIf: 'no new client is refused, and no retry is applied twice',
+    minutes: 4,
+    smoke: '10000',
+    size: 1_000_000,
+    load: async () => (await import('../short-lived-clients.ts')).proveShortLivedClients,
+  },
+  footprint: {
+    does: 'Measures memory with SIZE sessions, and after five times as many writes and reads.',
+    passesIf: 'the median list by user takes at most 20 ms',
+    minutes: 3,
+    smoke: '1000',
+    size: 100_000,
+    load: async () => (await import('../../costs/footprint.ts')).proveFootprint,
+  },
+  growth: {
+    does: 'Compares CPU per store and per get with SIZE sessions and with 10,000.',
+    passesIf: 'a store costs at most 1.3 times as much',
+    minutes: 15,
+    smoke: '500',
+    size: 1_000_000,
+    load: async () => (await import('../../costs/growth.ts')).proveGrowth,
+  },
+  'large-collections': {
+    does: 'Adds, reads and removes one member among SIZE and among 100, for each type, including streams. Prints memory beside Redis.',
+    passesIf: 'the large collection takes at most 3 times as long, and deleting it delays no client by 250 ms',
+    minutes: 6,
+    size: 1_000_000,
+    load: async () => (await import('../../costs/large-collections.ts')).proveLargeCollections,
+  },
+};

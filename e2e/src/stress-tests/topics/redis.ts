@@ -1,0 +1,51 @@
+/** The stress tests of Redis compatibility and migration. */
+import type { StressTests } from '../stress-test.ts';
+
+export const redisTests: StressTests = {
+  differential: {
+    does: 'Sends boundary inputs over all protocols, with kills, a join, backup and restore. Options: --minutes, --seed, --kills.',
+    passesIf: 'every reply and all final keys equal those of redis-server, and shared counters are exact',
+    minutes: 6,
+    smoke: '--kills 1',
+    hasProxyRoute: true,
+    program: 'e2e/src/differential/main.ts',
+  },
+  'redis-suites': {
+    does: 'Runs the test suites of Valkey, BullMQ, redis-py, ioredis and connect-redis from checkouts in DIR.',
+    passesIf: 'every test passes that is not excluded with a reason',
+    minutes: 22,
+    hasProxyRoute: true,
+    program: 'e2e/src/redis-suites/main.ts',
+    requires: 'DIR',
+  },
+  'redis-scripts': {
+    does: 'Sends a leader SIZE rounds of concurrent Lua scripts that exhaust time or memory.',
+    passesIf: 'they are aborted and write nothing, bulk writes of keys and members succeed, and no election occurs',
+    minutes: 1,
+    smoke: '1',
+    size: 3,
+    load: async () => (await import('../redis-scripts.ts')).proveRedisScripts,
+  },
+  'redis-round-trip': {
+    does: 'Imports SIZE keys of all types from a Redis and exports them to another, under load and with a leader kill in each direction.',
+    passesIf: 'both cutovers succeed, a second import changes nothing, and no key is missing, different or extra',
+    minutes: 7,
+    size: 1_000_000,
+    load: async () => (await import('../../redis-migration/round-trip.ts')).proveRedisRoundTrip,
+  },
+  'queue-round-trip': {
+    does: 'Imports SIZE BullMQ jobs, SIZE pending entries of a stream and some HyperLogLogs from Valkey, works off a part, and exports them again. Installs these programs.',
+    passesIf: 'each job and entry is handled exactly once, both servers count alike, and the export reports its losses',
+    minutes: 2,
+    size: 2_000,
+    load: async () => (await import('../../redis-migration/queue-round-trip.ts')).proveQueueRoundTrip,
+  },
+  'import-check': {
+    does: 'Runs import --check against Valkey after jobs of RQ and BullMQ, also with CONFIG and INFO denied; after sessions with a replica and an exporter; and on SIZE keys. Installs these programs.',
+    passesIf:
+      'it only warns of the queues, finds nothing after sessions, and takes under 10 s with no command of 50 ms',
+    minutes: 2,
+    size: 1_000_000,
+    load: async () => (await import('../../redis-migration/import-check.ts')).proveImportCheck,
+  },
+};
