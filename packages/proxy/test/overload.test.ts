@@ -1,6 +1,18 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { withThresholds } from '@holdfast/base';
+import { lua } from '../../redis/src/lua/engine.ts';
 import { useCluster } from './test-cluster.ts';
+
+/** Makes every script take at least this long. The duration of a Lua loop would depend on the CPU and the JIT compiler. */
+function slowDownScripts(durationMs: number): Disposable {
+  const run = lua.run.bind(lua);
+  const slowed = mock.method(lua, 'run', (...args: Parameters<typeof run>) => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
+    return run(...args);
+  });
+  return { [Symbol.dispose]: () => slowed.mock.restore() };
+}
 
 describe('proxies that send more than a node admits', () => {
   const cluster = useCluster(1);
@@ -8,7 +20,8 @@ describe('proxies that send more than a node admits', () => {
     Promise.all(Array.from({ length: count }, async () => (await cluster.addProxy()).connect()));
 
   it('have other commands pass their slow scripts', async () => {
-    const script = "for i = 1, 100000 do end return redis.call('incr', KEYS[1])";
+    using _slow = slowDownScripts(3);
+    const script = "return redis.call('incr', KEYS[1])";
     const [clients, direct] = [await connect(12), cluster.direct()];
     await Promise.all([direct.ping(), ...clients.map((client) => client.del('jobs'))]);
     await withThresholds({ 'redis.slowRunMs': 1, 'redis.slowRunBudgetMs': 1, 'redis.proxyHoldMs': 5 }, async () => {
