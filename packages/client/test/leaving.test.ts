@@ -17,7 +17,10 @@ describe('a pending write on a node that the client leaves, and that answers eve
   /** Sends a write that the old node never answers, and expects it at the next one under the same request ID. */
   async function assertFollows(nodes: readonly FakeNode[], leave: (client: Client) => unknown): Promise<void> {
     const client = clientOf(nodes, { timeoutMs: 20_000 });
-    while (old.got.length === 0) await client.store('a', 1);
+    // A slow first reply must not make the client leave before the write is sent.
+    await withThresholds({ 'client.lagMs': 60_000, 'client.probeAfterMs': 60_000 }, async () => {
+      while (old.got.length === 0) await client.store('a', 1);
+    });
     const [{ decide }, before] = [old, old.got.length];
     old.decide = (got) => ('id' in got.request && got.request.id === 'stuck' ? 'silence' : decide(got));
     const write = client.store('stuck', 1);

@@ -30,12 +30,12 @@ export class Fixture {
   target!: Redis;
   client!: ReturnType<RedisNode['node']['client']>;
 
-  constructor() {
+  constructor(...config: Parameters<typeof startRedisNode>) {
     before(function () {
       if (!isRedisInstalled) skip(this, 'requires redis-server');
     });
     before(async () => {
-      [this.server, this.node] = await Promise.all([startRedisServer(), startRedisNode()]);
+      [this.server, this.node] = await Promise.all([startRedisServer(), startRedisNode(...config)]);
       this.source = this.server.redis;
       this.target = new Redis(this.node.port, this.node.host);
       this.client = this.node.node.client();

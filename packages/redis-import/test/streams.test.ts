@@ -25,7 +25,8 @@ async function send(redis: Redis, commands: string): Promise<void> {
 
 describe('the migration of streams', function () {
   this.timeout(60_000);
-  const t = new Fixture();
+  // Long ticks raise the time limit of the script that fills a large stream.
+  const t = new Fixture({ tickMs: 500 });
   async function assertEqual(...names: string[]): Promise<void> {
     for (const key of names) assert.deepEqual(await readStream(t.target, key), await readStream(t.source, key));
   }

@@ -11,7 +11,7 @@ const words = (lines: string): string[][] => lines.split(/\s*[|\n]\s*/).map((lin
 
 describe('HyperLogLogs', function () {
   this.timeout(60_000);
-  const node = useRedisNode();
+  const node = useRedisNode({ tickMs: 500 });
   let reference: RedisServer;
   let ours: RespClient;
   let theirs: RespClient;
