@@ -19,10 +19,13 @@ import org.redisson.config.Config;
 public class RedissonSessions {
   private static final Duration LIFETIME = Duration.ofSeconds(Long.parseLong(System.getenv("LIFETIME_S")));
   private static RedissonClient redisson;
+  /** Waiting for a lock would make the cache's client give up the connection that the cache keeps using. */
+  private static RedissonClient locks;
   private static RedissonClientSideCaching cache;
 
   public static void main(String[] args) throws Exception {
     redisson = Redisson.create(Config.fromYAML(new File("redisson.yaml")));
+    locks = Redisson.create(Config.fromYAML(new File("redisson.yaml")));
     cache = (RedissonClientSideCaching) redisson.getClientSideCaching(ClientSideCachingOptions.defaults());
     var server = HttpServer.create(new InetSocketAddress("127.0.0.1", Integer.parseInt(System.getenv("PORT"))), 0);
     server.createContext("/", exchange -> {
@@ -60,7 +63,7 @@ public class RedissonSessions {
         return Long.toString(redisson.getAtomicLong(path[2]).incrementAndGet());
       }
       case "lock" -> {
-        var lock = redisson.getLock("redisson:lock:" + System.getenv("PORT"));
+        var lock = locks.getLock("redisson:lock:" + System.getenv("PORT"));
         lock.lock();
         try {
           URI.create(System.getenv("HELD_URL")).toURL().openStream().close();
