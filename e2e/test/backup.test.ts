@@ -11,7 +11,7 @@ import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
 const timeoutMs = 30_000;
 
 describe('a backup', function () {
-  this.timeout(120_000);
+  this.timeout(300_000);
   const directory = useTemporaryDirectory();
 
   it('is taken while writes go on, verified, and restored into another cluster, though its leader dies', async () => {

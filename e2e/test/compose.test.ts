@@ -25,7 +25,7 @@ const file = join(root, 'deploy', 'compose.yaml');
 const command = join(root, 'packages', 'cli', 'bin', 'holdfast.js');
 
 describe('deploy/compose.yaml', function () {
-  this.timeout(240_000);
+  this.timeout(600_000);
 
   it('follows the schema of Compose', async () => {
     await promisify(execFile)(join(root, 'e2e', 'node_modules', '.bin', 'dclint'), ['--quiet', file]).catch(

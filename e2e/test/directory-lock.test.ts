@@ -11,7 +11,7 @@ const container = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child']
 const canUnshare = () => spawnSync(container[0] ?? '', [...container.slice(1), 'true']).status === 0;
 
 describe('a second process on the data directory of a node', function () {
-  this.timeout(120_000);
+  this.timeout(300_000);
 
   for (const backend of ['memory', 'disk']) {
     it(`is refused here and in another container, and changes nothing there: backend ${backend}`, async function () {

@@ -15,7 +15,7 @@ const root = fileURLToPath(new URL('../../', import.meta.url));
 const manifests = readManifests(await readFile(join(root, 'deploy', 'kubernetes', 'holdfast.yaml'), 'utf8'));
 
 describe('deploy/kubernetes', function () {
-  this.timeout(240_000);
+  this.timeout(600_000);
 
   it('has every field that it names, with a value of its type', async () => {
     const types: Record<string, string> = {

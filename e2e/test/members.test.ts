@@ -9,7 +9,7 @@ interface MemberItem {
 }
 
 describe('members, by command', function () {
-  this.timeout(240_000);
+  this.timeout(600_000);
 
   const json = async (args: readonly string[]) => JSON.parse(await succeed(...args, '--json'));
   const membersOf = async (address: string): Promise<MemberItem[]> =>

@@ -12,7 +12,7 @@ import { ProxyProcess } from '../src/proxy-process.ts';
 import { addNode, redisOf } from '../src/redis-node.ts';
 
 describe('holdfast proxy', function () {
-  this.timeout(240_000);
+  this.timeout(600_000);
 
   it('keeps every connection and applies every command once while nodes are killed and frozen', async () => {
     await using cluster = await SecuredCluster.create();

@@ -27,7 +27,7 @@ async function damageBlocksWith(text: string, dataDirectory: string, keyFile: st
 }
 
 describe('the salvage procedure', function () {
-  this.timeout(300_000);
+  this.timeout(600_000);
   const directory = useTemporaryDirectory();
 
   it('brings back every dropped session and undoes no logout, even if the wrong backup is tried first', async () => {

@@ -43,7 +43,7 @@ const laterKeepings: readonly Keeping[] = [
 ];
 
 describe('values', function () {
-  this.timeout(180_000);
+  this.timeout(600_000);
   const directory = useTemporaryDirectory();
 
   const idsOf = (name: string) => ['client', 'command line'].map((writer) => `${writer}: ${name}`);

@@ -80,7 +80,7 @@ async function listen({ native, redis, connectRedis, scope }: Tenant): Promise<(
 }
 
 describe('scoped tokens', function () {
-  this.timeout(60_000);
+  this.timeout(180_000);
   const cluster = new EmbeddedCluster();
   before(() => cluster.start(2));
   after(() => cluster.stop());

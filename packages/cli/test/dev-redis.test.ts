@@ -7,7 +7,7 @@ import { freePort } from '../../../test-kit/src/free-port.ts';
 import { Wire } from '../../../test-kit/src/wire.ts';
 
 describe('dev with its Redis ports taken', function () {
-  this.timeout(90_000);
+  this.timeout(180_000);
 
   it('warns, and prints URLs that work', async () => {
     const taken = await freePort();

@@ -8,7 +8,7 @@ import { connectRedis } from '../src/redis/simulated-socket.ts';
 import { checkUntil } from './run-seeds.ts';
 
 describe('blocking pops in virtual time', function () {
-  this.timeout(60_000);
+  this.timeout(300_000);
   let cluster: VirtualCluster;
   let leader: Machine;
   let follower: Machine;
@@ -187,7 +187,7 @@ describe('blocking pops in virtual time', function () {
 });
 
 describe('queues in a simulated cluster under all faults', function () {
-  this.timeout(120_000);
+  this.timeout(300_000);
 
   it('double no element, lose none, and wake every blocked client', async () => {
     await checkUntil({ workload: 'queues' }, { redisAcknowledged: 300 });

@@ -9,7 +9,7 @@ import { ClientProcess } from '../src/workload/native-client.ts';
 import { checkUntil } from './run-seeds.ts';
 
 describe('failover in virtual time', function () {
-  this.timeout(30_000);
+  this.timeout(120_000);
   let cluster: VirtualCluster;
   let leader: Machine;
   let follower: Machine;

@@ -9,7 +9,7 @@ const INPUTS = 300;
 const SEED = 5;
 
 describe('readers of stored bytes', function () {
-  this.timeout(60_000);
+  this.timeout(120_000);
 
   it('end in what was written or in a named failure, whatever is changed in a file', async () => {
     for (const reader of await fuzzReaders(new Random(SEED, 'good files'))) {

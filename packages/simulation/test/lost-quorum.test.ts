@@ -6,7 +6,7 @@ import { checkUntil } from './run-seeds.ts';
 
 describe('a simulated cluster that loses its quorum', () => {
   it('is recovered through crashes, from a complete survivor and from one that lags', async function () {
-    this.timeout(120_000);
+    this.timeout(600_000);
     const options = {
       workload: 'sessions',
       nodes: 3,

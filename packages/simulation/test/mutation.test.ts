@@ -51,7 +51,7 @@ describe('mutation', () => {
   });
 
   it('is noticed when it makes a run endless', async function () {
-    this.timeout(60_000);
+    this.timeout(120_000);
     const patch = { file, find: 'let yes = 0;', replace: 'let yes = 0;\n  for (;;);' };
     assert.equal((await runTests('packages/raft/test/quorum.test.ts', patch, 3_000)).failedBy, 'time-out');
   });

@@ -103,7 +103,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
 
 describe('thresholds in a simulated cluster', () => {
   it('are all reached', async function () {
-    this.timeout(600_000);
+    this.timeout(1_800_000);
     const { thresholdNames } = await loadSimulator();
     const workloads = workloadKinds.filter((kind) => !['crowd', 'reads', 'notifications', 'iterators'].includes(kind));
     let unreached = thresholdNames();

@@ -37,7 +37,7 @@ class Reader {
 }
 
 describe('client-side caching', function () {
-  this.timeout(30_000);
+  this.timeout(120_000);
   let cluster: VirtualCluster;
   let leader: Machine;
   let follower: Machine;

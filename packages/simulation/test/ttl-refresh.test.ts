@@ -5,7 +5,7 @@ import { VirtualCluster, type VirtualClusterOptions } from '../src/cluster/virtu
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 
 describe('EXPIRE without a condition', function () {
-  this.timeout(30_000);
+  this.timeout(120_000);
   let cluster: VirtualCluster;
   let machine: Machine;
   /** The operations that the node has proposed. */

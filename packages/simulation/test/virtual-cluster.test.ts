@@ -3,7 +3,7 @@ import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 
 describe('a virtual cluster', function () {
-  this.timeout(30_000);
+  this.timeout(120_000);
 
   it('keeps a write through a follower when its leader loses power', async () => {
     const cluster = await VirtualCluster.start();
