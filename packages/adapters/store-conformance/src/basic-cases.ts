@@ -36,6 +36,7 @@ export const basicCases: readonly ConformanceCase[] = [
     name: 'answers the cookie with its expiry, as a date or its text',
     async run(store) {
       const id = freshId();
+      const startMs = performance.now();
       const data = sessionData();
       await set(store, id, data);
       const { cookie } = (await get(store, id)) ?? {};
@@ -43,7 +44,12 @@ export const basicCases: readonly ConformanceCase[] = [
       assert.equal(cookie.httpOnly, true);
       const expires = new Date(cookie.expires ?? Number.NaN).getTime();
       const meant = new Date(data.cookie?.expires ?? Number.NaN).getTime();
-      assert.ok(Math.abs(expires - meant) < 2_000, `the cookie expires ${expires - meant} ms later than it was set to`);
+      // A store may count the time to live from when the write arrives.
+      const toleranceMs = 2_000 + performance.now() - startMs;
+      assert.ok(
+        Math.abs(expires - meant) < toleranceMs,
+        `the cookie expires ${expires - meant} ms later than it was set to`,
+      );
     },
   },
   {
@@ -145,8 +151,9 @@ export const basicCases: readonly ConformanceCase[] = [
     name: 'answers a session until the expiry of its cookie',
     async run(store) {
       const id = freshId();
-      await set(store, id, sessionData({}, 2_000));
-      await sleep(20);
+      await set(store, id, sessionData({}, 15_000));
+      // A store that takes the seconds for milliseconds has lost the session by then.
+      await sleep(150);
       assert.ok(await get(store, id));
     },
   },

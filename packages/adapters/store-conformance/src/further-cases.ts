@@ -11,13 +11,12 @@ export const furtherCases: readonly ConformanceCase[] = [
     async run(store) {
       if (store.touch === undefined) return;
       const id = freshId();
-      await set(store, id, sessionData({ n: 1 }, 1_000));
-      await touch(store, id, sessionData({ n: 1 }, 60_000));
+      const firstMaxAgeMs = await setAndTouch(store, id, 1_000);
       const { cookie, n } = (await get(store, id)) ?? {};
       const leftMs = new Date(cookie?.expires ?? Number.NaN).getTime() - Date.now();
       assert.ok(leftMs > 50_000 && leftMs < 62_000, `the cookie expires in ${leftMs} ms`);
       assert.equal(n, 1);
-      await sleep(1_100);
+      await sleep(firstMaxAgeMs + 100);
       assert.ok(await get(store, id), 'the session expired as if it had not been touched');
     },
   },
@@ -75,6 +74,17 @@ export const furtherCases: readonly ConformanceCase[] = [
     },
   },
 ];
+
+/**
+ * Sets a short-lived session and extends it to a minute. If the calls take so long that it may have expired before the
+ * touch, it starts over with twice the lifetime. Returns the lifetime that it used.
+ */
+async function setAndTouch(store: Store, id: string, maxAgeMs: number): Promise<number> {
+  const startMs = performance.now();
+  await set(store, id, sessionData({ n: 1 }, maxAgeMs));
+  await touch(store, id, sessionData({ n: 1 }, 60_000));
+  return performance.now() - startMs < maxAgeMs ? maxAgeMs : setAndTouch(store, id, 2 * maxAgeMs);
+}
 
 function hasAll(store: Store): boolean {
   return store.all !== undefined && store.length !== undefined && store.clear !== undefined;
