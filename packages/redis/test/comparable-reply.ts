@@ -23,9 +23,11 @@ export function comparable(reply: Resp, { args: [name = '', ...args], parts }: C
   return /^(HKEYS|HVALS|SMEMBERS|SPOP|SUNION|SINTER|SDIFF)$/.test(name) ? sorted(reply, 1) : reply;
 }
 
-/** Redis keeps the sign of zero only in large sorted sets, and printed 17 digits before version 7.2. */
+/** Redis keeps the sign of zero only in large sorted sets, and version 7.2 changed digits and exponents. */
 function comparableScore(text: string): string {
-  return /^[$,](-0|-?[\d.e+-]{17,})$/.test(text) ? text.charAt(0) + String(Number(text.slice(1))) : text;
+  return /^[$,](-0|-?[\d.e+-]{17,}|-?[\d.]+e[+-]\d+)$/.test(text)
+    ? text.charAt(0) + String(Number(text.slice(1)))
+    : text;
 }
 
 /** The registers of a HyperLogLog that are not zero. Servers may divide them into different runs. */
