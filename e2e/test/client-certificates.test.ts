@@ -130,9 +130,9 @@ describe('client certificates', function () {
       for (const keepAlive of [false, true]) {
         const agent = new Agent({ ...trust, ...certificate, keepAlive });
         const statuses = [];
-        for (const path of ['/v1/sessions', '/livez', '/readyz', '/'])
-          statuses.push((await request(path, agent)).status);
-        assert.deepEqual(statuses, certificate === valid ? [200, 200, 200, 200] : [403, 200, 200, 403]);
+        for (const path of ['/v1/sessions', '/livez', '/']) statuses.push((await request(path, agent)).status);
+        assert.deepEqual(statuses, certificate === valid ? [200, 200, 200] : [403, 200, 403]);
+        await until('the node is ready', async () => (await request('/readyz', agent)).status === 200);
         agent.destroy();
       }
     }

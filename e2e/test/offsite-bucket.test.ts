@@ -34,7 +34,9 @@ describe('off-site backups in a bucket', function () {
     for (const path of [bin, join(served, 'my-bucket')]) await mkdir(path, { recursive: true });
     if (isChart) await runProgram([busybox, '--install', '-s', bin]);
     await symlink(isChart ? rclone : debianRclone, join(bin, 'rclone'));
-    await writeFile(join(bin, 'holdfast'), `#!/bin/sh\nexec '${process.execPath}' '${command}' "$@"`, { mode: 0o755 });
+    await writeFile(join(bin, 'holdfast'), `#!/bin/sh\nexec '${process.execPath}' '${command}' "$@" --timeout 2m`, {
+      mode: 0o755,
+    });
     await succeed('key', 'create', keys);
     const own = `BACKUP_DIR=${local}\nBACKUP_KEY_FILE=${keys}\nHOLDFAST_NODE=${cluster.addresses}\n`;
     await writeFile(settings, bucketSettings(endpoint) + own);

@@ -13,8 +13,10 @@ const [lane = 0, lanes = 1] = process.env.HOLDFAST_TEST_LANE?.split('/').map(Num
 describe('the smoke mode of the stress test', function () {
   this.timeout(600_000);
   const names = Object.keys(catalog).filter((name) => catalog[name]?.smoke !== undefined);
+  // Packing replaces package.json for a while, which would make a simultaneous `npm start` install the dependencies again.
+  const laneOf = (name: string): number => names.indexOf(name === 'toolchains' ? 'npm-start' : name) % lanes;
 
-  for (const name of names.filter((_, index) => index % lanes === lane)) {
+  for (const name of names.filter((name) => laneOf(name) === lane)) {
     it(`${name} passes`, async function () {
       const { code, stdout, stderr } = await runProgram([...prove, name, '--smoke']);
       if (code === EXIT_SKIPPED) skip(this, stderr.trim());

@@ -66,6 +66,13 @@ export async function checkUnconfirmedTokens(
   print('with it, a token that was revoked across a partition makes only stale reads; ended tokens read nothing');
 
   await Promise.all([restart(second), restart(strict), write]);
+  // Another node may have refused the write before the first one learned of the revocation.
+  await until(
+    'the first node refuses the token',
+    async () => (await cluster.http(httpPort, '/v1/sessions', stolenToken)) === 401,
+    60_000,
+  );
+  await until('its connection is closed', async () => !(await canRead(stolen)), 60_000);
   await assert.rejects(stolen.get(ID, { stale: true }), { code: 'NOT_AUTHORISED' });
   assert.equal(await root.get('sess:forged'), undefined);
   print('after the healing, that token is refused, and its write was not applied');

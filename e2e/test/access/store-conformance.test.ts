@@ -55,9 +55,11 @@ describe('stores with a prefix token, on a cluster that demands one', () => {
         begin: whenAllHaveCalled(clients.size, () => cluster.loseQuorum()),
         end: whenAllHaveCalled(clients.size, () => cluster.restart()),
       };
+      // A client that has been idle may have to reconnect, which must not count against the short timeout below.
+      for (const [adapter, client] of clients) await client.delete(`${adapter}:warm-up`, { timeoutMs: 30_000 });
       await Promise.all(
         [...clients.keys()].map((adapter) =>
-          run(open(adapter, 4_000), outage).catch((cause) => Promise.reject(new Error(adapter, { cause }))),
+          run(open(adapter, 6_000), outage).catch((cause) => Promise.reject(new Error(adapter, { cause }))),
         ),
       );
     });

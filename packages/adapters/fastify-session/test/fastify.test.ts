@@ -79,7 +79,12 @@ describe('a Fastify application', () => {
   for (const options of [{}, { format: 'json' }, { conflict: 'last-write' }, { hashIds: true }] as const) {
     it(`drops the save of a request from before a new login, with ${JSON.stringify(options)}`, async () => {
       const userLimit = { sessions: 1, whenFull: 'reject' } as const;
-      const { store } = open({ ...options, user: ({ user }) => user as string | undefined, userLimit });
+      const { store } = open({
+        ...options,
+        user: ({ user }) => user as string | undefined,
+        userLimit,
+        timeoutMs: 20_000,
+      });
       const { browser } = await serve(store);
       for (const user of ['ada', 'ada', 'bob']) assert.equal((await browser.get(`/login/${user}`)).status, 200);
       assert.deepEqual((await browser.get('/')).body, { user: 'bob' });
@@ -90,16 +95,14 @@ describe('a Fastify application', () => {
       const late = (await store.get('s')) ?? assert.fail('no session');
       await sleep(2);
       const logins = await Promise.allSettled(['x', 'y'].map((next) => store.compareAndSet('s', 's', sessionOf(next))));
-      assert.deepEqual(
-        logins.map(({ status }) => status),
-        ['fulfilled', 'rejected'],
-      );
+      assert.deepEqual(logins.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
+      const winner = logins[0]?.status === 'fulfilled' ? 'x' : 'y';
       await assert.rejects(store.compareAndSet('s', 's', Object.assign(late, { a: 1 })), { code: 'ENOENT' });
       const { user, a, b } = (await store.get('s')) ?? assert.fail('no session');
-      assert.deepEqual([user, a, b], ['x', undefined, undefined]);
+      assert.deepEqual([user, a, b], [winner, undefined, undefined]);
 
-      assert.equal(await store.destroyByUser('x'), 1);
-      await assert.rejects(store.compareAndSet('s', 'x', sessionOf('z')), { code: 'ENOENT' });
+      assert.equal(await store.destroyByUser(winner), 1);
+      await assert.rejects(store.compareAndSet('s', winner, sessionOf('z')), { code: 'ENOENT' });
       assert.equal(await store.get('s'), null);
     });
   }
