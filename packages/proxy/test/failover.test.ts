@@ -144,11 +144,19 @@ describe('a proxy whose connections to the nodes fail', () => {
   describe('with a client-side cache', () => {
     const invalidation = '>2\r\n$10\r\ninvalidate\r\n*1\r\n$6\r\ncached\r\n';
     let wire: Wire;
+
+    /** Reads the key. False if it has expired, or is invalidated at once because the proxy's stream of changes lags. */
+    async function tryToCache(value: string): Promise<boolean> {
+      await wire.send('get cached\r\n', '');
+      await until('the reply has come', () => wire.received.includes(value) || wire.received.includes('_\r\n'));
+      return (await wire.send('', '')).endsWith(`${value}\r\n`);
+    }
+
     beforeEach(async () => {
       await direct.set('cached', 'old');
       wire = new Wire(proxy.port);
       await wire.send('hello 3\r\nclient tracking on\r\n', '+OK\r\n');
-      await wire.send('get cached\r\n', 'old\r\n');
+      await until('the key is cached', () => tryToCache('old'));
     });
     afterEach(() => wire.close());
 
@@ -158,9 +166,10 @@ describe('a proxy whose connections to the nodes fail', () => {
     });
 
     it('invalidates a key that expires', async () => {
-      await direct.set('cached', 'brief', 'PX', 1_500);
+      const store = () => direct.set('cached', 'brief', 'PX', 1_500);
+      await store();
       await wire.send('', invalidation);
-      await wire.send('get cached\r\n', 'brief\r\n');
+      while (!(await tryToCache('brief'))) await store();
       assert.equal(await wire.send('', invalidation), invalidation);
     });
 
