@@ -43,7 +43,7 @@ export const exitCodeByFailure: Record<FailureCode, number> = {
   FORBIDDEN: exitCodes.notAuthorised,
   TIMEOUT: exitCodes.timeout,
   OUTCOME_UNKNOWN: exitCodes.timeout,
-  // A usage error, because only an outdated --request-id causes it. This attempt wrote nothing.
+  // A usage error, because it occurs only if the ID in --request-id has expired. The refused retry wrote nothing.
   CLIENT_EXPIRED: exitCodes.usage,
   RESULT_DROPPED: exitCodes.unexpected,
   WRONG_CLUSTER: exitCodes.usage,

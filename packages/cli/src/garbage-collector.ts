@@ -1,8 +1,9 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 /**
- * The size limit of V8's young generation; each semi-space gets a third. Unused network buffers are freed only by a
- * scavenge. A larger size would lengthen each pause, and let the buffers pile up until they trigger a full collection.
+ * The size limit of V8's young generation; each semi-space gets a third. Unreachable network buffers are freed only by
+ * a scavenge. A higher limit would lengthen each pause, and let the buffers pile up until they trigger a full
+ * collection.
  */
 export const YOUNG_GENERATION_MB = 24;
 const v8Flags = [

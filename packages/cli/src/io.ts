@@ -26,7 +26,7 @@ export interface InputStream {
 }
 
 export interface ConnectOptions {
-  /** Any members of the cluster. */
+  /** The addresses of one or more cluster members. */
   readonly nodes: readonly string[];
   readonly timeoutMs: number;
   /** Returns the secrets to authenticate with. It is called for each new connection. */
@@ -105,9 +105,9 @@ export interface Io {
    * @param onChange called with each pressed key, or with undefined after a resize
    */
   openScreen(onChange: (key: string | undefined) => void): Screen | undefined;
-  /** Loads and creates a client, which connects on its first request. */
+  /** Imports the client library and creates a client, which connects on its first request. */
   connect(options: ConnectOptions): Promise<SessionClient>;
-  /** Loads and starts a node; resolves when it serves. */
+  /** Imports the server code and starts a node. Resolves once it accepts requests. */
   startNode(settings: NodeSettings): Promise<StartedNode>;
   /** Runs this same program with other arguments. */
   spawnNode(args: readonly string[]): NodeProcess;

@@ -1,4 +1,4 @@
-/** Nodes n1…nN of `dev` and their proxy: real processes of this machine, started, watched and stopped together. */
+/** Starts, monitors and stops the child processes of `holdfast dev`: nodes n1…nN and their proxy. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ClusterStatus, problemOf } from '@holdfast/protocol';
@@ -36,7 +36,7 @@ export class LocalCluster {
   dashboard: string | undefined;
   /** The last node's dashboard URL. It stays reachable if the user kills n1, which leads a new cluster. */
   lastDashboard: string | undefined;
-  /** A file with the current leader's process ID, for the printed `kill` commands. Removed if the leader exits. */
+  /** A file with the leader's process ID, so that the user can kill it to try a failover. Removed if the leader exits. */
   readonly leaderFile: string;
   /** The shell command with which the user triggers `revive`. Undefined on Windows, which has no SIGUSR2. */
   readonly reviveCommand = process.platform === 'win32' ? undefined : `kill -USR2 ${process.pid}`;

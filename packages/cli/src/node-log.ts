@@ -5,7 +5,7 @@ import type { Io, LogLevel, NodeSettings } from './io.ts';
 
 /** Log lines are dropped while this many bytes await the reader of stderr, to bound the node's memory. */
 const BACKLOG_BYTES_MAX = 1_048_576;
-/** These actions are always logged, because a point-in-time restore that undoes one needs its timestamp. */
+/** Mass deletions are always logged, because an operator needs their time to restore the data from just before. */
 const massDeletions: ReadonlySet<unknown> = new Set(['flushall', 'flushdb', 'delete-matching']);
 
 /** Whether an entry is printed at every log level: an authenticated caller's audited action, or any mass deletion. */

@@ -1,4 +1,4 @@
-/** The thread side of `node-thread.ts`: the node itself. */
+/** The entry point of the worker thread that runs a node. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { type SecretsReload, startNode } from '@holdfast/node';
 import type { BackupStatus } from '@holdfast/protocol';

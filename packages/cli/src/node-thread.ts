@@ -29,8 +29,8 @@ export interface ThreadError {
 }
 
 /**
- * Starts a node as `@holdfast/node` does, on a thread of its own.
- * @throws {RequestError} as `startNode`
+ * Starts a node on a worker thread.
+ * @throws {RequestError} if the node refuses to start
  */
 export function startNodeThread({ log, signal, watchRootSecrets, ...settings }: NodeSettings): Promise<StartedNode> {
   tuneGarbageCollector();

@@ -11,7 +11,7 @@ export interface Cell {
   readonly plain: string;
 }
 
-/** The cluster's time comes from the client, because the local clock may be wrong. */
+/** The cluster's time, as nodes report it to the client. The local clock may be wrong. */
 type ClusterClock = Pick<SessionClient, 'clusterNowMs' | 'wallOffsetMs'>;
 
 export class Output {
@@ -77,7 +77,10 @@ export class Output {
     }
   }
 
-  /** The offset that converts stored timestamps, which follow the Raft log's clock, to the nodes' wall clock time. */
+  /**
+   * Wall clock time on the nodes minus log time, the clock with which the leader stamps Raft entries. Stored timestamps
+   * use log time.
+   */
   get wallOffsetMs(): number {
     return this.#clock?.wallOffsetMs() ?? 0;
   }
@@ -87,7 +90,7 @@ export class Output {
     return (this.#clock?.clusterNowMs() ?? this.#io.nowMs()) + this.wallOffsetMs;
   }
 
-  /** Formats a session's or token's timestamp, converting it from the Raft log's clock to wall clock time. */
+  /** Formats a session's or token's timestamp, converting it from log time to wall clock time. */
   logTime(timeMs: number | null): Cell {
     return this.time(timeMs === null ? null : timeMs + this.wallOffsetMs);
   }

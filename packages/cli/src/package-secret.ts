@@ -7,7 +7,10 @@ import { isRequestError, RequestError } from '@holdfast/protocol';
 import type { Io } from './io.ts';
 import { variablesIn } from './start/settings-file.ts';
 
-/** Returns the package's token file, if all `nodes` belong to its cluster and the responding node demands a token. */
+/**
+ * Returns the path of the root secret, if all `nodes` are in the local node's cluster and the one that responds demands
+ * a token.
+ */
 export async function packageTokenFile(
   io: Io,
   nodes: readonly string[],

@@ -38,7 +38,6 @@ export function timeOption(name: string): (value: string) => number {
   return (value) => parseTimeMs(value, name);
 }
 
-/** Collects the values of a repeatable option. */
 export function collect(value: string, before: readonly string[] | undefined): string[] {
   return [...(before ?? []), value];
 }
@@ -75,7 +74,10 @@ function notAnAddress(name: string, value: string): RequestError {
   return usageError(`${name} "${value}" is not an address`, `write it as HOST:PORT, ${example}`);
 }
 
-/** Rejects a value that does not look like a local path, such as a URL. An existing path passes, as it may hold data. */
+/**
+ * Rejects URLs and other values that do not look like local paths. A path that exists is accepted anyway, because data
+ * may already be stored there.
+ */
 export function pathOption(name: string): (value: string) => string {
   return (value) => {
     const problem = pathProblem(value);

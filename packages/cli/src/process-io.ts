@@ -114,7 +114,8 @@ function spawnNode(args: readonly string[]): NodeProcess {
       child.once('exit', () => clearTimeout(timer));
     },
   };
-  // Kill the child if this process exits first. Prepended, to run before temporary directories are removed.
+  // Kill the child if this process exits first. Prepended, to run before the exit listener that removes the child's
+  // temporary data directory.
   const kill = () => child.kill('SIGKILL');
   process.prependOnceListener('exit', kill);
   child.once('exit', () => process.off('exit', kill));

@@ -56,7 +56,6 @@ export async function listQuotas(client: SessionClient): Promise<readonly QuotaI
   }
 }
 
-/** Changes the settings that the options name, and keeps the others. */
 export async function changeQuota(client: SessionClient, scope: Scope, options: QuotaOptions): Promise<QuotaLimits> {
   const before = quotaOf(await listQuotas(client), scope);
   const changed = (option: number | 'none' | undefined, current: number | null = null) =>

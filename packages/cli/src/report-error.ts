@@ -42,7 +42,8 @@ function reportOf(error: unknown, invocation: Invocation): Report {
   if (isRequestError(error)) return ofFailure(error.failure, invocation.command);
   if (error instanceof CommanderError) return ofUsage(error, invocation);
   const report = ofOther(error);
-  // Backups are replayed in a temporary storage engine. If it fails, replace its hint, which is written for a node.
+  // Commands that read a backup load it into a temporary storage engine. The engine's error hints are meant for a
+  // node's own storage, so replace them.
   const isScratch = /^ENGINE_(FULL|FAILED)$/.test(report.code) && report.message.includes('holdfast-restore-');
   if (!isScratch) return report;
   const remedy = report.message.includes('file descriptors')

@@ -53,7 +53,6 @@ async function programFor(argv: readonly string[], io: Io): Promise<Command> {
     const command = entry.name === wanted ? await entry.load(io) : new Command(entry.name);
     program.addCommand(command.summary(entry.summary).helpGroup(helpGroupOf(entry.name)));
   }
-  // Without a command, print the help and exit with the usage error code.
   if (wanted === undefined && argv.length === 0) {
     program.action(() => {
       io.stderr.write(program.helpInformation());

@@ -48,8 +48,8 @@ export class StopSignals {
       });
     } else {
       onRunnerEnd(() => {
-        // If SIGHUP was ignored (nohup), the runner ended because the terminal closed. This process should keep
-        // running.
+        // If SIGHUP was ignored (nohup), the package runner, such as npx, ended because the terminal closed. This
+        // process should keep running.
         if (!this.#isHungUp) this.#requestStop('parent gone', exitCodes.ok);
       });
     }

@@ -24,8 +24,8 @@ export async function readSuppliedToken(path: string, name: string, warn: (text:
 }
 
 /**
- * The token as the cluster lists it; undefined if the name is free.
- * @throws {RequestError} VALIDATION: the name belongs to another secret or to other rights
+ * Returns the existing token named `wanted.name`, if any.
+ * @throws {RequestError} VALIDATION if it has a different secret or different rights
  */
 export async function findSuppliedToken(
   io: Io,

@@ -61,7 +61,10 @@ export async function readSecrets(
   return next === undefined || isSameAuthCode(current, next) ? [current] : [current, next];
 }
 
-/** @throws {RequestError} VALIDATION, also for a client token: as a root secret, it would give that client all rights */
+/**
+ * @throws {RequestError} VALIDATION if the file is unusable, or holds a client's token, which as the root secret would
+ *   give that client all rights
+ */
 export async function readRootSecrets(path: string, warn: (warning: string) => void): Promise<Secrets> {
   const secrets = await readSecrets(path, warn, ROOT_SECRET_HINT);
   const at = secrets.findIndex((secret) => tokenNameOf(secret) !== null);

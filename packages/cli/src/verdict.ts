@@ -23,7 +23,7 @@ export async function overviewOf(client: SessionClient): Promise<Overview | unde
   try {
     return (await client.execute<'overview'>({ type: 'overview' })).overview;
   } catch (error) {
-    // Return undefined if the node is too old for the query, or if the token has a scope, which forbids the query.
+    // The query fails if the node's release predates it, or if the token is scoped to a key prefix or database.
     if (!isRequestError(error) || (error.code !== 'NOT_SUPPORTED' && error.code !== 'FORBIDDEN')) throw error;
     return undefined;
   }

@@ -87,7 +87,7 @@ async function writeCollection(
   return isExact;
 }
 
-/** Formats a page of members in the same JSON form as a small collection that is read as one value. */
+/** Formats one page of a large collection, in the same JSON form as small collections, which are not paged. */
 function membersJson(id: string, page: MemberPage): string {
   if (page.kind === 'hash') {
     const json = (part: Uint8Array) => JSON.stringify(toJson(decodeStored(part)));

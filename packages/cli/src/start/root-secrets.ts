@@ -18,7 +18,10 @@ export function rootSecretsOf(
   return new RootSecrets(path, nextToken === undefined ? [token] : [token, nextToken], log);
 }
 
-/** Reloads the token file of a running node. It polls, because file watchers miss how Kubernetes updates a secret. */
+/**
+ * Reloads the token file of a running node. It polls, because file watchers miss the symlink swap with which Kubernetes
+ * updates a secret.
+ */
 export class RootSecrets {
   current: Secrets;
   readonly #path: string;

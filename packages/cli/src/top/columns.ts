@@ -38,7 +38,6 @@ export function nodeTable(nodes: readonly NodeOverview[], nowMs: number, width: 
     const size = Math.max(column.head.length, ...cells.map((cell) => cell?.length ?? 1));
     return { ...column, cells, size };
   });
-  // Omit columns for which no node has a value.
   let shown = filled.filter(({ cells }) => cells.some((cell) => cell !== null));
   while (shown.length > 1 && widthOf(shown) > width) {
     const least = Math.min(...shown.map(({ weight }) => weight));
