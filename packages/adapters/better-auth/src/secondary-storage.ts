@@ -34,7 +34,7 @@ export interface HoldfastSecondaryStorage {
    * cannot read the session first. This hook deletes the session as `delete` does, and fails the request if it cannot.
    */
   confirmSignOut(hook: HookContext): Promise<void>;
-  /** Closes the client if it was created from `nodes`. A client passed by the application stays open. */
+  /** Closes the Holdfast client, unless the application supplied it. */
   close(): Promise<void>;
 }
 

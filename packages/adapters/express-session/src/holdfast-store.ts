@@ -23,8 +23,9 @@ import type { HoldfastStoreOptions } from './options.ts';
  * Store methods take a callback or return a promise, which is safe to ignore. Methods reject with a `RequestError` on
  * failure or timeout.
  *
- * Events: `unavailable` (failure), `available`, `merged` (session id) and `dropped` (session id). With `onUnavailable:
- * 'no-session'`, `disconnect` and `connect` also suspend and resume express-session.
+ * The events `unavailable` (with the failure) and `available` report the cluster's state. `merged` reports a save that
+ * overwrote a concurrent change, and `dropped` a save of an ended session; both carry the session id. With
+ * `onUnavailable: 'no-session'`, `disconnect` and `connect` also suspend and resume express-session.
  */
 export class HoldfastStore extends Store {
   readonly #options: HoldfastStoreOptions;
@@ -81,7 +82,7 @@ export class HoldfastStore extends Store {
     return deliver(this.#store.destroy(sessionId), callback);
   }
 
-  /** Returns all live sessions, each with its `id`. Does not count as an access. */
+  /** Returns all live sessions, each with its `id`, without updating their access statistics. */
   override all(): Promise<(SessionData & { id: string })[]>;
   override all(callback: Callback<(SessionData & { id: string })[]>): void;
   override all(callback?: Callback<(SessionData & { id: string })[]>): Promise<unknown> | undefined {
@@ -100,14 +101,14 @@ export class HoldfastStore extends Store {
     return deliver(this.#store.count(), callback);
   }
 
-  /** Destroys all sessions under this prefix. */
+  /** Destroys all sessions under the store's key prefix. */
   override clear(): Promise<void>;
   override clear(callback?: Callback): void;
   override clear(callback?: Callback): Promise<void> | undefined {
     return deliver(this.#store.clear(), callback);
   }
 
-  /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
+  /** Destroys a user's sessions in this store (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number> {
     return this.#store.destroyByUser(user);
   }

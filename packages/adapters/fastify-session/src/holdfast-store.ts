@@ -69,7 +69,8 @@ export class HoldfastStore implements FastifySessionStore {
 
   /**
    * Saves a new session, or the changes since the session was read. The save is dropped if the session has since been
-   * destroyed. Without changes it only resets the time to live, subject to `touchAfterMs`.
+   * destroyed. Without changes it only resets the time to live, unless the expiry would move by less than the
+   * `touchAfterMs` option.
    */
   set(sessionId: string, session: Session): Promise<void>;
   set(sessionId: string, session: Session, callback: Callback): void;
@@ -98,7 +99,7 @@ export class HoldfastStore implements FastifySessionStore {
     return deliver(this.#store.destroy(sessionId), callback);
   }
 
-  /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
+  /** Destroys a user's sessions in this store (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number> {
     return this.#store.destroyByUser(user);
   }

@@ -53,7 +53,7 @@ export class HoldfastSessions {
     };
   }
 
-  /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
+  /** Destroys a user's sessions in this store (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number> {
     return this.#store.destroyByUser(user);
   }

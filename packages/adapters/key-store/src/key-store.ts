@@ -24,9 +24,9 @@ interface Entry extends PutOptions {
 }
 
 /**
- * Stores keys of any length under one prefix. Methods reject with a `RequestError`. The timeout applies to each
- * request, so a bulk call takes as long as it needs. A key that is too long for an ID is stored under its hash, with
- * the full key beside the value so that it can be listed.
+ * Stores keys of any length under one prefix, each as a Holdfast record (a "session"). Methods reject with a
+ * `RequestError`. The timeout applies to each request, so a bulk call takes as long as it needs. A key that is too long
+ * for a record ID is stored under its hash, with the full key beside the value so that it can be listed.
  */
 export class KeyStore {
   readonly client: AnyClient;
@@ -112,7 +112,7 @@ export class KeyStore {
     return this.#order.bulkWrite(new KeyList(() => pages.flat().map(keyOf)), () => mapPages(pages, write));
   }
 
-  /** Returns a key's metadata without counting an access, or undefined if it does not exist. */
+  /** Returns a key's metadata without updating its access statistics, or undefined if it does not exist. */
   async meta(key: string): Promise<SessionMetadata | undefined> {
     return this.#order.run(key, () => this.client.meta(this.#idOf(key), this.#deadline));
   }
@@ -224,7 +224,6 @@ function filterOf(start: string): { prefix?: string } {
   return prefix === '' ? {} : { prefix };
 }
 
-/** Omits undefined options. */
 function givenOf({ ttlMs, lifetimeMs }: PutOptions): { ttlMs?: number; lifetimeMs?: number } {
   return { ...(ttlMs === undefined ? {} : { ttlMs }), ...(lifetimeMs === undefined ? {} : { lifetimeMs }) };
 }

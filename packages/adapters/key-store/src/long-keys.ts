@@ -9,11 +9,11 @@ const MARK = '#holdfast-sha256=';
 const hashed = /#holdfast-sha256=[\w-]{43}$/;
 const HEAD_BYTES_MAX = legacyLimits.idBytesMax - MARK.length - 43;
 
-/** Returns a key's session ID, which is the key itself unless it must be hashed. */
+/** Returns the ID under which a key is stored: the key itself, unless it must be hashed. */
 export function idOf(key: string): string {
   // A key that resembles a hashed ID is hashed too, so that no two keys share an ID.
   if (Buffer.byteLength(key) <= legacyLimits.idBytesMax && !/\p{Surrogate}/u.test(key) && !isHashed(key)) return key;
-  // JSON escapes unpaired surrogates, which UTF-8 cannot encode.
+  // Hash the key as JSON, which escapes the unpaired surrogates that UTF-8 cannot encode.
   return headOf(key) + MARK + createHash('sha256').update(JSON.stringify(key)).digest('base64url');
 }
 

@@ -60,7 +60,7 @@ export abstract class KeyvStoreBase extends EventEmitter {
     }
   }
 
-  /** Closes the client if it was created from `nodes`. A client passed by the application stays open. */
+  /** Closes the Holdfast client, unless the application supplied it. */
   async disconnect(): Promise<void> {
     await this.#store.close();
   }

@@ -5,7 +5,7 @@ const methodNames = [
   ...(['delete', 'deleteMany', 'clear', 'disconnect', 'iterator'] as const),
 ];
 
-/** A store for Keyv 6: entries expire at a time, in milliseconds since 1970. */
+/** A store for Keyv 6: expiry times are absolute, in milliseconds since 1970. */
 export class Keyv6Holdfast extends KeyvStoreBase {
   /** Declares that expiry times are absolute; otherwise Keyv would use relative times. */
   readonly capabilities = {

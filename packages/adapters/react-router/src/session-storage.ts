@@ -28,7 +28,7 @@ export interface HoldfastSessionStorage<Data = SessionData, FlashData = Data> ex
    * empty if the session has ended since it was read.
    */
   regenerateSession(session: Session<Data, FlashData>): Promise<Session<Data, FlashData>>;
-  /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
+  /** Destroys a user's sessions in this storage (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number>;
   /** Stops the storage's background availability checks. The client stays open. */
   close(): void;

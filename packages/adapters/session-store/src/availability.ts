@@ -82,7 +82,8 @@ export class Availability {
     try {
       await this.#client.meta(this.#ids.of(PROBE_ID), options).catch((error: unknown) => {
         if (failureOf(error)?.code !== 'FORBIDDEN') throw error;
-        // The token has no permission to read `PROBE_ID`. Probe with a listing, which the node limits to permitted IDs.
+        // The client has no permission to read `PROBE_ID`. Probe with a listing, which the node limits to permitted
+        // IDs.
         return this.#client.listAll(this.#ids.filter, { ...options, pageSize: 1 }).next();
       });
     } catch {

@@ -7,7 +7,7 @@ import type { StoredFields } from './fields.ts';
  */
 export class Baseline {
   readonly id: string;
-  /** Revision of the read, or of the save that created or replaced the session. */
+  /** The session's revision when this HTTP request read, created or replaced it. */
   readonly revision: number;
   /** The fields that this request has saved since `revision`, each with the revision of its latest save. */
   readonly ownChanges: ReadonlyMap<string, number>;

@@ -6,7 +6,7 @@ import { excerpt, invalid, limits } from '@holdfast/protocol';
 /** A number in the option's unit, or a string with a unit, such as `30m`. */
 export type Duration = number | string;
 
-/** Applies if neither the cookie nor an option sets a time to live. */
+/** Applies if neither the session's cookie nor an option sets a time to live. */
 export const DEFAULT_TTL_MS = 86_400_000;
 
 /**

@@ -14,8 +14,8 @@ interface CookieData {
 /** Times to live, for frameworks that keep a cookie in the session as express-session does. */
 export interface CookieTtlOptions {
   /**
-   * Time to live of sessions whose cookie has no expiry, in seconds or as a string such as `30m`. A function sets the
-   * time to live of every session. Default one day.
+   * Time to live of sessions whose cookie has no expiry, in seconds or as a string such as `30m`. If it is a function,
+   * its result applies even if the cookie has an expiry. Default one day.
    */
   readonly ttl?: Duration | ((session: SessionFields) => Duration) | undefined;
   /** Sessions never expire. Default false. */

@@ -4,7 +4,7 @@ const FAILED_MAX = 10_000;
 /** A new session that is not yet known to be stored, so its next save would create it. */
 export class Creation {
   readonly sessionId: string;
-  /** The user in the latest save. */
+  /** The user who owns the session, as of the latest save. */
   user: string | undefined;
   /** Set once the session was, or may have been, destroyed. Later saves must not create it. */
   isEnded = false;

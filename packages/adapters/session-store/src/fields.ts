@@ -63,7 +63,6 @@ export function changesSince(
   }
 }
 
-/** Whether the field `name` has equivalent values in `before` and `after`. */
 export function isSameField(
   name: string,
   before: StoredFields,

@@ -22,7 +22,7 @@ import { type UserName, userNameOf } from './user-name.ts';
 
 export { invalid };
 
-/** The client methods that a store calls. The client may come from any copy of the package. */
+/** The client methods that a store calls. The client may come from any installed copy of Holdfast. */
 type NeededMethod =
   | 'getRaw'
   | 'store'
@@ -54,15 +54,15 @@ export interface SessionStoreOptions {
   /** Prefix added to every session id. Default `sess:`. */
   readonly prefix?: string | undefined;
   /**
-   * Store SHA-256 hashes of session ids, so that lists, events and backups do not reveal usable ids. `ids` and `all`
-   * then return the hashes. Default false.
+   * Store SHA-256 hashes of session ids, so that the cluster's key listings, change events and backups do not reveal
+   * usable ids. Store methods that list sessions then return the hashes. Default false.
    */
   readonly hashIds?: boolean | undefined;
   /** By default fields follow JSON semantics: dates become strings, and functions and undefined are omitted. */
   readonly serializer?: Serializer | undefined;
   /**
-   * Storage format. `json` writes one string, as connect-redis does, and reads both formats, so that an application
-   * can migrate in either direction without logging users out. Default `fields`.
+   * Storage format. `fields` (default) stores each field separately. `json` writes one string, as connect-redis does,
+   * and reads both formats, so that an application can migrate from or to connect-redis without logging users out.
    */
   readonly format?: 'fields' | 'json' | undefined;
   /** How to resolve concurrent changes to the same field. Default `merge`: the later save wins. */
@@ -74,7 +74,8 @@ export interface SessionStoreOptions {
   /** Maximum lifetime from creation, regardless of activity, in whole milliseconds. Default: unlimited. */
   readonly lifetimeMs?: Duration | undefined;
   /**
-   * Skip touches that would move the expiry by less than this. Default: 1% of the time to live; capped at half of it.
+   * Skip touches (resets of the time to live) that would move the expiry by less than this. Default: 1% of the time to
+   * live; capped at half of it.
    */
   readonly touchAfterMs?: Duration | undefined;
   /** Timeout of each call, or of each page of a bulk call. Default 3,000 ms. */

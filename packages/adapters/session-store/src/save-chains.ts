@@ -9,8 +9,8 @@ export interface SendOptions extends RequestOptions {
 }
 
 /**
- * Sends a save or touch, and resolves to the session's next baseline. Resolves to undefined if the session has ended,
- * or after touching a session that was never read.
+ * Sends a save or a touch (TTL reset), and resolves to the session's next baseline (its last known state). Resolves to
+ * undefined if the session has ended, or after touching a session that was never read.
  */
 export type Send = (options: SendOptions) => Promise<Baseline | undefined>;
 
@@ -47,7 +47,7 @@ export class SaveChain {
     this.#base = baseline ?? new Creation(sessionId);
   }
 
-  /** The tracking record of a new session; undefined once the session is known to be stored. */
+  /** Tracks whether a new session has been destroyed; undefined once the session is known to be stored. */
   get creation(): Creation | undefined {
     return this.#base instanceof Creation ? this.#base : undefined;
   }
@@ -89,9 +89,8 @@ export class SaveChain {
       await this.#send(send, { timeoutMs: timeLeft(untilMs), requestId });
     } catch (error) {
       const code = failureOf(error)?.code;
-      // CLIENT_EXPIRED means that the cluster has forgotten the outcome, so resend with a new request ID. Only a new
-      // session's save could recreate a destroyed session this way, and `SessionWrites.make` catches the error for
-      // those saves.
+      // CLIENT_EXPIRED means that the cluster has forgotten the outcome, so resend with a new request ID. This cannot
+      // recreate a destroyed session: only a new session's save creates one, and its `send` handles this error itself.
       if (code === 'CLIENT_EXPIRED') await this.#send(send, { timeoutMs: timeLeft(untilMs) });
       else if (code !== undefined && refusals.includes(code)) this.#inDoubt = undefined;
       else throw error;
@@ -123,7 +122,7 @@ function timeLeft(untilMs: number): number {
   return Math.max(1, untilMs - performance.now());
 }
 
-/** Tracks one save chain per session object and ID. Each request has its own object, even for the same session. */
+/** Tracks one save chain per session object and ID. Each HTTP request has its own object, even for the same session. */
 export class SaveChains {
   readonly #chains = new WeakMap<object, SaveChain[]>();
 
