@@ -1,11 +1,12 @@
 /**
  * The steps of a restore:
  * 1. Register with the cluster, which records deletions from then on, so that the restore does not undo them.
- * 2. Verify the chain, and replay its incremental parts in a scratch engine up to the restore point.
+ * 2. Verify the chain (a full backup and its incremental backups), and replay it locally up to the restore point.
  * 3. Upload the resulting sessions in chunks, which the cluster stages.
  * 4. Commit, which applies all of them atomically.
  *
- * A backup is "in doubt" if the cluster has lost the record of later changes, as after `recover --salvage`.
+ * A backup is "in doubt" if the cluster has lost the record of later changes. That can happen when `recover --salvage`
+ * repairs a node by dropping its damaged data.
  */
 import { formatTime, Threshold } from '@holdfast/base';
 import { invalid, isRequestError, type RestoreOutcome } from '@holdfast/protocol';
@@ -93,7 +94,7 @@ export interface RestoredBackup extends RestoreOutcome {
   readonly hasExpired?: boolean;
   /** Set if the restore was declined while sessions that `recover --salvage` dropped still need restoring. */
   readonly pendingSalvage?: PendingSalvage;
-  /** The omitted data. Present only with the `salvage` option. */
+  /** The damaged data that could not be restored. Present only with the `salvage` option. */
   readonly loss?: BackupLoss;
 }
 
@@ -137,7 +138,8 @@ export async function runRestore(
     }
     options.warn?.('this restore gives up the sessions that the salvage dropped: earlier backups will be in doubt');
   }
-  // With `at`, the exact revision is known only after the replay. Register an upper bound, which `settle` corrects.
+  // A restore to a point in time learns its exact revision only from the replay. Register an upper bound, which
+  // `registration.settle` corrects.
   const revision = Math.min(point.revisionMax, lastPartOf(point).revision);
   const deletedAfter = deletedAfterOf(revision, isOtherCluster, options);
   const registration = new Registration(client, host, { mode: options.mode ?? 'merge', deletedAfter });
@@ -199,7 +201,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
   const { client, host, options, registration, isOtherCluster, pendingSalvage, signal } = run;
   const { mode, includeDeleted = false, progressOf = () => noProgress } = options;
   const target = await timeOf(client);
-  // Convert another cluster's timestamps to this cluster's log time. This cluster's own backup already uses it.
+  // Timestamps follow the Raft log's clock, which differs between clusters, so convert those from another cluster.
   const elapsedShiftMs = isOtherCluster ? shiftBetween(state, target) : 0;
   const { resumeTtls = false } = options;
   const shiftMs = resumeTtls ? (target?.logTimeMs ?? host.nowMs()) - state.logTimeMs : elapsedShiftMs;
@@ -233,8 +235,8 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
     onBlocking: () => options.warn?.(blockingWarning(seconds)),
     signal,
   };
-  // The cluster normally validates chunks that have no collections. Validate them here in two cases:
-  // - The cluster is too old to validate them (`target` is undefined).
+  // Chunks with Redis collections are always validated locally. Validating the rest is left to the cluster, unless:
+  // - The cluster runs a release that cannot validate them (`target` is undefined).
   // - Their timestamps must be shifted, which is safe only after validation.
   const chunks = shifted(state.chunks(target !== undefined && shiftMs === 0), shiftMs);
   const nowMs = target?.logTimeMs ?? host.nowMs();
@@ -296,7 +298,6 @@ function warnOfUndoneLogouts({ host, isOtherCluster, options: { warn } }: Run, b
   }
 }
 
-/** Requires an explicit mode if the cluster already holds sessions. */
 async function refuseOverwrite(client: BackupClient): Promise<void> {
   const { totalSessions } = await client.execute<'stats'>({ type: 'stats' });
   if (totalSessions === 0) return;

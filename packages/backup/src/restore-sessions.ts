@@ -9,7 +9,10 @@ import type { Registration } from './restore-registration.ts';
 /** The limit on unacknowledged chunk bytes. It keeps the cluster busy, and more would delay other clients' writes. */
 const IN_FLIGHT_BYTES_MAX = 1_500_000;
 const timeout = { timeoutMs: 60_000 };
-/** `sweep` must end within a minute. The restore is idle meanwhile, and after a minute another restore may replace it. */
+/**
+ * Must stay below a minute. The restore is idle during `sweep`, and the cluster lets a new restore displace one that
+ * has been idle for a minute.
+ */
 const SWEEP_TIMEOUT_MS = 30_000;
 
 interface UploadPorts {
@@ -64,7 +67,10 @@ export async function restoreSessions(
   return commitRestore(client, { restoreId, chunks: upload.count }, progress, host.sleep);
 }
 
-/** Has the cluster copy its existing sessions. Returns false if it cannot until its upgrade is complete. */
+/**
+ * Makes the cluster copy its sessions, so that it can merge the backup into the copy without blocking requests. Returns
+ * false if the cluster must first finish a software upgrade.
+ */
 async function copyExisting(
   registration: Registration,
   progress: ProgressSink,

@@ -1,6 +1,6 @@
 /**
- * Each chain of a series has a subdirectory named after its start time. The last name in sort order is thus the newest
- * chain, ignoring names in the future.
+ * Each backup chain (a full backup and its incremental backups) has a subdirectory named after its start time. The last
+ * name in sort order is thus the newest chain, ignoring names dated in the future.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -89,7 +89,7 @@ export async function writePart(
   const info = { revision, logTimeMs, index, term, machineVersion, sessions, shardsDigest };
   const writer = await backup.begin({ clusterId, chainId, ...info, ...(wallOffsetMs && { wallOffsetMs }) });
   let bytes = 0;
-  /** Writes each chunk before it reads the next. */
+  /** Passes the chunks of `source` through, writing each to the backup first. */
   async function* kept(): AsyncGenerator<Uint8Array> {
     for await (const chunk of source) {
       await writer.write(chunk);
@@ -145,7 +145,10 @@ async function hold(client: BackupClient, chainId: string, index: number): Promi
   }
 }
 
-/** Stops retaining the log for a chain that will not continue. Errors are ignored, because the retention ends by itself. */
+/**
+ * Lets the cluster stop retaining its log for a backup that will get no more parts. Errors are ignored, because the
+ * retention ends by itself.
+ */
 export async function releaseHold(client: BackupClient, chainId: string): Promise<void> {
   await client.execute<'backup-release'>({ type: 'backup-release', chainId }, holdTimeout).catch(() => undefined);
 }

@@ -12,7 +12,7 @@ export async function timeOf(client: BackupClient): Promise<ClusterTime | undefi
   try {
     return await client.execute<'time'>({ type: 'time' });
   } catch (error) {
-    // A node of an earlier release does not know the query. Its cluster's `wallOffsetMs` is 0.
+    // Older releases lack this query. Their log clock counts as equal to the wall clock (`wallOffsetMs` is 0).
     if (isRequestError(error) && error.code === 'NOT_SUPPORTED') return undefined;
     throw error;
   }

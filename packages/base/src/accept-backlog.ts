@@ -4,7 +4,7 @@
  * keeps the iterations short.
  */
 
-/** Captured now, because the tests of applications install fake timers. */
+/** Captured at import, so that fake timers in an application's tests do not affect this module. */
 const { setImmediate } = globalThis;
 const monotonicMs = performance.now.bind(performance);
 

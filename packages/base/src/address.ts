@@ -4,7 +4,6 @@ export function splitHostPort(address: string): { readonly host: string; readonl
   return { host: address.slice(0, colon).replace(/^\[(.*)\]$/, '$1'), port: Number(address.slice(colon + 1)) };
 }
 
-/** The inverse of `splitHostPort`. */
 export function joinHostPort(host: string, port: number): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }

@@ -42,7 +42,7 @@ export class ByteBuffer {
     return at;
   }
 
-  /** Releases the unused memory, if it is an eighth or more. */
+  /** Releases the unused memory, if it is at least an eighth of the capacity. */
   trim(): void {
     if (this.length * 8 <= this.bytes.length * 7) this.#use(this.bytes.slice(0, this.length));
   }

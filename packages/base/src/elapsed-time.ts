@@ -8,7 +8,7 @@ export interface MachineTime {
   wallMs(): number;
 }
 
-/** The uptime is read this often, to detect sleeps that the wall clock does not show. */
+/** The uptime is read this often even if the wall clock has not jumped, to keep `unconfirmedSleepMs` current. */
 const POLL_INTERVAL_MS = 1_000;
 /** A wall clock jump of this size suggests that the machine has slept, so the uptime is read at once. */
 const JUMP_MS = 500;

@@ -4,7 +4,7 @@
 const GROWTH = 1.1;
 const STEP_MS = 100;
 
-/** The items that may be evicted. An item's weight is its size if bytes are limited, or 1 if the count is. */
+/** The items that may be evicted. An item's weight is its size when enforcing a byte limit, or 1 for a count limit. */
 export interface EvictionCandidates<Item> {
   /** The first scan: calls `add` for every candidate. */
   visit(add: (ageMs: number, weight: number) => void): Promise<unknown>;

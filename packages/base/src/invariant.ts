@@ -1,4 +1,4 @@
-/** A violation is a bug. Stopping the node is safer than serving or persisting its result. */
+/** Throws unless `holds` is true. A violation is a bug, and stopping the node is safer than serving or storing bad data. */
 export function invariant(holds: boolean, expectation: string): asserts holds {
   if (!holds) throw new Error(`invariant violated: ${expectation}`);
 }

@@ -278,7 +278,7 @@ export function helpGroupOf(name: string): string {
   return commonCommands.has(name) ? 'Commands:' : 'Advanced commands:';
 }
 
-/** The command that does what `word` does in other programs. */
+/** Finds the command that other tools call `word`, such as `delete` for `rm`. */
 export function commandLike(word: string): string | undefined {
   return commandTable.find(({ elsewhere }) => elsewhere?.includes(word.toLowerCase()))?.name;
 }

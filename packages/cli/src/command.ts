@@ -41,7 +41,6 @@ export function baseCommand(io: Io, name: string): Command {
   );
 }
 
-/** Options of every command that talks to a cluster. */
 export interface ClusterOptions {
   readonly node?: string;
   readonly json?: true;
@@ -65,7 +64,7 @@ export function clusterCommand(io: Io, name: string): Command {
     );
 }
 
-/** Returns a function that prints warnings. It is silent with `--json`, which reserves stderr for one document. */
+/** Returns a function that prints warnings. It is silent with `--json`, which reserves stderr for a JSON error. */
 export function warningsOf(io: Io, { json }: { readonly json?: true }): (warning: string) => void {
   return (warning) => {
     if (json !== true) io.stderr.write(`warning: ${printable(warning)}\n`);
@@ -107,7 +106,6 @@ function tokenFileOf({ HOLDFAST_TOKEN_FILE: path }: Io['env']): string | undefin
   return path ? pathOption('HOLDFAST_TOKEN_FILE')(path) : undefined;
 }
 
-/** Options of every command that writes. */
 export interface WriteOptions extends ClusterOptions {
   readonly requestId?: string;
 }

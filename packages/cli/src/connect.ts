@@ -1,4 +1,4 @@
-/** The real client, in the form that commands use. Loaded only by commands that talk to a cluster. */
+/** Creates the cluster client. Only commands that talk to a cluster load this module. */
 import { Client } from '@holdfast/client';
 import type { ConnectOptions, SessionClient } from './io.ts';
 

@@ -31,7 +31,7 @@ interface CreateOptions extends ClusterOptions, KeyOptions {
 }
 
 interface Taken {
-  /** The directory of the backup chain that received the new part. */
+  /** The directory to which the backup was written. */
   readonly path: string;
   readonly backup: BackupDirectory;
   readonly holdProblem: string | undefined;
@@ -131,7 +131,7 @@ async function takeInChain(io: Io, client: BackupClient, path: string, options: 
   return { path, backup, holdProblem };
 }
 
-/** Takes one backup in the same way as a node's schedule (`--backup-dir`). */
+/** Appends to the newest chain below `directory`, or starts a new chain, as a node's scheduled backups do. */
 async function takeInSeries(io: Io, client: BackupClient, directory: string, options: CreateOptions): Promise<Taken> {
   const warn = warningsOf(io, options);
   const log: Logger = (level, message, fields = {}) => {

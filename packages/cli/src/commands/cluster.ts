@@ -45,7 +45,8 @@ export function statusCommand(io: Io): Command {
 /** Tries a linearizable read, which needs a quorum. Returns its error, or undefined if the cluster serves requests. */
 async function problemOfService(client: SessionClient): Promise<unknown> {
   try {
-    // If the token may not read this session, try `stats` (for monitor tokens), then `watch` (for scoped tokens).
+    // Any linearizable read will do, but the access token may forbid some. Tokens with the monitor role may call
+    // `stats`, and tokens limited to a prefix or database may call `watch`.
     await client
       .execute<'meta'>({ type: 'meta', id: 'status --check', stale: false })
       .catch(ifForbidden(() => client.execute<'stats'>({ type: 'stats' })))

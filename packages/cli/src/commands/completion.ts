@@ -3,7 +3,6 @@ import { Argument, type Command } from 'commander';
 import { newCommand } from '../command.ts';
 import type { Io } from '../io.ts';
 
-/** An entry of the command table. */
 interface Entry {
   readonly name: string;
   readonly summary: string;

@@ -64,7 +64,7 @@ function drainAction(named: string, options: DrainOptions): ClientAction {
       else output.line(`${printable(node.name)} is no longer draining`);
       return;
     }
-    // With --json, warnings wait for success, so that the error document is all that a failure prints.
+    // With --json, print warnings only after the drain succeeds, so that a failure prints nothing but the JSON error.
     const warnings = new Set<string>();
     const report = (message: string): void => {
       if (!output.json) output.hint(printable(message));

@@ -1,4 +1,4 @@
-/** `key`: files of encryption keys, and which keys the nodes use. */
+/** `key`: manages encryption key files, and shows or rotates the nodes' keys. */
 import { resolve } from 'node:path';
 import { isRequestError, type KeyReport, RequestError } from '@holdfast/protocol';
 import { addKey, createKeyFile, describeStorageFailure, StorageError } from '@holdfast/storage/key-file';

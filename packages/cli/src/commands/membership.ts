@@ -80,7 +80,6 @@ export function replaceCommand(io: Io): Command {
     });
 }
 
-/** Prints a membership change: `change` and all members as JSON, or else `line` and the number of voters. */
 function printChange(output: Output, items: readonly MemberInfo[], change: object, line: string): void {
   if (output.json) output.document({ ...change, items });
   else output.line(`${line}; ${votersOf(items)}`);

@@ -1,4 +1,4 @@
-/** `quota`: sets, lists and removes the quotas of scopes. */
+/** `quota`: sets, lists and removes quotas. Each covers a scope: a Redis database, or a key prefix within one. */
 import { formatBytes, formatDuration } from '@holdfast/base';
 import { describeScope, type QuotaLimits, type Scope } from '@holdfast/protocol';
 import type { Command } from 'commander';

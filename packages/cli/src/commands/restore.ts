@@ -78,7 +78,7 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
     printOutcome(output, restored, options);
     if (restored.restored + restored.skipped === 0 && !restored.pendingSalvage)
       warn('nothing was restored, because the backup has no sessions at that point; choose one from before the loss');
-    // In both cases nothing was restored. Do not exit with 0, because a script might then delete the backup.
+    // The restore was declined (see `whyDeclined`). Do not exit with 0, because a script might then delete the backup.
     if (restored.isInDoubt || restored.pendingSalvage) throw new ExitWith(exitCodes.needsAttention);
   });
 }

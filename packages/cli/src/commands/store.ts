@@ -61,7 +61,7 @@ export function storeCommand(io: Io): Command {
       const userLimit = userLimitOf(options);
       const settings = definedOf({ ttlMs, lifetimeMs, user, tags, userLimit, ifAbsent, ifRevision, keepTtl });
       const command = commandOfStore(id, new Uint8Array(), settings);
-      // Validate the options first, so that an invalid command reads no input and loads no client.
+      // Validate the options first, so that an invalid command fails before reading input or connecting.
       checkCommand(command);
       const data = await readValue(io, value, { raw: options.raw === true, json: options.json });
       await withClient(io, options, async (client, output) => {
