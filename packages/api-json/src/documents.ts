@@ -1,6 +1,6 @@
 /**
- * The JSON forms of sessions and responses, for `--json` and the HTTP API. Times are ISO-8601 in UTC. Adding
- * `wallOffsetMs` converts them from the Raft log's clock to the nodes' wall clock time.
+ * The JSON forms of sessions and responses, for `--json` and the HTTP API. Times are ISO-8601 in UTC. Stored times come
+ * from the clock that timestamps Raft entries; adding `wallOffsetMs` gives wall clock time.
  */
 
 import { formatTime } from '@holdfast/base';

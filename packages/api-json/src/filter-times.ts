@@ -13,7 +13,10 @@ export function hasTimes(filter: ListFilter): boolean {
   return timeNames.some((name) => filter[name] !== undefined);
 }
 
-/** Converts a filter's wall clock times to the Raft log's clock. Negative times are left for validation to reject. */
+/**
+ * Converts a filter's wall clock times to the clock that timestamps Raft entries. Negative times are left for
+ * validation to reject.
+ */
 export function inLogTime<F extends ListFilter>(filter: F, wallOffsetMs: number): F {
   const times = timeNames.flatMap((name) => {
     const timeMs = filter[name];

@@ -20,8 +20,8 @@ export function readJson(
   otherwise: string,
   sizeBytesMax: number = limits.commandBytesMax,
 ): unknown {
-  // Input that may be larger than one value, such as a transaction, can hold several values. Allow it twice as many
-  // items.
+  // A size limit above that of one stored value means that the input can hold several, as a transaction does. Allow
+  // twice as many items (JSON keys and values) then.
   const itemsMax = (sizeBytesMax > limits.valueBytesMax ? 2 : 1) * limits.valueItemsMax;
   if (bytes.length > Math.min(sizeBytesMax, itemsMax)) checkSize(bytes, source, sizeBytesMax, itemsMax);
   const text = decodeText(bytes, source).replace(/^\ufeff/, '');

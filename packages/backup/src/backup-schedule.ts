@@ -18,7 +18,7 @@ export interface BackupSchedulePorts {
   readonly series: BackupSeries;
   readonly everyMs: number;
   readonly node: BackedUpNode;
-  /** A client connected to that node. */
+  /** A client connected to `node`. */
   readonly client: BackupClient;
   readonly log: BackupLog;
   readonly nowMs: () => number;

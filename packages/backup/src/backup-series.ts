@@ -13,7 +13,10 @@ import { requireQuorum } from './require-quorum.ts';
 import { backupsBelow, nameOf } from './series-names.ts';
 import { releaseHold, type TakenPart, takePart } from './take-part.ts';
 
-/** To bound restore time, a new chain starts once the incremental parts total max(this, the full backup's size). */
+/**
+ * To bound restore time, a new chain starts once the incremental parts together reach both this size and the full
+ * backup's.
+ */
 const FOLLOWING_BYTES_MIN = 16 * 1_048_576;
 /** A new chain also starts after this many parts. */
 const PARTS_MAX = 1_000;

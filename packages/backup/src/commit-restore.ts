@@ -15,7 +15,7 @@ const UNANSWERED_POLLS_MAX = 120_000 / POLL_MS;
 const POLLS_MAX = (6 * 3_600_000) / POLL_MS;
 
 /**
- * Commits the staged chunks and waits until they are applied.
+ * Commits the uploaded chunks of the backup and waits until they are applied.
  * @throws {RequestError} no session was changed, unless the code is OUTCOME_UNKNOWN
  */
 export async function commitRestore(

@@ -12,7 +12,8 @@ export const localHost: RestoreHost = {
   nowMs: () => Date.now(),
   sleep: (durationMs, signal) => setTimeout(durationMs, undefined, { signal }).catch(() => {}),
   yieldTurn: () => setImmediate(),
-  // Each chunk is a Raft write. This size keeps the writes few, without delaying other requests.
+  // A restore uploads the backup in chunks, one Raft write each. This size keeps the writes few, without delaying other
+  // requests.
   chunkBytes: 393_216,
   newRestoreId: () => randomBytes(16).toString('hex'),
   openScratchEngine,

@@ -1,4 +1,4 @@
-/** A full backup without a cluster: `@holdfast/backup/offline`. */
+/** Takes a full backup directly from a state machine, without a running cluster. */
 import { randomBytes } from 'node:crypto';
 import { invalid } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';

@@ -23,12 +23,11 @@ export interface ProgressSink {
   waiting?(reason: string): void;
 }
 
-/** Discards progress updates. */
 export const noProgress: ProgressSink = { at: () => {}, end: () => {} };
 
 export type BackupLog = Logger;
 
-/** The node that backups are taken for. */
+/** The node that runs the backup schedule. */
 export interface BackedUpNode {
   readonly peerId: string;
   /** Reports the node's backup status, which `status` displays. */

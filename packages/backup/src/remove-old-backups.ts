@@ -8,7 +8,10 @@ import { salvageRevisionOf } from './restore-guards.ts';
 import { backupsBelow } from './series-names.ts';
 import { verifyBackup } from './verify-backup.ts';
 
-/** A chain is renamed to this pattern before deletion. The next run removes any leftovers of a crash. */
+/**
+ * A chain (a full backup and its incremental backups) is renamed to this pattern before deletion. The next run removes
+ * any leftovers of a crash.
+ */
 const removedName = /^\d{8}T\d{6}Z\.removed$/;
 
 export interface RemovalOptions extends KeyOptions {

@@ -38,8 +38,9 @@ export interface StateAtPoint
   /** The last log entry that is fully included. */
   readonly index: number;
   /**
-   * Yields the sessions in chunks. Some checks run after the last chunk, so commit only once the iteration has ended.
-   * @param skipsPlain leave the validation of chunks without collections to the cluster
+   * Yields the sessions in chunks. Some checks run after the last chunk, so commit the restore only once the iteration
+   * has ended.
+   * @param skipsPlain validate only chunks that contain Redis collections, leaving the rest to the cluster
    */
   readonly chunks: (skipsPlain?: boolean) => AsyncIterable<RestoreChunk>;
   /** Present only with the `salvage` option. */
@@ -128,7 +129,7 @@ async function* snapshotOf(machine: SessionMachine): AsyncGenerator<Uint8Array> 
   try {
     yield* chunks;
   } catch (error) {
-    // The snapshot's integrity check failed. The backup is at fault, since the scratch engine holds nothing else.
+    // The snapshot's integrity check failed. The backup is at fault, since this state was built from it alone.
     if (!(error instanceof StorageError) || error.failure.code !== 'ENGINE_DAMAGED') throw error;
     throw needsSalvage(`replaying the backup leads to a damaged state: ${error.failure.problem}`);
   } finally {

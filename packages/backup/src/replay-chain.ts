@@ -10,7 +10,6 @@ import type { RestorePoint } from './restore-point.ts';
 const FLUSH_BYTES = 64 * 1_048_576;
 const byteOrderMark = Buffer.from('\ufeff');
 
-/** A state machine on a scratch engine. */
 export interface Replay {
   readonly machine: SessionMachine;
   readonly engine: Engine;
@@ -42,8 +41,8 @@ export async function replayChain(source: ReplaySource, point: RestorePoint, pro
   let hasExactText = false;
   let replay = await run(point, { hasExactText });
   // Before state machine version 4, nodes without msgpackr's native addon stripped a leading byte order mark from
-  // strings. The backup does not record whether its node had the addon. To find out, replay the whole chain with the
-  // marks kept, and see whether the result matches the manifests.
+  // strings. The backup does not record whether its node had the addon. To find out, replay all of `point.replayed`
+  // with the marks kept, and see whether the result matches the manifests.
   if (point.full.machineVersion < sinceVersion.exactText && replay.hasByteOrderMark && !(isWhole && isExact(replay))) {
     await replay.close();
     const whole = { ...point, timeMsMax: Number.POSITIVE_INFINITY, revisionMax: Number.POSITIVE_INFINITY };

@@ -9,7 +9,7 @@ import { isBackupName } from './series-names.ts';
 export interface RestoreBackupOptions extends KeyOptions, RestoreOptions {}
 
 /**
- * Registers with the cluster, verifies a backup, and then restores its sessions atomically.
+ * Verifies a backup, and then restores its sessions atomically.
  * @throws {RequestError | StorageError} no session was changed, unless the code is OUTCOME_UNKNOWN
  */
 export async function restoreBackup(
@@ -26,9 +26,9 @@ export async function restoreBackup(
 }
 
 /**
- * Finds the newest backup chain that is in the same parent directory as `given` and predates `recover --salvage`.
- * Returns null if none is newer than `given`. Chains are compared by the Raft term and index of their last part,
- * because their names show only when they began, by some node's clock.
+ * Finds the newest backup beside `given` from before `revision`, at which `recover --salvage` dropped damaged sessions.
+ * Returns null if none is newer than `given`. Backups are compared by their last Raft term and index, because their
+ * names show only when they began, by some node's clock.
  */
 async function betterChain(
   given: string,

@@ -1,6 +1,7 @@
 /**
  * Queries whether a backup is safe to restore or remove. A backup is "in doubt" if the cluster has lost the record of
- * later changes, as after `recover --salvage`, so that merging it might undo logouts.
+ * later changes, as after `recover --salvage`. Merging it into the cluster might then undo logouts by restoring deleted
+ * sessions.
  */
 import { type BackupPosition, isRequestError, type RestoreOutcome, type RestoreStatusQuery } from '@holdfast/protocol';
 import { positionOfOtherCluster } from '@holdfast/sessions';

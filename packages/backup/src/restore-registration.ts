@@ -69,7 +69,7 @@ export class Registration {
 
   /**
    * Asks the cluster to copy more of its sessions to the restore's staging area. This also renews the registration.
-   * @returns `unsupported` if the cluster cannot do that before its upgrade is complete
+   * @returns `unsupported` before state machine version 5
    */
   async copy(): Promise<'more' | 'done' | 'unsupported'> {
     this.mayBeCopying = true;
@@ -84,8 +84,8 @@ export class Registration {
   }
 
   /**
-   * Corrects the registered revision by sending `restore-begin` again. A restore to a point in time learns its exact
-   * revision only from the replay.
+   * Resends `restore-begin` to correct `deletedAfter`: sessions deleted after that revision are not restored. A restore
+   * to a point in time learns its exact revision only from the replay.
    *
    * State machine version 6 and later accept the correction at once. Version 5 refuses it until the registration has
    * been idle for a minute, so this method waits. Dropping the registration and beginning anew would be faster, but

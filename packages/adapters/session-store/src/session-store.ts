@@ -78,18 +78,22 @@ export class SessionStore {
     this.#writes = new SessionWrites({ client, settings, ids, availability, skipped: this.#skipped, notify });
   }
 
-  /** Returns the session, or undefined if it does not exist. Sees every acknowledged save, unless `stale-read` applies. */
+  /**
+   * Returns the session, or undefined if it does not exist. Sees every acknowledged save, except during an outage with
+   * `onUnavailable: 'stale-read'`.
+   */
   read(sessionId: string): Promise<ReadSession | undefined> {
     return ignorable(this.#read(sessionId));
   }
 
   /**
    * Saves a session. With a baseline, saves only the changes, including those to the user and time to live. Without
-   * one, or with the `last-write` policy, replaces the session.
+   * one, or with the option `conflict: 'last-write'`, replaces the session.
    * @param ttlMs time to live from now; null means no expiry, or unchanged when only changes are saved
-   * @param base the baseline from a read or the previous save, or the session's save chain
+   * @param base the baseline from a read or the previous save, or a `SaveChain`, which orders saves and tracks their
+   *   baseline
    * @returns the next baseline, or undefined if the save was dropped because the session had ended
-   * @throws {RequestError} CONFLICT with the policy `reject`, USER_LIMIT, TOO_LARGE, VALIDATION
+   * @throws {RequestError} CONFLICT with `conflict: 'reject'`, USER_LIMIT, TOO_LARGE, VALIDATION
    */
   save(
     sessionId: string,

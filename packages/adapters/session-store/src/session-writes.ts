@@ -25,7 +25,6 @@ import type { SkippedTouches } from './skipped-touches.ts';
 import { writeWithinLimit } from './user-limits.ts';
 import { saveChanges, saveWhole } from './whole-save.ts';
 
-/** The state that a save should store. */
 export interface SavedState {
   readonly fields: StoredFields;
   readonly user: string | undefined;

@@ -3,7 +3,10 @@ import type { Baseline } from './baseline.ts';
 /** Beyond this limit, the oldest entries are evicted. Their sessions then report a slightly early expiry. */
 const SESSIONS_MAX = 10_000;
 
-/** Remembers touches that were skipped as negligible, so that reads in this process still report the extended expiry. */
+/**
+ * A touch (a TTL refresh) is skipped if it would barely move a session's expiry. This class remembers those touches, so
+ * that reads in this process still report the extended expiry.
+ */
 export class SkippedTouches {
   readonly #ends = new Map<string, { readonly expiresAt: number | null; readonly endsAt: number }>();
 

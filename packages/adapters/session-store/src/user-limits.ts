@@ -76,8 +76,8 @@ async function limitInAll(
   try {
     await client.delete(oldest, options);
   } catch (error) {
-    // Report TIMEOUT instead of OUTCOME_UNKNOWN, which carries the deletion's request ID. `SaveChain` would mistake
-    // that ID for the save's, and retry the save with it.
+    // Report TIMEOUT, because OUTCOME_UNKNOWN carries the deletion's request ID. The caller would mistake that ID for
+    // the session write's, and retry the write with it.
     if (failureOf(error)?.code === 'OUTCOME_UNKNOWN')
       throw new RequestError({ code: 'TIMEOUT', ...options }, { cause: error });
     if (!isResultDropped(error)) throw error;

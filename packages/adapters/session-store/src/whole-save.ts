@@ -7,8 +7,8 @@ import type { StoredFields } from './fields.ts';
 import type { StoreClient } from './options.ts';
 
 /**
- * Saves the changes since the baseline, as `client.save` does. With over 1,000 changed fields, or a field name over 512
- * bytes, they do not fit in one command, so the whole session is rewritten.
+ * Saves the changes since `baseline`, the session as last read or saved. With over 1,000 changed fields, or a field
+ * name over 512 bytes, they do not fit in one command, so the whole session is rewritten.
  */
 export function saveChanges(
   client: StoreClient,
@@ -18,8 +18,8 @@ export function saveChanges(
   options: SaveOptions,
 ): Promise<SaveAnswer> {
   if (!fitsOneCommand(changes)) return saveWhole(client, id, baseline, changes, options);
-  // `ownChanges` holds the revisions at which this request saved fields before. Send only the entries for this save's
-  // fields: the rest are irrelevant, and might not fit in one command.
+  // `ownChanges` lists the fields that this writer already saved, so that it does not conflict with itself. Send only
+  // the entries for this save's fields: the rest are irrelevant, and might not fit in one command.
   const { set = {}, unset = [] } = changes;
   const named = [...Object.keys(set), ...unset].flatMap((field) => {
     const revision = baseline.ownChanges.get(field);
