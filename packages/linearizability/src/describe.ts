@@ -59,7 +59,7 @@ export function describeState({ order, state }: PartialOrder, key: KeyHistory): 
   return `the session holds ${valueHeld(order, state, key)}${rev === null ? '' : ` at revision ${rev}`} (${expiry})`;
 }
 
-/** Explains why `operation` cannot come next. `nameOf` labels other operations. */
+/** Explains why `operation` cannot extend the partial linearization `reached`. `nameOf` labels other operations. */
 export function describeObstacle(
   operation: PreparedOperation,
   reached: PartialOrder,

@@ -8,7 +8,7 @@ import type { Tolerance } from './session-model.ts';
 import { smallestViolation, writersOf } from './smallest-violation.ts';
 import type { Violation } from './verdict.ts';
 
-/** An explanation with more operations lists only those near the point where the search got stuck. */
+/** Above this many operations, an explanation lists only those near where the search for a linearization got stuck. */
 const LISTED_MAX = 14;
 const LISTED_BEFORE_END = 8;
 

@@ -14,11 +14,7 @@ const FORMAT = 'skv-history/1';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/**
- * Parses a history.
- *
- * @throws {HistoryError} with the line number, for invalid JSON or a missing or mistyped field
- */
+/** @throws {HistoryError} with the line number, for invalid JSON or a missing or mistyped field */
 export function parseHistory(text: string): History {
   const operations: Operation[] = [];
   const nemesis: NemesisEvent[] = [];

@@ -1,4 +1,7 @@
-/** Prepares one key's operations for the search: matches reads to writes, and infers which writes took effect by when. */
+/**
+ * Prepares one key's operations for the search for a linearization order: matches reads to writes, and infers which
+ * writes took effect by when.
+ */
 import { HistoryError, isWrite, type Operation, type WriteOperation } from './history.ts';
 
 /** An operation that took effect, or may have. */
@@ -46,7 +49,7 @@ export interface Contradiction {
   readonly reader: Operation;
   /** The operations that prove that `reader` took effect, if its own outcome is unknown. */
   readonly evidence: readonly Operation[];
-  /** The operation that should have written the value. */
+  /** The failed or refused write of the value that `reader` observed, if any. */
   readonly writer: Operation | undefined;
   readonly reason: string;
 }
@@ -158,7 +161,7 @@ function valueRead({ source, isRefused }: PreparedOperation): string | undefined
 }
 
 /**
- * For each `cas` that was refused or has an unknown outcome, sets `sees` to the write of the expected value. The model
+ * For each `cas` that was refused or has an unknown outcome, sets `sees` to the write of the expected value. The search
  * needs that to decide whether the comparison matches.
  */
 function matchExpectations(
@@ -177,7 +180,10 @@ function matchExpectations(
   }
 }
 
-/** A write of unknown outcome gets the revision that its readers saw, unless a touch may have changed that revision. */
+/**
+ * A write of unknown outcome gets the revision that its readers saw, unless a `touch` may have created a newer revision
+ * by changing the TTL.
+ */
 function inferRevisions(operations: readonly PreparedOperation[]): void {
   if (operations.some(({ source }) => source.op === 'touch' && (source.ttlMs ?? null) !== null)) return;
   for (const { source, sees, rev } of operations) {

@@ -75,7 +75,10 @@ class Search {
   readonly #classOf: ReadonlyMap<PreparedOperation, number>;
   /** For each write, by number: how many required operations that saw its value are not yet in the order. */
   readonly #readersLeft: Int32Array;
-  /** Required operations that have a `revisionAtMost`, sorted by it. The first `#boundsMet` are already ordered. */
+  /**
+   * Required operations that have a `revisionAtMost`, an upper bound on the key's revision before they run, sorted by
+   * it. Pruning skips the first `#boundsMet`, which were already ordered when that count advanced.
+   */
   readonly #bounds: readonly PreparedOperation[];
   #boundsMet = 0;
   readonly #tried: TriedConfigurations;
@@ -181,7 +184,10 @@ class Search {
     while (this.#boundsMet > 0 && !this.#isOrdered(this.#bounds[this.#boundsMet - 1])) this.#boundsMet -= 1;
   }
 
-  /** The possible next moves. Returns none if the search has visited this configuration, or a more permissive one. */
+  /**
+   * The possible next moves. Returns none if the search has visited this configuration, or one that allowed all of its
+   * moves.
+   */
   #moves(): readonly Move[] {
     const front = this.#front();
     const results = front.candidates.map((operation) => this.#results(this.#state, operation, front, this.#fromNs));

@@ -11,7 +11,7 @@ export interface AccessPolicy {
   /** Whether a name is allowed in the Host header. IP addresses and `localhost` always are. */
   readonly isOwnName: (name: string) => boolean;
   readonly isEncrypted: boolean;
-  /** Returns the problem if a required client certificate is missing or invalid, and counts the failure. */
+  /** Returns the problem if a required client certificate is missing or invalid, and counts it in the TLS failure metric. */
   readonly checkCertificate?: (socket: Socket) => string | undefined;
 }
 
@@ -58,7 +58,7 @@ function nameIn(host: string): string {
     .toLowerCase();
 }
 
-/** Whether `origin` is this host. A plain listener accepts https too, because a proxy may terminate TLS. */
+/** Whether `origin` is this host. Even without TLS, an `https` origin matches, because a reverse proxy may terminate TLS. */
 function isOf(origin: string, host: string, isEncrypted: boolean): boolean {
   return origin === `https://${host}` || (!isEncrypted && origin === `http://${host}`);
 }

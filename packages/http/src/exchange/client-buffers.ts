@@ -52,7 +52,7 @@ export class ClientBuffers implements BufferHolder {
     );
   }
 
-  /** Counts a body in advance, so that an upload that will not fit is disconnected before it is read. */
+  /** Counts a body in advance, so that an upload that would exceed the memory budget is disconnected before it is read. */
   expectBody(sizeBytes: number): void {
     this.#announcedBytes = sizeBytes;
   }

@@ -38,8 +38,9 @@ class HttpSender extends Sender {
   }
 
   override isLate(nowMs: number): boolean {
-    // Record the disconnect as an orderly close (`isReset` is false), so that a request with several writes, such as a
-    // bulk deletion, continues for as long as it makes progress.
+    // Pass `false` to record an orderly close, not a reset. A disconnected client's writes are dropped after a timeout,
+    // but after an orderly close, progress restarts that timeout. This lets a request with several writes, such as a
+    // bulk deletion, finish.
     if (!this.#socket.readable) this.onClose(nowMs, false);
     return super.isLate(nowMs);
   }

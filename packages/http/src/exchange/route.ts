@@ -2,7 +2,10 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Requester } from '@holdfast/frontend';
 import type { HttpResponse } from './http-response.ts';
 
-/** `anyone` needs no authentication. `members` needs a token, unless local callers are exempt. */
+/**
+ * A route for `anyone` needs no authentication. A route for `members` needs a token, though a node may exempt loopback
+ * callers.
+ */
 type Access = 'anyone' | 'members';
 export type Method = 'GET' | 'PUT' | 'POST' | 'PATCH' | 'DELETE';
 

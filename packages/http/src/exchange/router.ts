@@ -28,7 +28,7 @@ export class Router {
   }
 }
 
-/** @throws {RequestError} VALIDATION for a part that is not percent-encoded UTF-8 */
+/** @throws {RequestError} VALIDATION for a path parameter that is not percent-encoded UTF-8 */
 function match(pattern: readonly string[], words: readonly string[]): Record<string, string> | undefined {
   if (pattern.length !== words.length) return undefined;
   const parts: Record<string, string> = {};

@@ -27,7 +27,6 @@ export function is(schema: Schema, description: string): Schema {
   return { description, ...schema };
 }
 
-/** A reference to a schema in the document's `components`. */
 export function ref(name: string): Schema {
   return { $ref: `#/components/schemas/${name}` };
 }

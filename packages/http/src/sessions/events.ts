@@ -30,7 +30,8 @@ export const events = operation({
     const from = request.headers['last-event-id']?.toString() || fromQuery;
     const { signal } = request;
     const cursor = cursorOf(from, fromQuery, fromRevision);
-    // Check the cursor before streaming. If its events are no longer retained, the HTTP status can still report that.
+    // Check that the events after the cursor are still retained. Once streaming starts, the HTTP status cannot report
+    // an error.
     if (cursor !== undefined)
       await requester.execute<'watch'>({ type: 'watch', from: cursor, filter, waitMs: 0 }, options);
     reserveStream(requester.service, signal);

@@ -15,7 +15,6 @@ export function sessionResponse(session: Session, { headers, requester }: HttpRe
   return withRevision({ status: 200, headers: { 'content-type': BYTES_TYPE }, body: data }, session.metadata);
 }
 
-/** Responds with a session's metadata, without its data. */
 export function metadataResponse(
   requester: Requester,
   id: string,
@@ -30,7 +29,10 @@ function withRevision(response: HttpResponse, { revision }: SessionMetadata): Ht
   return { ...response, headers: { ...response.headers, etag: etagOf(revision) } };
 }
 
-/** The offset that converts stored timestamps, which follow the Raft log's clock, to the wall clock times of the API. */
+/**
+ * The milliseconds to add to a stored timestamp to get wall clock time. Stored timestamps use a separate clock, with
+ * which the leader stamps Raft entries.
+ */
 export function wallOffsetOf({ service }: Requester): number {
   return service.state.wallOffsetMs();
 }

@@ -50,7 +50,8 @@ export function sessionsPage(conditions: URLSearchParams): Page {
       vnode('h1', { tabindex: -1 }, 'Sessions'),
       searchForm('sessions', ['user', 'prefix', 'tag', 'minSize', 'shard'], conditions),
       refusal !== undefined && refused(refusal),
-      // Listing needs a quorum, but one session can be read from the local copy by its ID.
+      // Listing needs a quorum, but reading one session from this node's replica does not. Offer that, with the prefix
+      // as the ID.
       refusal !== undefined &&
         prefix !== null &&
         vnode('a', { href: sessionAddress(prefix) }, `View the local copy of ${prefix}`),

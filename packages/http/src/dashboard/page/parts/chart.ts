@@ -39,7 +39,10 @@ interface Samples {
   readonly note?: string | undefined;
 }
 
-/** A zero-based line chart, with gaps for missing samples. The pointer and the arrow keys select single samples. */
+/**
+ * A line chart whose y-axis starts at 0, with gaps for missing samples. The pointer and the arrow keys select single
+ * samples.
+ */
 export function chart(name: string, { values: all, everyMs, endMs, elections, write, note }: Samples): Child {
   const values = sinceFirst(all.slice(-1 - (rangeMinutes * 60_000) / everyMs), everyMs);
   const peak = Math.max(0, ...values.filter((value) => value !== null));

@@ -4,8 +4,8 @@ import { type Child, vnode } from '../markup/vnode.ts';
 import { sign } from './sign.ts';
 
 /**
- * Lists the checks of `holdfast doctor` with their `notice`-level findings; the banner shows more severe ones. Checks
- * that passed are collapsed into one line.
+ * Lists the checks of `holdfast doctor` with their `notice`-level findings. More severe findings appear in the
+ * dashboard's health banner instead. Checks that passed are collapsed into one line.
  */
 export function checks(all: readonly HealthCheck[]): Child {
   const list = (some: readonly HealthCheck[]) => vnode('ul', { class: 'checks' }, ...some.map(check));

@@ -9,7 +9,10 @@ export const unknown: Child = vnode(
   vnode('span', { class: 'spoken' }, 'unknown'),
 );
 
-/** A short time with the exact time as a tooltip. In a list, only the first is a tab stop; arrow keys reach the rest. */
+/**
+ * An abbreviated timestamp with the exact time as a tooltip. In a list, only the first timestamp is a tab stop; arrow
+ * keys reach the rest.
+ */
 export function moment(atMs: number, nowMs: number, isFirst = true): Child {
   const datetime = new Date(atMs).toISOString();
   return vnode('time', { datetime, 'data-hint': exactTime(atMs), tabindex: isFirst ? 0 : -1 }, time(atMs, nowMs));

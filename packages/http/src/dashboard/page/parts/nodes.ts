@@ -89,7 +89,6 @@ function metricCell(
   return value === null ? { shown: unknown } : { shown: write(value), hint: exact(value) };
 }
 
-/** A cell with a rate and its p99 latency. */
 function flow(perSecond: number | null, p99Ms: number | null): Row['cells'][number] {
   return {
     ...metricCell(
