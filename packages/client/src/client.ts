@@ -82,7 +82,7 @@ export class Client extends Operations implements AsyncDisposable {
     return this.#settings.timeoutMs ?? this.#dispatcher.defaultTimeoutMs;
   }
 
-  /** Whether the node that serves reads now accepts `redis-get`. */
+  /** Whether the node that currently serves reads supports `redis-get`, a batch of reads. */
   protected get hasBatchedGets(): boolean {
     return this.#dispatcher.readConnection?.welcome.extensions?.batchedGets === true;
   }

@@ -4,7 +4,7 @@ import type { Operation, SessionMetadata } from '@holdfast/protocol';
 
 /** The minimum interval between samples. The cluster's clock drifts only slowly against the local one. */
 const LEARN_EVERY_MS = 1_000;
-/** Operations whose `lastAccessedAt` is the time at which they were served. */
+/** Operations whose response reports, in `lastAccessedAt`, the time at which they were served. */
 const reportingTime: readonly Operation[] = ['get', 'store', 'touch', 'patch'];
 
 export class ClusterTime {

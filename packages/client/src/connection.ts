@@ -57,13 +57,13 @@ export interface ConnectionOptions {
   readonly token: () => readonly Uint8Array[];
   readonly signal: AbortSignal;
   readonly events: ConnectionEvents;
-  /** Further extensions of the handshake. */
+  /** Extra fields to send in the handshake. */
   readonly extensions?: Extensions | undefined;
 }
 
 /** The request number reserved for health probes. */
 const PROBE_NUMBER = 0;
-/** The cheapest linearizable read. Every role may send it. */
+/** The cheapest linearizable read. Every access role permits it. */
 const probeRequest: WireRequest = {
   number: PROBE_NUMBER,
   operationCode: operationCodes.time,
@@ -99,7 +99,7 @@ export class Connection {
   /** The backups that have begun here and not ended. They keep a draining connection open. */
   backups = 0;
   readonly liveness: Liveness;
-  /** When the client sent its last handshake frame before the welcome, on the monotonic clock. */
+  /** When the client sent the handshake frame that the node answered with `welcome`, on the monotonic clock. */
   readonly openedAtMs: number;
   /** The connection takes no new requests except those of a running backup, and closes when its work has finished. */
   draining = false;

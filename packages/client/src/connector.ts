@@ -107,7 +107,10 @@ export class Connector {
     return undefined;
   }
 
-  /** Whether the connection to the leader has just broken. Dialling other nodes now would only slow the election down. */
+  /**
+   * Whether the connection to the leader has just broken, so an election is likely. Dialling other nodes now would only
+   * slow it down.
+   */
   get awaitsElection(): boolean {
     return this.#nowMs - this.#leaderLostAtMs < 2 * timeouts.electionMs;
   }
@@ -136,7 +139,7 @@ export class Connector {
     this.#setAvoided(connection, true);
   }
 
-  /** The only cluster to talk to, once it is known. */
+  /** The cluster ID, from the options or the first connection. Nodes of other clusters are refused. */
   get clusterId(): string | undefined {
     return this.#clusterId ?? undefined;
   }
@@ -261,9 +264,9 @@ export class Connector {
   }
 
   /**
-   * Whether a proxy may reject a password before all nodes have answered, for example when one node has refused it and
-   * only one is still silent. A proxy checks few passwords at a time, so waiting for a frozen node would block other
-   * logins.
+   * Whether to end a round of dials early because at least as many nodes have refused the credential as have yet to
+   * answer. This applies to a Redis proxy, which checks a login's password by connecting with it. It checks few at a
+   * time, so waiting for a frozen node would block other logins.
    */
   readonly #isWrongPassword = (errors: readonly unknown[], silent: number, untried: readonly string[]): boolean => {
     const { proxy, token } = this.#options;
@@ -374,7 +377,7 @@ function epochOf({ welcome }: Connection): number {
   return typeof epoch === 'number' ? epoch : 0;
 }
 
-/** Whether a node that refuses a connection like this would refuse the next one too. */
+/** Whether a node that refused a connection with `failure` would refuse the next one too. */
 export function isFinal(failure: Failure): boolean {
   return !isRetryable(failure) && !mayBeApplied(failure);
 }

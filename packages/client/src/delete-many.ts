@@ -20,11 +20,10 @@ export interface DeleteManyOptions extends Omit<RequestOptions, 'requestId'> {
 }
 
 export interface DeleteMatchingOptions extends DeleteManyOptions {
-  /** Keeps the matching sessions for which this returns true. */
+  /** Sessions for which this returns true are not deleted. */
   readonly except?: ((id: string) => boolean) | undefined;
 }
 
-/** The part of a client that is needed here. */
 interface Executor {
   execute<O extends Operation>(request: Extract<Request, { type: O }>, options?: RequestOptions): Promise<Answers[O]>;
 }
@@ -36,7 +35,7 @@ const GUARDED_PASSES = 2;
 /** Filter conditions that an ordinary save does not affect, so a session that was saved after listing still matches. */
 const labelConditions: readonly string[] = ['prefix', 'shard', 'user', 'tag'];
 
-/** Uses one command, or several if the sessions have too much data. `requestId` applies to the first. */
+/** Deletes sessions in one command, or in several if they have too much data. `requestId` applies to the first command. */
 export async function deleteIds(client: Executor, ids: readonly string[], options: RequestOptions): Promise<number> {
   const { requestId, ...each } = options;
   let { deleted, left } = await client.execute<'delete'>({ type: 'delete', ids }, options);
@@ -84,9 +83,9 @@ function checkDeletionFilter(filter: ListFilter): void {
 }
 
 /**
- * Deletes the sessions of a user, with or without a prefix, in one command. Other filters, and any sessions that the
- * command leaves, are handled by listing and deleting until nothing matches. Sessions created meanwhile are also
- * deleted if a pass lists them.
+ * If the filter has only a user and an optional prefix, one command deletes the sessions. Other filters, and any
+ * sessions that the command leaves, are handled by listing and deleting until nothing matches. Sessions created
+ * meanwhile are also deleted if a pass lists them.
  * @throws {RequestError} CONFLICT when sessions changed faster than they could be deleted
  */
 export async function deleteMatching(

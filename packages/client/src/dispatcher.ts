@@ -73,7 +73,7 @@ export class Dispatcher implements ConnectorEvents {
   readonly #signals = new SignalWatch((request) => this.#giveUp(request));
   readonly time: ClusterTime;
   #identity: Identity;
-  /** Undefined if this dispatcher only retries the writes of an earlier client. */
+  /** Undefined if the client ID is fixed, because this dispatcher only retries another client's writes. */
   readonly #renewal: IdentityRenewal | undefined;
   readonly #open = new TransientMap<OpenRequest, OpenRequest>();
   readonly #deadlines: Deadlines;
@@ -129,7 +129,6 @@ export class Dispatcher implements ConnectorEvents {
     return (this.#leader.servesReads ? this.#leader.connection : undefined) ?? this.#connector.connection;
   }
 
-  /** All known node addresses, and the cluster ID once it is known. */
   get known(): { readonly nodes: readonly string[]; readonly clusterId: string | undefined } {
     return { nodes: this.#connector.addresses, clusterId: this.#connector.clusterId };
   }
@@ -394,7 +393,8 @@ export class Dispatcher implements ConnectorEvents {
   }
 
   onRefused(failure: Failure, final: boolean): void {
-    // For a proxy, NOT_AUTHORISED is final even if other nodes are down, so that it can report a wrong password.
+    // A Redis proxy checks a login's password by connecting with it, so NOT_AUTHORISED is final even if other nodes are
+    // down.
     const isWrongPassword = this.#settings.proxy !== undefined && failure.code === 'NOT_AUTHORISED';
     if (!final && !isWrongPassword) return;
     for (const request of [...this.#open.values()])
@@ -421,7 +421,6 @@ export class Dispatcher implements ConnectorEvents {
     // If the caller retried by request ID and the retry failed, the original write's outcome is still unknown. Mark it
     // so, to make the cluster keep its response for another retry.
     this.#settle(request, { isUnknown: request.isRepeat || failure.code === 'OUTCOME_UNKNOWN' });
-    // OUTCOME_UNKNOWN carries the last failure as its cause.
     const { lastFailure = this.#connector.lastFailure } = request;
     const isExplained = failure.code === 'OUTCOME_UNKNOWN' && lastFailure !== undefined;
     request.reject(new RequestError(failure, isExplained ? { cause: new RequestError(lastFailure) } : undefined));

@@ -107,8 +107,8 @@ export class FailureDetector {
         this.#connector.leave(connection, 'failed');
         return;
       }
-      // The node responds, but cannot serve. Stop counting requests whose callers have given up as unanswered.
-      // Otherwise even an idle client would keep dialling other nodes until a quorum returns.
+      // The node responds, but cannot serve. Stop expecting replies to requests whose callers have given up. Otherwise
+      // even an idle client would keep dialling other nodes until a quorum returns.
       liveness.owedSinceMs = Number.POSITIVE_INFINITY;
     }
     if (!connection.isProbing) void connection.probe();

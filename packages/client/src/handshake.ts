@@ -30,9 +30,8 @@ interface HandshakeOptions extends Pick<Hello, 'clientId' | 'createdMs' | 'clust
   readonly environment: Environment;
   readonly address: string;
   readonly clientPeerId: string;
-  /** Tokens or root secrets. */
+  /** Named access tokens, or the cluster's root secrets, which grant all rights. */
   readonly credentials: readonly Uint8Array[];
-  /** Nodes before 0.2.0 do not receive extensions. */
   readonly extensions: Extensions;
   readonly signal: AbortSignal;
 }

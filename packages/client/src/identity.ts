@@ -3,7 +3,10 @@ import { excerpt, invalid, limits } from '@holdfast/protocol';
 /** Identifies a write. Its text form is `HEX:CREATED:SEQUENCE`, or `HEX:SEQUENCE` if the creation time is unknown. */
 export interface RequestId {
   readonly clientId: Uint8Array;
-  /** The client ID's creation time in log time. Without it, a retry is safe only while the cluster remembers the ID. */
+  /**
+   * When the client ID was created, on the cluster's clock. Without it, a retry is safe only while the cluster
+   * remembers the ID.
+   */
   readonly createdMs: number | undefined;
   readonly sequence: number;
 }
@@ -31,7 +34,7 @@ export function formatRequestId({ clientId, createdMs, sequence }: RequestId): s
 /** The client ID that a connection announces, and the sequence numbers of its writes. */
 export interface Identity {
   readonly clientId: Uint8Array;
-  /** The log time at which the ID was created. Undefined until the first handshake reports the time. */
+  /** When the ID was created, on the cluster's clock. Undefined until the first handshake reports the time. */
   createdMs: number | undefined;
   /** The lowest sequence number whose response is still needed. Writes carry it, so the cluster can drop older responses. */
   lowestUnanswered(sequence: number): number;

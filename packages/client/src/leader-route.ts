@@ -8,8 +8,9 @@ import { Backoff } from './waits.ts';
 const REQUESTS_BEFORE = 1;
 
 /**
- * A second connection that takes writes directly to the leader, which saves the hop from the main node. With lease
- * reads, reads of sessions use it too. It is only an optimization: without it, the main connection takes every request.
+ * A second connection that takes writes directly to the leader, so that the node on the client's main connection need
+ * not forward them. With lease reads, reads of sessions use it too. It is only an optimization: without it, the main
+ * connection takes every request.
  */
 export class LeaderRoute {
   readonly #connector: Connector;
@@ -93,7 +94,8 @@ export class LeaderRoute {
     // the leader only if it was already marked as unhealthy.
     const isStillSlow = wasAvoided && connection.liveness.isOutrunBy(mainMs);
     if (isStillSlow) this.#connector.avoid(connection);
-    // Check `draining`, because a connection that has ended since its handshake will not call `onLost` again.
+    // `draining` is set if the connection has ended since its handshake. Do not adopt it then: no call of `lost` would
+    // follow to remove it.
     if (connection.draining || connection.advice === 'full' || isStillSlow) this.#failed(connecting);
     if (this.#connecting !== connecting) {
       void connection.close();

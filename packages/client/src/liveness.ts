@@ -36,11 +36,11 @@ export class Liveness {
   roundTripMs: number;
   /** The shortest round trip so far: an upper bound on the network latency to the node. */
   shortestMs: number;
-  /** The duration of the last probe. */
+  /** The duration of the last probe, a linearizable read sent as a health check. */
   probeMs = 0;
-  /** The duration of the last probe, or of any faster request since. */
+  /** The shortest round trip among the last probe and the requests answered since. */
   #busyMs = 0;
-  /** Set while every reply is slow: the arrival of the first one, and the duration of the last. */
+  /** Set while every reply is slow: when the first slow reply arrived, and how long the latest took. */
   #lag: { readonly sinceMs: number; readonly tookMs: number } | undefined;
 
   /** @param handshakeMs the duration of the handshake's last exchange */
@@ -134,7 +134,7 @@ export function passesQuorum({ isWrite, ids, operation }: OpenRequest): boolean 
   return isWrite || ids.length > 0 || confirmedReads.has(operation);
 }
 
-/** A backup is read from the node on which it began. */
+/** Whether the request is part of a backup, and so must go to the node where that backup began. */
 export function isBackupStep({ operation }: OpenRequest): boolean {
   return operation === 'backup-begin' || operation === 'backup-read' || operation === 'backup-end';
 }

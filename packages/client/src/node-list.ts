@@ -8,9 +8,9 @@ interface KnownNode {
   /** The advertised address of the node that last answered at `address`. */
   member: string;
   readonly isConfigured: boolean;
-  /** The address is on loopback, and so preferred. Always false without the `spread` option. */
+  /** The address is on loopback, and so preferred. Always false unless `spreads` is true. */
   readonly isLocal: boolean;
-  /** Breaks ties between nodes: random with the `spread` option, and otherwise 0, which keeps the given order. */
+  /** Breaks ties between nodes: random if `spreads` is true, and otherwise 0, which keeps the given order. */
   readonly randomRank: number;
   /** When the node last failed or was left as unhealthy. Undefined if it has been found healthy since. */
   avoidedAtMs: number | undefined;
@@ -71,7 +71,7 @@ export class NodeList {
     return (this.#find(address)?.avoidedAtMs ?? Number.NEGATIVE_INFINITY) >= sinceMs;
   }
 
-  /** @param atMs undefined: the node is healthy */
+  /** @param atMs when the node failed; undefined marks it as healthy */
   setAvoided(address: string, atMs: number | undefined, member?: string): void {
     const node = this.#find(address);
     if (node === undefined) return;

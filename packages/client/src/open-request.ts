@@ -4,7 +4,7 @@ import type { Identity } from './identity.ts';
 /** Decodes the body of a reply into the caller's result. */
 export type ResponseDecoder = (operation: Operation, body: Uint8Array) => unknown;
 
-/** A request from `execute` until its promise settles. Requests are numerous, so each is one object without closures. */
+/** The state of a request until its promise settles. Requests are numerous, so each is one object without closures. */
 export class OpenRequest {
   readonly operation: Operation;
   readonly operationCode: number;
@@ -19,7 +19,7 @@ export class OpenRequest {
   attemptMsMax = Number.POSITIVE_INFINITY;
   /** On the monotonic clock. Set when the request is submitted. */
   deadlineMs = 0;
-  /** How far the deadline was extended after a pause of the process, which happens at most once. */
+  /** How far the deadline was extended after a pause of the process. It is extended for that at most once. */
   graceMs = 0;
   readonly decode: ResponseDecoder;
   /** Resolve to `undefined` instead of failing with NOT_FOUND. */
@@ -36,7 +36,10 @@ export class OpenRequest {
   /** `identity` and `sequence` form a write's request ID. It is set at the first send or by the caller. Retries keep it. */
   identity: Identity | undefined;
   sequence = 0;
-  /** The lowest unanswered sequence number that the latest attempt carried. */
+  /**
+   * The client's lowest unanswered sequence number, as sent with the latest attempt. The cluster may discard cached
+   * responses below it.
+   */
   lowestUnanswered = 0;
   /** The connection on which the request is in flight. `sentAtMs` and `number` describe that attempt. */
   connection: { cancel(request: OpenRequest): void; forget(request: OpenRequest): void } | undefined;
