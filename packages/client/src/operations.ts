@@ -45,7 +45,10 @@ import type { ResponseDecoder } from './open-request.ts';
 import type { RequestOptions } from './options.ts';
 import { Watch, type WatchOptions, type WatchPorts } from './watch.ts';
 
-/** The operations as methods. A subclass delivers the requests: over the network, or to a node's own request service. */
+/**
+ * The client API, with one method per operation. A subclass delivers the requests, over the network or within a node's
+ * own process.
+ */
 export abstract class Operations {
   protected abstract readonly defaultTimeoutMs: number;
   readonly #closing: AbortSignal;
@@ -186,9 +189,10 @@ export abstract class Operations {
   }
 
   /**
-   * Deletes all matching sessions in batches of up to 1,000. A session that changes concurrently is checked against
-   * the filter again. `{ user }` and `{ user, prefix }` are atomic for a user with up to 1,000 sessions. `timeoutMs`
-   * applies to each batch.
+   * Deletes all matching sessions in batches of up to 1,000. A session that changes concurrently is checked against the
+   * filter again. With a filter of only `prefix`, `shard`, `user` and `tag`, one that keeps changing is deleted if it
+   * matched when last listed. `{ user }` and `{ user, prefix }` are atomic for a user with up to 1,000 sessions.
+   * `timeoutMs` applies to each batch.
    */
   deleteMatching(filter: ListFilter, options: DeleteMatchingOptions = {}): Promise<number> {
     return deleteMatching(this, filter, options);

@@ -38,7 +38,10 @@ export interface ClientOptions {
    * `host`. Default false.
    */
   readonly allowExitOnIdle?: boolean | undefined;
-  /** A transport host to connect with, which `close` leaves open. By default the client creates its own. */
+  /**
+   * The network endpoint that opens the client's connections. `close` leaves it open. By default the client creates its
+   * own.
+   */
   readonly host?: Host | undefined;
 }
 
@@ -64,7 +67,6 @@ export const proxyOption = Symbol('proxy');
 /** The key of the option that holds a `NodeList` shared with other clients. It is not part of the public API. */
 export const nodeListOption = Symbol('node list');
 
-/** Options with their defaults. */
 export interface Settings {
   readonly proxy?: Extensions | undefined;
   readonly environment: Environment;

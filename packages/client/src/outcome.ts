@@ -4,7 +4,7 @@ import { formatRequestId, type Identity } from './identity.ts';
 import type { OpenRequest } from './open-request.ts';
 
 export interface Connectivity {
-  /** The client's current identity. A write that was sent has its own. */
+  /** The current client ID, used in request IDs. A write that was already sent keeps the client ID it was sent with. */
   readonly identity: Identity;
   readonly isConnected: boolean;
   readonly addresses: readonly string[];

@@ -22,8 +22,8 @@ import { mayHappen } from './outcome.ts';
 const LATENCIES_NEEDED = 3;
 const TIMEOUT_SHARE_NEEDED = 0.25;
 /**
- * While shedding load, writes in flight are limited to this multiple of the recent throughput (`servedPerSample`), so
- * that they do not queue in the node.
+ * While shedding load, writes in flight are limited to this multiple of the number completed per `sampleMs`, so that
+ * they do not queue in the node.
  */
 const IN_FLIGHT_PER_WAITING = 1.5;
 const IN_FLIGHT_MIN = 16;
@@ -81,7 +81,6 @@ export class ReadyQueue {
     if (requests.length > 0) this.#requests = [...requests, ...this.#requests];
   }
 
-  /** Frees the requests that ended while they waited. */
   dropSettled(): void {
     this.#requests = this.#requests.filter(({ settled }) => !settled);
     if (this.isEmpty && !this.#shedder.isIdle) this.#shedder.observe(this.#clock.monotonicMs(), 0, 0);

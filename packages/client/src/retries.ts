@@ -16,7 +16,7 @@ export class Retries {
     this.#release = release;
   }
 
-  /** All waiting requests share one timer, whose delay grows with the attempts of the first. */
+  /** All waiting requests share one timer. Its delay grows with the attempt count of the request that starts it. */
   add(request: OpenRequest): void {
     this.#waiting.push(request);
     const environment = this.#environment;

@@ -62,7 +62,7 @@ export function afterSteps(clock: ClientClock, delayMs: number, steps: number, r
   return { cancel: () => timer?.cancel() };
 }
 
-/** Runs `connect` (a dial and handshake, or some probes), and aborts it when `signal` aborts or after `dialMs`. */
+/** Runs `connect`, and aborts it when `signal` aborts or after `dialMs`. */
 export async function withAttemptTimeout<T>(
   clock: ClientClock,
   signal: AbortSignal,

@@ -34,7 +34,10 @@ export interface WatchOptions extends EventFilter {
   readonly signal?: AbortSignal | undefined;
   /** Timeout for starting the watch. Default: the client's `timeoutMs`. Once started, a watch reconnects indefinitely. */
   readonly timeoutMs?: number | undefined;
-  /** Called when the cluster becomes unavailable. The watch resumes automatically without skipping events. */
+  /**
+   * Called each time fetching events fails with a retryable error. The watch resumes automatically without skipping
+   * events.
+   */
   readonly onInterruption?: ((failure: Failure) => void) | undefined;
 }
 
@@ -100,7 +103,7 @@ export class Watch<T> implements WatchApi<T> {
 
   /**
    * Starts the watch. Every matching write acknowledged after this resolves is delivered.
-   * @returns the first revision
+   * @returns the revision from which events are delivered
    * @throws {RequestError} on a timeout or invalid options
    */
   begin(): Promise<number> {

@@ -32,7 +32,7 @@ export interface Caller {
 /** A successful authentication. */
 export interface Grant {
   readonly principal: Principal;
-  /** The verifier of the credential that matched; undefined for a trusted local caller. */
+  /** The keys against which the credential was verified; undefined for a trusted local caller. */
   readonly verifier: Verifier | undefined;
 }
 
@@ -94,7 +94,7 @@ export class Authenticator {
     this.#rootVerifiers = secrets.map(verifierOf);
   }
 
-  /** @param source undefined while the node has no state */
+  /** @param source the replicated token table; undefined while the node's replica is not running */
   useTokens(source: TokenSource | undefined): void {
     this.#tokens = source && new TokenView(source, () => this.clock.monotonicMs());
     this.#schedule();

@@ -87,7 +87,6 @@ function validityOf({ validFrom, validTo }: X509Certificate): Validity {
   return { notBeforeMs: Date.parse(validFrom), notAfterMs: Date.parse(validTo) };
 }
 
-/** The certificate that is not valid yet, or else the one that expires first. */
 function mostUrgent<T extends Validity>(all: readonly T[], timeMs: number): T {
   const earliest = all.reduce((first, each) => (each.notAfterMs < first.notAfterMs ? each : first));
   return all.find(({ notBeforeMs }) => timeMs < notBeforeMs) ?? earliest;

@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import type { AddressInfo, Server } from 'node:net';
 import { joinHostPort, listenOnHost, splitHostPort } from '@holdfast/base';
 
-/** Whether an address is the path of a Unix socket. */
 export function isSocketPath(address: string): boolean {
   return address.startsWith('/');
 }

@@ -9,7 +9,7 @@ const RESUMED_PER_TURN = 16;
 
 interface OpenSocket {
   readonly slot: ConnectionSlot;
-  /** Tells the client why its connection is about to be closed. */
+  /** Called before the connection is closed to free its slot for a newer one, so that the client can be told why. */
   onDisplaced: (() => void) | undefined;
 }
 

@@ -16,7 +16,6 @@ export interface Principal {
   readonly isUnconfirmed?: true;
 }
 
-/** A caller that presented the root secret. */
 export function rootPrincipal(address: string): Principal {
   return { name: 'root', role: 'root', scope: undefined, address };
 }

@@ -26,8 +26,8 @@ export function accessOf({ access }: ClientDefinition, request: Request): Access
 }
 
 /**
- * Returns the request to execute: the same object, or a copy whose filter is narrowed to the scope.
- * @throws {RequestError} FORBIDDEN; NO_QUORUM if the token is unconfirmed
+ * Returns the request to execute: the same object, or a copy that is narrowed to the scope.
+ * @throws {RequestError} FORBIDDEN; NO_QUORUM if there is no quorum to verify the token, except for stale reads by ID
  */
 export function authorize<R extends Request>(principal: Principal, definition: ClientDefinition, request: R): R {
   if (principal.isUnconfirmed && !isStaleReadById(request)) throw new RequestError(unconfirmed);

@@ -5,9 +5,9 @@ import { CLIENT_ID_BYTES, type RequestIdentity, type Scope } from '@holdfast/pro
 const derived = new WeakMap<Uint8Array, { readonly scope: Scope; readonly clientId: Uint8Array }>();
 
 /**
- * Derives separate client IDs for each scope. Otherwise a client could choose the ID of a client in another scope, and
- * read its cached replies or use up its sequence numbers. The hash omits the token's name, so that a retry is still
- * recognized after the token is replaced.
+ * Derives separate client IDs for each scope (the keys that a token may access). Otherwise a client could choose the ID
+ * of a client in another scope, and read its cached replies or use up its sequence numbers. The hash omits the token's
+ * name, so that a retry is still recognized after the token is replaced.
  */
 export function scopedIdentity(scope: Scope, identity: RequestIdentity): RequestIdentity {
   let known = derived.get(identity.clientId);

@@ -1,4 +1,7 @@
-/** User names are shared by all scopes, so a write that affects a user's other sessions carries its scope into the log. */
+/**
+ * A user may have sessions outside a token's scope (its key prefix and database). To protect those, a write that
+ * affects sessions by user name carries the scope into the Raft log.
+ */
 import {
   type Answers,
   affectedUsers,

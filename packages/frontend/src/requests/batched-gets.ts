@@ -1,4 +1,4 @@
-/** A node's side of `redis-get`, which reads the keys of many GETs from one view of the state. */
+/** Serves `redis-get`, a batch of GETs from a Redis proxy. All keys are read from the same state. */
 import { Threshold } from '@holdfast/base';
 import { type Answers, pooledCopy, type QueryView, type RequestOf, type ViewQuery } from '@holdfast/protocol';
 

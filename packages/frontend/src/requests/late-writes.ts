@@ -10,7 +10,7 @@ import { isNearTimeout, type PauseWatch } from './pause-watch.ts';
 
 const gaveUpMs = new Threshold('frontend.gaveUpMs', timeouts.gaveUpMs, [300, 800]);
 const lateMs = new Threshold('frontend.lateWriteMs', timeouts.closedClientMs, [100, 1_000]);
-/** A request may have waited this long in its socket, during a pause that was too short to be detected. */
+/** A request may have waited this long in its socket, during a process pause that was too short to be detected. */
 const UNDETECTED_MS = 250;
 /** The minimum lifetime of a write's Raft proposal, once its client has waited beyond `timeouts.shortClientMs`. */
 export const renewalMs = new Threshold('frontend.renewalMs', 250, [100, 200]);
@@ -110,7 +110,7 @@ export class Sender implements WriteSender {
 /**
  * Returns when a Raft proposal made now expires, or `later` if the write must wait. The aim is that no proposal stays
  * valid long after its client gives up. The result depends on how long the client has waited since `sinceMs`:
- * - Less than `timeouts.shortClientMs`, when many clients give up: the proposal expires just before that time.
+ * - Less than `timeouts.shortClientMs`, a common client timeout: the proposal expires just before that time.
  * - About that long: the write waits, to see whether the client closes its connection.
  * - Longer: the client may give up at any moment, so the proposal lasts only `renewalMs`. That lifetime grows as the
  *   wait goes on, so that the write gets through even a slow network.

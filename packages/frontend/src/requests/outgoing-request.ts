@@ -27,7 +27,7 @@ interface Origin {
 
 /** Carries requests to the cluster, with retries. A node retries them itself; a proxy leaves that to a native client. */
 export interface RequestRoute {
-  /** @param repeated the request ID of an earlier call */
+  /** @param repeated the request ID of an earlier write that this one retries */
   send(outgoing: OutgoingRequest, timeoutMs: number, repeated?: Ticket): void;
 }
 
@@ -35,7 +35,7 @@ const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred
 
 /** A request of a Redis or HTTP listener. Checks that its clients still wait, and resubmits it if the leader defers it. */
 export class OutgoingRequest implements WriteSender {
-  /** May be replaced after the leader defers it: see `ExecuteCommand.fallbackInput`. */
+  /** If the leader defers a request that omits Lua script texts, it is replaced by one that includes them. */
   request: ListenerRequest;
   readonly principal: Principal;
   /** The clients whose commands the request carries. Empty for the node's own requests. */

@@ -133,7 +133,7 @@ export class PauseWatch {
     return this.#catchUp === undefined ? 0 : nowMs - this.#catchUp.sinceMs;
   }
 
-  /** Like `delayMs`, but covers only the latest pause, and does so even if that was shorter than `pauseMs`. */
+  /** The length of a pause that has just ended, even one shorter than `pauseMs`; otherwise 0. */
   unreadMs(nowMs: number): number {
     return this.#armed.gapMs + this.#lateGapMs(nowMs);
   }

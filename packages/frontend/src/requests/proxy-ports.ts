@@ -19,7 +19,6 @@ export type RedisCommand = ExecuteCommand | EffectsCommand | RefreshCommand | Fl
 /** The proxy queries that go to `ProxyHandler`: all but `redis-get`, which the request service answers itself. */
 export type HandledQuery = Exclude<ProxyQuery, { type: 'redis-get' }>;
 
-/** One native connection, with the principal that its handshake has authenticated. */
 export interface ProxyConnection {
   readonly principal: Principal;
 }
@@ -37,13 +36,16 @@ interface RunKind {
 
 export type ProxiedCommand = RedisCommand & { readonly runKind?: RunKind | undefined };
 
-/** An authorized write to be scheduled. It comes from a proxy, or from a native client if it copies stored sessions. */
+/**
+ * An authorized write to be scheduled: any write of a proxy, or a native-protocol write that rewrites stored sessions,
+ * such as `patch`.
+ */
 export interface ProxiedWrite {
   readonly operation: string;
   readonly runKind: RunKind | undefined;
   readonly sequence: number;
   readonly sizeBytes: number;
-  /** The size of the stored sessions that applying the write will copy. */
+  /** The size of the stored sessions that the write will rewrite. */
   readonly rewrittenBytes?: number;
   readonly isNative?: boolean;
   readonly timeoutMs: number;
@@ -53,14 +55,20 @@ export interface ProxiedWrite {
   handBack(failure: Failure): void;
 }
 
-/** Handles the requests of proxies after the request service has authorized them as a whole. */
+/**
+ * Handles the requests of proxies. The request service has authorized each request, but not the Redis commands inside
+ * it.
+ */
 export interface ProxyHandler {
   /** The command to propose in place of a write. @throws {RequestError} VALIDATION, FORBIDDEN */
   commandOf(principal: Principal, write: ProxyWrite): ProxiedCommand | Promise<ProxiedCommand>;
   /** Starts a write once the queue of slow and large writes admits it, or refuses it through `handBack`. */
   schedule(connection: ProxyConnection, write: ProxiedWrite): void;
   respond(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object>;
-  /** The first key and script of a batch, for the slow log. Undefined if decoding it again would stall the node. */
+  /**
+   * The first key and script of the encoded batch `units`, for the slow log. Undefined if decoding it would stall the
+   * node.
+   */
   subjectOf(principal: Principal, units: Uint8Array): Pick<RequestDescription, 'id' | 'script'> | undefined;
   onClose(connection: ProxyConnection): void;
 }
