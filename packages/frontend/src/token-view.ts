@@ -25,7 +25,7 @@ export class TokenView {
     this.#monotonicMs = monotonicMs;
   }
 
-  /** The time since the last confirmation; infinite before the first. */
+  /** The time since the last successful sync began; infinite before the first. */
   get ageMs(): number {
     return this.#monotonicMs() - this.#confirmedAtMs;
   }

@@ -20,6 +20,9 @@ export interface HttpBackend extends Backend {
    * @throws {RequestError} NOT_READY while the node loads its data directory
    */
   overview(): Overview;
-  /** Returns a one-line reason why this node should get no requests; undefined if the probe succeeds within a second. */
+  /**
+   * Returns a one-line reason why this node should get no requests, such as the probe not succeeding within a second.
+   * Undefined if it is ready.
+   */
   notReady(probe: Probe, mustVote: boolean): Promise<string | undefined>;
 }

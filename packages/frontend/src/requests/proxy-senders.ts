@@ -4,8 +4,8 @@ import { proposalValidity, renewalMs, Sender } from './late-writes.ts';
 import type { PauseWatch } from './pause-watch.ts';
 
 /**
- * Tracks which writes the clients behind one proxy connection still wait for, as `Sender` does for a direct client. The
- * proxy reports an abandoned write by canceling it, by sending a higher `lowestUnanswered`, or by disconnecting.
+ * Tracks which writes the clients behind one proxy connection still wait for. The proxy reports an abandoned write by
+ * canceling it, by sending a `lowestUnanswered` above the write's sequence number, or by disconnecting.
  */
 export class ProxySenders {
   readonly #pauses: PauseWatch;
@@ -28,11 +28,12 @@ export class ProxySenders {
       validity: (atMs, leaderSinceMs = nowMs) => {
         if (this.#awaited.get(number) !== sender || sequence < this.#lowestUnanswered) return 'never';
         if (sender.awaitsCatchUp(atMs)) return 'later';
-        // A leader change restarts the waiting time, so that the new leader gets the write at once, as if resent.
+        // The client's waiting time decides when a write may be proposed. A leader change restarts it, so that the new
+        // leader gets the write at once.
         const validity = proposalValidity(Math.max(nowMs, leaderSinceMs), atMs);
         if (validity !== nowMs + timeouts.firstValidityMs || unreadMs > timeouts.gaveUpMs) return validity;
-        // The write may have sat unread for `unreadMs` during a pause, while its client's timeout ran. Let the first
-        // proposal expire that much sooner, but leave it `renewalMs` to reach the leader.
+        // The write may have sat unread for `unreadMs` while this process was paused and the client's timeout ran. Let
+        // its first Raft proposal expire that much sooner, but leave it `renewalMs` to reach the leader.
         firstUntilMs ??= Math.min(validity, Math.max(validity - unreadMs, atMs + renewalMs.value));
         return atMs < firstUntilMs ? firstUntilMs : 'later';
       },

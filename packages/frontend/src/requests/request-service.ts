@@ -63,11 +63,11 @@ export interface RequestServicePorts extends RecorderPorts {
 
 /** Takes the requests of HTTP and Redis callers, and forwards them to a peer while the local replica is unavailable. */
 export interface FailoverSink extends RequestSink, Pick<LocalState, 'submitView'> {
-  /** The local replica is unavailable. All requests except those of `submitView` are forwarded to a peer. */
+  /** The local replica is unavailable, so `submitQuery` and `submitWrite` forward to a peer. `submitView` never does. */
   readonly isForwarding: boolean;
 }
 
-/** The running cluster member (this node's replica and its routers) to which requests are passed. */
+/** The running cluster member, through which requests reach this node's replica. */
 interface AttachedMember {
   /** Takes the requests of native clients, which fail over by themselves. */
   readonly local: RequestSink;
@@ -89,7 +89,10 @@ interface PreparedWrite {
   readonly operationCode: number;
   readonly body: Uint8Array;
   readonly number: number;
-  /** Set if a scoped token's write affects a user's sessions, and must be confined to those in the scope. */
+  /**
+   * Set if the write affects a user's sessions, but the token may touch only those in its scope (its part of the
+   * keyspace).
+   */
   readonly scoped: { readonly scope: NonNullable<Principal['scope']>; readonly command: ClientCommand } | undefined;
 }
 
@@ -210,7 +213,7 @@ export class RequestService {
     return idsOf(command as ClientCommand).reduce((sum, id) => sum + this.state.storedBytes(id), 0);
   }
 
-  /** Creates the write queue of a native connection. The connection must close the queue when it ends. */
+  /** The caller must close the queue when its connection ends. */
   newWriteQueue(): WriteQueue {
     return new WriteQueue({ admission: this.admission, clock: this.clock, soon: this.#soon });
   }
@@ -240,7 +243,7 @@ export class RequestService {
         else this.#member.local.submitQuery(query, timeoutMs, submission, number);
       } else if (definition?.kind === 'write') {
         const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
-        // Audit `delete-unchanged`, because it is the only write that a native client's deletion by filter sends.
+        // A native client deletes by filter by listing the matches and sending `delete-unchanged`, so audit that write.
         if (command.type === 'delete-unchanged') this.audit.deletionByFilter(client.principal);
         if (sequence < 1 || lowestUnanswered < 1) {
           throw invalid(
@@ -325,7 +328,10 @@ export class RequestService {
     new Submission(this, principal, operationCode, target).native(body).fail(number, failure);
   }
 
-  /** Makes one attempt; a `Requester` adds retries. A `view` query is not authorized here: its commands check their keys. */
+  /**
+   * Makes one attempt, without retries. A `view` query runs Redis commands against the local state. It skips
+   * authorization here, because each command checks the principal's access to its keys.
+   */
   submitQuery(principal: Principal, query: Query | ViewQuery, timeoutMs: number, target: ReplyTarget): void {
     const { failover } = this.#member;
     if (query.type === 'view') {
@@ -345,8 +351,8 @@ export class RequestService {
   }
 
   /**
-   * Makes one attempt. A `Requester` adds the identity and retries. The commands in an `execute` request are authorized as
-   * the leader executes them.
+   * Makes one attempt, without retries. The Redis commands in an `execute` request are authorized as the leader
+   * executes them.
    */
   submitWrite(
     principal: Principal,
@@ -377,7 +383,10 @@ export class RequestService {
   }
 }
 
-/** Never throws. The timeout counts from `target.sinceMs`, so it includes the listing of a scope's sessions. */
+/**
+ * Never throws. A scoped write first lists the affected users' sessions. The timeout includes that step, because it
+ * counts from `target.sinceMs`.
+ */
 function propose(sink: RequestSink, write: PreparedWrite, timeoutMs: number, target: ReplyTarget): void {
   const { identity, operationCode, body, number, scoped } = write;
   if (scoped !== undefined) {
@@ -412,7 +421,7 @@ function prepare(
   };
 }
 
-/** @throws {RequestError} VALIDATION, TOO_LARGE, FORBIDDEN; NO_QUORUM if the token is unconfirmed */
+/** @throws {RequestError} VALIDATION, TOO_LARGE, FORBIDDEN; NO_QUORUM if the node lacks a quorum to verify the token */
 function admit<R extends Request>(submission: Submission, definition: ClientDefinition, request: R): R {
   definition.check?.(request);
   const authorized = authorize(submission.principal, definition, request);

@@ -55,8 +55,8 @@ export class Requester extends Operations {
   }
 
   /**
-   * Authorizes work that a listener does itself.
-   * @param keys `all` if the work concerns the keys of all scopes
+   * Authorizes an action directly, without submitting a request.
+   * @param keys `all` refuses a principal that is restricted to part of the keyspace
    * @throws {RequestError} FORBIDDEN
    */
   require(access: AccessLevel, action: string, keys: 'all' | 'none' = 'none'): void {
@@ -67,7 +67,8 @@ export class Requester extends Operations {
   }
 
   override async deleteMatching(filter: ListFilter, options?: DeleteMatchingOptions): Promise<number> {
-    // A deletion by user is a logout, and is not audited. `?.` leaves a missing filter for the base class to refuse.
+    // Deleting one user's sessions is a logout, and is not audited. `?.` leaves a missing filter for the base class to
+    // refuse.
     const isMassDeletion = filter?.user === undefined && hasAccess(this.principal, 'write');
     if (isMassDeletion) this.service.audit.deletionByFilter(this.principal);
     return super.deleteMatching(filter, options);
@@ -82,7 +83,6 @@ export class Requester extends Operations {
     this.service.route.send(new OutgoingRequest(this.service.clock, this, request, target, others), timeoutMs);
   }
 
-  /** Like `send`, with a promise. */
   request<Result>(request: ListenerRequest, others?: readonly Requester[]): Promise<Result> {
     return responseTo((target) => this.send(request, target, others));
   }

@@ -168,7 +168,8 @@ class RetriedRequest implements ReplyTarget {
       return;
     }
     const { identity, sequence } = this.#ticket;
-    // After `abandon`, the cluster keeps the write's reply while it has space, in case the caller repeats the request.
+    // `abandon` lets the cluster keep the write's cached reply while space allows, in case the caller repeats the
+    // request.
     if (isUnknown || this.isRepeat) identity.abandon(sequence);
     else identity.complete(sequence, 0);
     const { clientId, createdMs } = identity;

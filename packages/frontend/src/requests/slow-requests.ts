@@ -1,7 +1,10 @@
 /** Describes native and HTTP requests for the slow log. */
 import { type Answers, definitionOf, definitionOfCode, type Operation, type Request } from '@holdfast/protocol';
 
-/** A proxy's batches of Redis commands. They declare no keys, because each command is authorized by itself. */
+/**
+ * A proxy's batches of Redis commands. Their operation definitions declare no keys, because each command is authorized
+ * separately.
+ */
 function isRedisBatch(operation: string): boolean {
   return operation === 'redis-read' || operation === 'redis-write';
 }

@@ -31,7 +31,7 @@ interface SubmissionPorts extends Omit<RecorderPorts, 'soon'> {
 const noBody = new Uint8Array(0);
 const notFound: Failure = { code: 'NOT_FOUND', id: '' };
 
-/** One attempt in progress. Records the outcome for metrics and auditing, and passes it on to the target. */
+/** One attempt at a request. Records the outcome for metrics and auditing, and passes it on to the target. */
 export class Submission implements ReplyTarget, MeteredRequest {
   readonly principal: Principal;
   readonly startedAtMs: number;
@@ -51,7 +51,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
   readonly #operationCode: number;
   readonly #target: ReplyTarget;
   #body: Uint8Array = noBody;
-  /** Set instead of a body for one GET of a batch. */
+  /** The key, if this is one GET of a batch and so has no `#body`. */
   #id: string | undefined;
   #failure: Failure | undefined;
 
@@ -145,7 +145,10 @@ export class Submission implements ReplyTarget, MeteredRequest {
     return { ...what, protocol: 'native', outcome: this.#failure?.code ?? 'ok', isWrite: !isQueryCode(code) };
   }
 
-  /** Decodes the request again, as few are logged and keeping all of them decoded would cost memory. */
+  /**
+   * Decodes the request again for the slow log. Few requests enter it, and keeping all of them decoded would cost
+   * memory.
+   */
   #subject(): Pick<RequestDescription, 'id' | 'script'> {
     if (this.#id !== undefined) return { id: this.#id };
     const code = this.#operationCode;

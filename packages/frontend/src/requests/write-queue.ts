@@ -35,7 +35,7 @@ const shed = notExecuted('the node receives more writes than the cluster can com
 export interface QueuedWrite {
   readonly operation: string;
   readonly sizeBytes: number;
-  /** See `writeCost`. */
+  /** The write's weight against the limit on writes in progress: 1, plus 1 per KiB. */
   readonly cost: number;
   readonly timeoutMs: number;
   readonly deadlineMs: number;
@@ -77,7 +77,7 @@ export class WriteQueue implements Share {
     const { admission } = this.#ports;
     // The connection may have closed while the write was being prepared.
     if (this.#isClosed) write.target.fail(write.number, closed);
-    // A write with a short timeout skips the queue. It could expire there, as checks may be `sampleMs` apart.
+    // A write with a short timeout skips the queue. It could expire there, as `#advance` may run only every `sampleMs`.
     else if (this.hasCapacity || write.timeoutMs <= 2 * sampleMs.value) {
       if (write.timeoutMs < admission.latencyMs) write.target.fail(write.number, tooLate);
       else this.#start(write, write.timeoutMs);
@@ -113,7 +113,6 @@ export class WriteQueue implements Share {
     this.#timer?.cancel();
   }
 
-  /** Called when a write that this queue started has completed. */
   finish(cost: number, isServed: boolean): void {
     this.#ports.admission.finish(this, cost, isServed ? cost : 0);
     if (isServed) this.#shedder.served(1);

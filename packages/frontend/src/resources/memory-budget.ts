@@ -14,7 +14,7 @@ const SHRINK_AT = 0.75;
 const DISCONNECT_AT = 0.8;
 const REFUSE_AT = 0.85;
 const ACCEPT_BELOW = 0.8;
-/** Above this share of the limit, large reads get no memory, and `CLIENT_SHARE_MIN` is divided by 4. */
+/** Above this share of the limit, `measureFreeBytes` returns 0, and `CLIENT_SHARE_MIN` is divided by 4. */
 const CRITICAL_AT = 0.88;
 /**
  * Client buffers may total this share of the limit without any client being disconnected. This allowance lets a node
@@ -29,10 +29,13 @@ const checkBytes = new Threshold('frontend.memoryCheckBytes', 32 * 1_048_576, [1
 /** If the memory limit is below this size, the queues between clients and the state machine shrink in proportion. */
 const FULL_QUEUES_BYTES = 1_024 * 1_048_576;
 const CHECK_MS = 250;
-/** Above this share of the limit, check more often: a checkpoint can copy large values several times within `CHECK_MS`. */
+/**
+ * Above this share of the limit, check more often: flushing state to disk can copy large values several times within
+ * `CHECK_MS`.
+ */
 const FREQUENT_FROM = 0.65;
 const FREQUENT_CHECK_MS = 25;
-/** The time between shrinks. The session cache releases its memory only after a checkpoint. */
+/** The time between shrinks. The session cache releases its memory only after its changes are flushed to disk. */
 const SHRINK_INTERVAL_MS = 2_000;
 /**
  * After a resize, caches wait this long before they grow, or before they are trimmed again if already at their minimum

@@ -25,7 +25,7 @@ export function etagOf(revision: number): string {
 }
 
 /**
- * Runs an operation under its headers' preconditions. A write that cannot check a precondition is refused.
+ * Runs an operation under the request's precondition headers. A write that does not support such a header is refused.
  * @throws {RequestError} VALIDATION; CONFLICT, with status 412 if a precondition fails
  */
 export async function runConditionally({ method, query = {}, run }: Operation, call: AnyCall): Promise<HttpResponse> {

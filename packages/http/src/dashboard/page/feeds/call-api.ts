@@ -3,7 +3,6 @@ export interface ErrorDocument {
   readonly error?: { readonly code: string; readonly message: string; readonly hint?: string | null };
 }
 
-/** A failed request, with the node's error code, message and hint. */
 export class ApiError extends Error {
   readonly code: string;
   /** The suggested next step; may be empty. */

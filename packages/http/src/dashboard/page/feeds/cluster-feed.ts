@@ -61,7 +61,6 @@ export class ClusterFeed {
   }
 }
 
-/** Ends early when the signal aborts. */
 function pause(durationMs: number, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return Promise.resolve();
   return new Promise((resolve) => {

@@ -1,4 +1,4 @@
-/** Formats numbers and times for display. The exact forms are for tooltips. */
+/** Formats numbers and times for display. `exactTime` is for tooltips. */
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -27,7 +27,7 @@ export function many(value: number, what: string, plural = `${what}s`): string {
   return `${count(value)} ${value === 1 ? what : plural}`;
 }
 
-/** Formats a size as the command line does. */
+/** Formats a size in binary units, as the `holdfast` CLI does. */
 export function bytes(value: number): string {
   if (value < 1_024) return `${whole.format(value)} B`;
   const power = Math.min(4, Math.floor(Math.log2(value) / 10));
