@@ -28,7 +28,7 @@ export interface SessionState {
   readonly latestAliveNs: number;
 }
 
-/** Allowed errors in expiry times: see `History`. */
+/** A session may expire up to `skewMs` early or late, and may then be served for another `lateMs`. */
 export interface Tolerance {
   readonly skewMs: number;
   readonly lateMs: number;
@@ -55,7 +55,8 @@ export class SessionModel {
     const writers = operations.filter(({ isBefore, isReferred, source }) => isBefore && isReferred && isWrite(source));
     return [
       this.absent,
-      // A session from before the truncated history has an unknown TTL, so it may expire at any time or never.
+      // A partial history lacks its start. A session written before it has an unknown TTL, so it may expire at any time
+      // or never.
       ...[UNSEEN, ...writers.map(({ number }) => number)].map((writer) =>
         this.#state(writer, null, null, -Infinity, Infinity),
       ),

@@ -11,7 +11,7 @@ export interface SmallestViolation {
   /** Writes that may have produced the values that `certain` observed. Nothing is assumed about their outcome. */
   readonly assumed: readonly Operation[];
   readonly key: KeyHistory;
-  /** The longest valid order; undefined if an observed value was never written. */
+  /** The longest valid partial linearization; undefined if an observed value was never written. */
   readonly furthest: PartialOrder | undefined;
 }
 

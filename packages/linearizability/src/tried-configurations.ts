@@ -8,8 +8,9 @@ interface Tried {
 }
 
 /**
- * The configurations that a search has visited. Each consists of the required operations that are ordered so far, the
- * resulting state, and counts of the optional operations used, such as writes of unknown outcome.
+ * The configurations that a search for a linearization has visited. An operation is required if it certainly took
+ * effect, and optional otherwise. Optional operations with the same effect form a group. A configuration consists of
+ * the required operations ordered so far, the resulting state, and the number of operations used from each group.
  */
 export class TriedConfigurations {
   /** One bit per operation, set if the operation is ordered or optional. */

@@ -1,4 +1,4 @@
-/** The results of a check. */
+/** The results of a linearizability check. */
 import type { Operation } from './history.ts';
 
 export interface Violation {
@@ -6,7 +6,6 @@ export interface Violation {
   readonly verdict: 'violation';
   /** The key that has no valid order; null if the violation spans several keys or replicas. */
   readonly key: string | null;
-  /** A human-readable explanation. */
   readonly explanation: string;
   /** Operations that contradict each other, reduced as far as the search budget allowed, and sorted by call time. */
   readonly operations: readonly Operation[];

@@ -20,12 +20,10 @@ export class Durations {
     this.#sumMs += count * tookMs;
   }
 
-  /** The number of samples since the start. */
   get count(): number {
     return this.#counts.reduce((sum, count) => sum + count, 0);
   }
 
-  /** The sum of all samples since the start. */
   get sumMs(): number {
     return this.#sumMs;
   }

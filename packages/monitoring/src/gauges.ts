@@ -9,9 +9,7 @@ export interface Gauges {
 }
 
 export interface ProcessGauges {
-  /** The wall clock now. */
   readonly wallMs: number;
-  /** The software version. */
   readonly version: string;
   /** When the process started, on the wall clock. */
   readonly startedAtMs: number;
@@ -25,7 +23,6 @@ export interface ProcessGauges {
   readonly processorMs: number;
   /** The part of `processorMs` spent in the kernel. */
   readonly systemProcessorMs?: number;
-  /** The highest that `memoryBytes` has been. */
   readonly peakMemoryBytes?: number;
 }
 
@@ -73,7 +70,7 @@ export interface MemberGauges extends ReplicaGauges {
   readonly refusesStores: boolean;
   /** This node's wall clock minus the cluster's time. Undefined while the node is not serving or has no leader. */
   readonly clockErrorMs: number | undefined;
-  /** Only the tokens that expire. */
+  /** The access tokens that have an expiry time. */
   readonly tokens: readonly TokenLifetime[];
   readonly quotas: readonly QuotaInfo[];
   /** All other members. If two share a name, only the newer is listed. */

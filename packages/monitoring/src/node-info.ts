@@ -31,7 +31,10 @@ const fieldTypes = {
   httpCertificateNotAfterMs: 'number',
   redisCertificateNotBeforeMs: 'number',
   redisCertificateNotAfterMs: 'number',
-  /** Whether the validity dates above belong to a client CA, and not to the listener's own chain. */
+  /**
+   * Whether the validity dates above belong to a CA for client certificates, and not to the listener's own certificate
+   * chain.
+   */
   httpCertificateIsClientCa: 'boolean',
   redisCertificateIsClientCa: 'boolean',
 
@@ -99,7 +102,7 @@ const fieldTypes = {
   diskReserveDisabled: 'boolean',
   cleanupDisabled: 'boolean',
   electionTimeoutMs: 'number',
-  /** The limits of the cache databases, in a form that members can compare. */
+  /** The limits set by `--redis-cache`, in a form that members can compare. */
   redisCaches: 'string',
 
   /** The shares of the last ten seconds in which the main thread was busy, ran on a core, and executed slow commands. */
@@ -144,7 +147,6 @@ type FieldName = keyof typeof fieldTypes;
 /** A field is absent when it does not apply, or when the node's version does not report it. */
 export type NodeInfo = { readonly [Name in FieldName]?: Types[(typeof fieldTypes)[Name]] | undefined };
 
-/** Each reloadable file, with its problem if it has one. */
 export function reloadProblems(info: NodeInfo): [file: string, problem: string | undefined][] {
   return [
     ['token file', info.tokenFileProblem],

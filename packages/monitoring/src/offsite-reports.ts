@@ -14,7 +14,7 @@ export class OffsiteReports {
     return this.#info;
   }
 
-  /** Null if no job has reported, or if its reports were forgotten. */
+  /** Null if no job has reported, or if a report with a null `staleAfterMs` has cleared the earlier ones. */
   get current(): OffsiteBackup | null {
     const { offsiteCopiedAtMs = null, offsiteProblem = null, offsiteStaleAfterMs } = this.#info;
     if (offsiteStaleAfterMs === undefined) return null;

@@ -4,7 +4,7 @@ export class CommandStats {
   calls = 0;
   /** The total time from reading each command to having its reply. */
   totalMs = 0;
-  /** Commands refused for their number of arguments or the connection's state. They do not count as calls. */
+  /** Commands refused before execution, such as for a wrong number of arguments. They do not count as calls. */
   rejected = 0;
   failed = 0;
 

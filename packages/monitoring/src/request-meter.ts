@@ -13,12 +13,11 @@ import type { Timeline } from './timeline.ts';
 import type { Traffic } from './traffic.ts';
 import { UnsupportedCommands } from './unsupported-commands.ts';
 
-/** A code is one byte on the wire. */
+/** An operation code is one byte on the wire. */
 const CODES = 256;
 /** Failures that are normal results in a healthy cluster. */
 const normalFailures: ReadonlySet<FailureCode> = new Set(['NOT_FOUND', 'CONFLICT', 'USER_LIMIT']);
 
-/** Whether a request that ended this way counts as an error. */
 export function isErrorCode(failureCode: FailureCode | undefined): boolean {
   return failureCode !== undefined && !normalFailures.has(failureCode);
 }
@@ -30,7 +29,6 @@ const TOKENS_MAX = 1_000;
 export interface RequestCount {
   /** `unknown` if this version has no operation with the requested code. */
   readonly operation: Operation | 'unknown';
-  /** `ok`, or the code of the failure. */
   readonly outcome: 'ok' | FailureCode;
   readonly count: number;
 }

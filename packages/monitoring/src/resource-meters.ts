@@ -18,13 +18,13 @@ export class MemoryMeter {
 export type ListenerName = 'native' | 'redis' | 'sentinel' | 'http';
 
 export interface ListenerCounts {
-  /** Open connections, excluding those reserved for administrators. */
+  /** Open connections, excluding those accepted above the limit to serve administrators. */
   open: number;
-  /** The listener's current limit, which depends on the other listeners' connections. */
+  /** The listener's current connection limit. It varies because all listeners share the process's file descriptors. */
   readonly max: number;
   /** Connections that arrived while the listener was at its limit. */
   rejected: number;
-  /** Failed handshakes and refused client certificates. The native listener does not count them. */
+  /** Failed handshakes and refused client certificates. The listener for Holdfast's native protocol does not count them. */
   readonly tlsFailures?: number;
 }
 

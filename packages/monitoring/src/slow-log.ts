@@ -22,7 +22,7 @@ const KEY_CHARACTERS_MAX = 16;
 export interface SlowRequest extends Pick<SlowEntry, 'atMs' | 'protocol' | 'operation' | 'outcome' | 'sizeBytes'> {
   readonly caller: Caller;
   readonly durationMs: number;
-  /** The whole ID of the request's first key. Only a prefix is logged. */
+  /** The request's first key, in full. Only a prefix is logged. */
   readonly id: string | undefined;
   readonly script?: string | undefined;
 }
@@ -98,7 +98,7 @@ export class SlowLog {
 
   #keep(request: SlowRequest, reason: SlowReason, phases: SlowPhases): SlowRecord {
     const { atMs, protocol, operation, outcome, sizeBytes, caller, durationMs, id, script = null } = request;
-    // IDs sort by time across nodes and restarts. `ClusterSlowLog` puts the node ID into the last two digits.
+    // Entry IDs sort by time across nodes and restarts. The last two digits are left free for the node ID.
     this.#lastId = Math.max(this.#lastId + 100, Math.floor(atMs) * 1_000);
     const record: SlowRecord = {
       id: this.#lastId,
@@ -125,7 +125,7 @@ export class SlowLog {
   }
 }
 
-/** Names a command and its sender in a sentence. */
+/** Describes a command and its sender, for use in a message. */
 export function subjectOf({ script, operation, key, token, address }: SlowRecord): string {
   const what = script === null ? operation : `script ${script}`;
   return `${what}${key === null ? '' : ` on ${key}`} (token ${token}, client ${address})`;
@@ -141,7 +141,7 @@ function reasonOf(sizeBytes: number): 'size' | 'latency' {
  */
 function shortened(id: string | undefined): Pick<SlowEntry, 'key' | 'database'> {
   if (id === undefined) return { key: null, database: 0 };
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: they are the marks
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: the prefixes use control characters
   const [marks = '', database = 0] = /^(?:\u0010(\d{1,2}):)?\u0011?/.exec(id) ?? [];
   const characters = [...id.slice(marks.length, marks.length + 4 * KEY_CHARACTERS_MAX)];
   const kept = characters.slice(0, Math.min(KEY_CHARACTERS_MAX, characters.length >> 1));

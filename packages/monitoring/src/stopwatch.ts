@@ -7,7 +7,6 @@ import type { EventLoopMeter } from './event-loop-meter.ts';
  */
 export class Stopwatch {
   readonly durations = new Durations();
-  /** Receives each duration. */
   onStop: (tookMs: number) => void = () => {};
   readonly #nowMs: () => number;
   readonly #eventLoop: EventLoopMeter;
@@ -25,7 +24,6 @@ export class Stopwatch {
     this.#startIdleMs = this.#eventLoop.idleMs();
   }
 
-  /** Does nothing unless `start` was called. */
   stop(): void {
     if (this.#startedAtMs === undefined) return;
     const tookMs = this.runningMs;

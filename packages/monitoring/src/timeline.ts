@@ -24,7 +24,7 @@ export class Timeline {
     this.#logSyncs = logSyncs;
   }
 
-  /** Taken when a request starts. */
+  /** Call it when a request starts, and pass the result to `phasesSince`. */
   mark(nowMs: number): Mark {
     if (nowMs - this.#mark.atMs >= MARK_EVERY_MS) this.#mark = this.#markAt(nowMs);
     return this.#mark;

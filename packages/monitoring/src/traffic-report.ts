@@ -1,4 +1,4 @@
-/** Adds up the traffic of connections, intervals and nodes. */
+/** Sums client traffic statistics by access token and host, and selects the busiest. */
 import type { ClientTraffic, TokenTraffic } from '@holdfast/protocol';
 
 /** Stands for the hosts that have no row of their own. */

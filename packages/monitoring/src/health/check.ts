@@ -26,7 +26,7 @@ export function warning(code: string, problem: string, text: string, command: st
   return { level: 'warning', code, title: `Available, but ${problem}`, text, command };
 }
 
-/** A risk that may be intended. It is listed with its check and does not affect the verdict. */
+/** A risk that may be intended. It is listed with its check and does not affect the cluster's overall health. */
 export function notice(code: string, text: string, command: string | null = null): TitledFinding {
   return { level: 'notice', code, title: '', text, command };
 }

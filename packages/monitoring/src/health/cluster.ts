@@ -3,7 +3,7 @@ import type { BackupStatus, ClusterStatus, NodeOverview, OffsiteBackup, QuotaInf
 import type { NodeInfo } from '../node-info.ts';
 
 export interface JudgedCluster {
-  /** The wall clock time of the reporting node. */
+  /** The wall clock time of the reporting node, which is the one that gathered this input. */
   readonly atMs: number;
   readonly leader: string | null;
   readonly sessionBytes: number;
@@ -54,7 +54,7 @@ export interface JudgedNode extends Pick<NodeOverview, Reported> {
   readonly info: NodeInfo | null;
 }
 
-/** Builds partial input from `status`, for callers that may not read the overview. */
+/** Builds partial input from a `status` reply, for clients to which the more detailed `overview` query is unavailable. */
 export function judgedStatus({ leader, nodes }: ClusterStatus, atMs: number): JudgedCluster {
   const unknown = {
     downSinceMs: null,

@@ -81,7 +81,7 @@ function margin(voters: readonly JudgedNode[], down: readonly JudgedNode[]): Tit
 
 function nodeDown(node: JudgedNode, atMs: number, canChangeMembers: boolean): TitledFinding {
   const since = node.downSinceMs === null ? 'is down' : `has been down for ${duration(atMs - node.downSinceMs)}`;
-  // Suggest no restart command: the node's options are unknown here, so the command would omit its --token-file.
+  // No restart command is suggested: the node's options, such as --token-file, are unknown here and would be missing.
   const found = (advice: string) =>
     warning('node-down', 'a node is down', `${nameAndAddress(node)} ${since}. ${advice}`);
   if (node.occupant === 'starting') return found('Its process is running but has not loaded its data. Check its log.');

@@ -44,7 +44,7 @@ function diskSpace({ name, disk: state, diskFreeBytes }: JudgedNode, { sessionBy
 
 export const fsync: Check = {
   name: 'fsync',
-  // Cover every node that reports metrics. Testing `fsyncP99Ms` instead would exclude idle nodes, where it is null.
+  // `startedAtMs` is set for every node that reports metrics, whereas `fsyncP99Ms` is null on idle nodes.
   covers: ({ startedAtMs }) => startedAtMs !== null,
   summary({ nodes }) {
     const latenciesMs = nodes.flatMap(({ fsyncP99Ms }) => fsyncP99Ms ?? []);

@@ -27,7 +27,6 @@ function ignoredSettings(nodes: readonly JudgedNode[]): TitledFinding[] {
 }
 
 function riskySettings({ nodes }: JudgedCluster): TitledFinding[] {
-  /** Names of the nodes that report this value; empty if none does. */
   const where = (field: keyof NodeInfo, value: boolean) => names(nodes.filter(({ info }) => info?.[field] === value));
   const found = [...nodes.flatMap(failedReloads), ...ignoredSettings(nodes)];
 

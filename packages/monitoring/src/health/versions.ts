@@ -21,7 +21,10 @@ function runtimes({ nodes }: JudgedCluster): ReadonlySet<string> {
   return new Set(nodes.filter(isUp).flatMap(({ info }) => info?.runtime ?? []));
 }
 
-/** Such as `2 proxies of 0.5.0 on 10.0.0.7 and 10.0.0.8`. A proxy may be connected to several nodes. */
+/**
+ * Returns texts such as `2 proxies of 0.5.0 on 10.0.0.7 and 10.0.0.8`. Proxies are counted by ID, because several nodes
+ * may report the same one.
+ */
 function proxyVersions({ nodes }: JudgedCluster): string[] {
   const hostsByVersion = new Map<string, Map<string, string>>();
   for (const proxy of nodes.filter(isUp).flatMap(({ info }) => info?.proxies ?? [])) {

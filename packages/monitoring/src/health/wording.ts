@@ -12,7 +12,7 @@ export function names(nodes: readonly JudgedNode[]): string {
   return listed(nodes.map(({ name }) => name));
 }
 
-/** A member's address as a shell argument: operators paste these commands. */
+/** A member's address, quoted if necessary, because operators paste suggested commands into a shell. */
 export function argument({ address }: JudgedNode): string {
   return /^[\w.:-]+$/.test(address) ? address : `'${address.replaceAll("'", `'\\''`)}'`;
 }
