@@ -147,7 +147,8 @@ async function start(
   refuseChanges(config, known);
   const privateKey = await directory.privateKey(platform.generatePrivateKey, known !== undefined, config.log);
   const probe = new KeyProbe(platform, checkedPeerId(platform, privateKey, directory.keyFile));
-  // Checked before this node listens or uses its key, so that a copied directory cannot disturb the original's cluster.
+  // Refuse a copy of a running node's data directory before listening or using its key, so that the copy cannot disturb
+  // the cluster.
   await copyGuard.check(previousAddresses(known));
   const listen = config.listen ?? known?.listen ?? defaults.listen;
   checkToken(config, listen, known?.hasToken === true);

@@ -52,7 +52,6 @@ interface ProcessProbes {
   readonly machineMemoryBytes: () => number;
   /** The name and version of the JavaScript runtime. */
   readonly runtime?: string;
-  /** Called once, if the node has a memory limit. */
   readonly memoryGauge?: (limitBytes: number) => MemoryGauge;
   /** The file descriptor limit, if there is one. */
   readonly descriptorsMax?: () => number | undefined;
@@ -63,7 +62,7 @@ export interface Instruments {
   readonly storage?: Partial<StorageBootPorts>;
   readonly settings?: Partial<ReplicaSettings>;
   readonly collectionPageBytes?: number;
-  /** Called with each new `Member` before it starts, also after an in-process restart. */
+  /** Called before the node's replica starts, and again at each in-process restart. */
   readonly onMember?: (member: MemberInternals) => void;
   readonly raftTap?: RaftTap;
 }

@@ -14,7 +14,7 @@ export interface AdministrationPorts {
   readonly members: () => Answers['members'];
   readonly clusterEvents: Pick<ClusterEvents, 'record'>;
   readonly queries: Pick<PeerQueries, 'query'>;
-  /** Drains this node. */
+  /** Takes this node out of load balancing for `forMs`; 0 puts it back. */
   readonly drainHere: (forMs: number) => void;
 }
 

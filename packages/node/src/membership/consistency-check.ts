@@ -21,8 +21,8 @@ export interface ConsistencyCheckPorts {
 }
 
 /**
- * Compares the replicas. This node commits a `mark` entry, every node records its shard hashes at exactly that entry,
- * and this node collects them.
+ * Compares the replicas. This node commits a `mark` entry. On applying it, every node records a hash of each shard of
+ * its state, and this node collects those hashes.
  */
 export class ConsistencyCheck {
   readonly #ports: ConsistencyCheckPorts;

@@ -7,7 +7,7 @@ import { peerQueryProtocol, queryMethods } from '../rpc/peer-query.ts';
 /** The node at an address. The connection authenticates its peer ID, but its cluster ID is self-reported. */
 export interface Responder {
   readonly peerId: string;
-  /** In the format of `qualifiedClusterId`. */
+  /** A qualified cluster ID: after `holdfast recover`, it has the suffix `@<epoch>`. */
   readonly clusterId: string;
 }
 

@@ -31,7 +31,7 @@ import { refuseOldNode } from './old-releases.ts';
 const PAUSE_MS = 200;
 
 export interface JoinOptions {
-  /** Members to ask, in this order; `host:port` or multiaddr. */
+  /** Members to ask, as `host:port` or multiaddr. */
   readonly addresses: readonly string[];
   /** By default, addresses are dialed as given. */
   readonly resolveAddress?: ResolveAddress;

@@ -1,4 +1,7 @@
-/** A join is two exchanges on one stream: both sides prove that they know the root secret, then the ID is allocated. */
+/**
+ * A join is two exchanges on one stream: both sides prove that they know the cluster's shared root secret, then the
+ * joiner gets a node ID.
+ */
 import type { NodeId } from '@holdfast/raft';
 import { ok, refusal } from '../rpc/envelope.ts';
 import type { Method, Protocol } from '../rpc/protocol.ts';

@@ -51,7 +51,6 @@ export class KnownMembers {
     });
   }
 
-  /** Resolves when nothing is being written any more. */
   async settled(): Promise<void> {
     await this.#writing;
   }

@@ -46,7 +46,10 @@ export class MajorityWatch {
     return !this.#isLossReported && this.#isConnected;
   }
 
-  /** No leader for `LOST_AFTER_MS` and no connected majority, so neither an election nor forwarding can help soon. */
+  /**
+   * True if there has been no leader for `LOST_AFTER_MS` and no majority is connected. Neither an election nor
+   * forwarding requests to a peer can then help soon.
+   */
   get isCutOff(): boolean {
     return this.#isLossReported && !this.#isConnected;
   }

@@ -27,14 +27,12 @@ export interface MemberAdmissionPorts {
   readonly queries: PeerQueries;
   readonly directory: MemberDirectory;
   readonly clock: Clock;
-  /** Whether that member runs, as far as this node can tell. */
   readonly isReachable: (nodeId: NodeId) => boolean;
 }
 
 /** Admits a new node: allocates an ID through the log, then adds the node as a learner. Idempotent. */
 export class MemberAdmission {
   readonly #ports: MemberAdmissionPorts;
-  /** The most recent joiner for each name. */
   readonly #recentJoiners = new Map<string, { readonly peerId: string; readonly atMs: number }>();
 
   constructor(ports: MemberAdmissionPorts) {
@@ -61,8 +59,8 @@ export class MemberAdmission {
   async #admitHere(request: JoinRequest): Promise<JoinReply> {
     const { clusterId, raft, machine, commands, membership, directory } = this.#ports;
     if (!raft.isLeader) throw new RequestError({ code: 'NOT_READY', problem: 'the leader changed during the join' });
-    // The commit below needs a quorum. Check for conflicts before it as well as after it, so that a copy of a running
-    // member is detected even while there is no quorum.
+    // The commit below needs a quorum. Check for conflicts before it as well as after it, so that a joiner with a
+    // running member's key is detected even while there is no quorum.
     this.#refuseConflicts(request);
     // Commit an entry first, because a new leader may not have applied an earlier removal or version upgrade yet.
     await commands.passTime(TIMEOUT_MS);

@@ -96,7 +96,6 @@ export class MemberDirectory {
     return this.#byPeerId.get(peerId);
   }
 
-  /** A removed ID is refused, whichever peer presents it. */
   isRemoved(nodeId: NodeId): boolean {
     return this.#removed.has(nodeId);
   }

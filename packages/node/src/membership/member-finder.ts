@@ -49,7 +49,6 @@ export class MemberFinder {
   readonly #ports: MemberFinderPorts;
   /** The IDs of foreign clusters, by the probed address at which their node responded. */
   readonly #foreignClusters = new Map<string, string>();
-  /** Configured addresses that have not been probed yet. */
   #unprobed: readonly string[];
   #polls = 0;
   #timer: Timer | undefined;

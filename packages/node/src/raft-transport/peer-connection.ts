@@ -38,7 +38,7 @@ export class PeerConnection {
   #member: Member;
   readonly #lanes: Readonly<Record<LaneName, PeerLane>>;
   readonly #incoming = new Map<LaneName, Channel>();
-  /** The highest boot counter seen from the peer. Its earlier processes are refused. */
+  /** The highest boot counter seen from the peer, which raises it at every start. Its earlier processes are refused. */
   #bootCounter = 0;
   #heardAtMs = 0;
   #announced: 'up' | 'down' | 'nothing' = 'nothing';

@@ -68,7 +68,10 @@ export interface PeerConnectionsOptions extends Pick<PeerConnectionPorts, 'isOld
    * yet. Resolves once the directory has the result. See `confirmByMembers`.
    */
   readonly confirm?: (nodeId: NodeId, peerId: string) => Promise<boolean>;
-  /** Checks a peer in every handshake, incoming or outgoing. Refuses one that is removed, duplicated or rolled back. */
+  /**
+   * Checks a peer in every handshake, incoming or outgoing. Refuses one that was removed, runs as two processes, or has
+   * lost acknowledged data.
+   */
   readonly admit?: (nodeId: NodeId, peer: PeerClaim, isConnectedElsewhere?: boolean) => PeerRefusal | undefined;
 }
 
@@ -284,8 +287,8 @@ export class PeerConnections {
     const member = directory.get(hello.from);
     if (member === undefined || member.peerId !== peerId || hello.from === self.nodeId) return 'NOT_A_MEMBER';
     const connection = this.#connections.get(hello.from);
-    // The peer was too old at our last dial, but may since have been upgraded and moved. Only our own dial rechecks its
-    // release, so record its address before refusing it.
+    // The peer's release was too old at our last dial, but the peer may since have been upgraded and moved. Only our
+    // own dial rechecks its release, so record its address before refusing it.
     if (connection?.isOld === true && hello.address !== null) directory.observeAddress(hello.from, hello.address);
     if (connection?.isOld === true) return 'UPGRADE_REQUIRED';
     // Suspect a duplicate process only if the peer is still connected from another address. Otherwise a peer that

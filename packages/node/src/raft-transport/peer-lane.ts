@@ -38,7 +38,7 @@ export interface PeerLanePorts {
   readonly checkPeer: (signal: AbortSignal) => Promise<void> | undefined;
   /** Whether the lane may redial by itself after a failure. If not, it stays idle until `connect` is called. */
   readonly mayRedial: () => boolean;
-  /** Returns an error to reject the welcome, in which case nothing is sent. */
+  /** Called when the peer accepts the handshake. Returning an error closes the channel before any Raft message is sent. */
   readonly onOpen: (welcome: PeerWelcome) => PeerError | undefined;
   /** An open channel closed. */
   readonly onDown: () => void;

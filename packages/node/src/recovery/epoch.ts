@@ -1,4 +1,7 @@
-/** The recovery epoch separates a recovered cluster from its former members, which have the same cluster id. */
+/**
+ * `holdfast recover` rebuilds a cluster from one node, and raises its recovery epoch. The epoch separates that cluster
+ * from its former members, which have the same cluster ID.
+ */
 import { invalid, type RequestError } from '@holdfast/protocol';
 
 interface ClusterEpoch {
@@ -14,7 +17,6 @@ export function qualifiedClusterId({ clusterId, epoch = 0 }: ClusterEpoch): stri
   return epoch === 0 ? clusterId : `${clusterId}@${epoch}`;
 }
 
-/** How the cluster with a qualified id relates to this node's. */
 export function compareEpoch(qualifiedId: string, own: ClusterEpoch): 'unrelated' | 'older' | 'same' | 'newer' {
   const [clusterId, epoch = 0] = qualifiedId.split('@');
   if (clusterId !== own.clusterId) return 'unrelated';

@@ -61,7 +61,7 @@ export function recoverNode(options: RecoverOptions): Promise<RecoveryOutcome> {
     return withSurvivor(open(node.ports, node.record, { until: options.until }), async (survivor) => {
       const plan = planRecovery(survivor, { wallMs: systemClock.wallMs(), dropSessions: options.dropSessions });
       if (!(await options.confirm(survivor, plan))) return { survivor, plan, isRecovered: false };
-      // Check again: time has passed, and the log may name more members.
+      // Check again that no member is running: time has passed, and the log may name more members.
       await refuseUnfenced(node.record, plan.retired);
       await recover(node.ports, survivor, plan);
       return { survivor, plan, isRecovered: true };

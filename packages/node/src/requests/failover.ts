@@ -93,7 +93,7 @@ export class Failover implements FailoverSink {
     this.#timer?.cancel();
   }
 
-  /** Uses a peer until the local replica answers a probe. Resolves after an attempt to connect to one. */
+  /** Routes requests to a peer until the local replica answers a probe. Resolves after trying to connect to a peer. */
   async #failOver(code: FailureCode): Promise<void> {
     const { remote, log } = this.#ports;
     if (!this.#isSuspect) {

@@ -36,7 +36,7 @@ export const forwardingProtocol: Endpoint = {
   dialTimeoutMs: 500,
   frameBytesMax: limits.frameBytesMax,
 };
-/** The queue limit in each direction. A small memory budget lowers it. */
+/** The limit on a forwarding channel's unsent bytes, in each direction. Nodes with little memory lower it. */
 export const FORWARDED_BYTES_MAX = 64 * 1_048_576;
 export const congested: Failure = { code: 'OVERLOADED', problem: 'too many requests are being forwarded to a peer' };
 
@@ -48,7 +48,7 @@ export interface ForwardedRequest {
   readonly timeoutMs: number;
   /** When a write's timeout began, on the cluster-wide clock of the Raft log. */
   readonly sinceLogTimeMs?: number | null | undefined;
-  /** The token scope that restricts a query's filter. */
+  /** Restricts a query to the keys that the client's token may access. */
   readonly scope?: Scope | null | undefined;
   /** How long after `sinceLogTimeMs` the write may still enter the log. */
   readonly validMs?: number | null | undefined;
@@ -132,7 +132,7 @@ function validUntil(untilMs: number): WriteSender {
 }
 
 export function encodeReply(number: number, operation: Operation, response: object): Uint8Array {
-  // The encoded result of a Redis execution omits a long output, so the output is sent separately.
+  // `output` holds the replies to Redis commands. `encodeResponse` may omit a long one, so it is sent separately.
   const output = 'output' in response && response.output instanceof Uint8Array ? response.output : null;
   const body = encodeResponse(operation, response as Answers[Operation]);
   // A node of 0.6.0 discards the reply to a query with a scope unless `isScoped` is set.

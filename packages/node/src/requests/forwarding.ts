@@ -39,8 +39,9 @@ export interface ForwardingPorts {
 }
 
 /**
- * Keeps a connection to one peer for forwarding requests, and serves the requests that other members forward. This is
- * for `Failover`. A follower's proposals and ReadIndex requests reach the leader as Raft messages instead.
+ * Keeps a connection to one peer, for forwarding client requests while the local replica is unavailable, and serves the
+ * requests that other members forward. A follower's proposals and ReadIndex requests reach the leader as Raft messages
+ * instead.
  */
 export class Forwarding {
   readonly #ports: ForwardingPorts;

@@ -46,7 +46,6 @@ export class Readiness {
     this.#ports = ports;
   }
 
-  /** Null unless the node is drained. */
   get drainedUntilMs(): number | null {
     const untilMs = this.#drainedUntilMs;
     return untilMs !== null && this.#ports.clock.wallMs() < untilMs ? untilMs : null;
@@ -63,7 +62,7 @@ export class Readiness {
     this.#drainedUntilMs = forMs === 0 ? null : this.#ports.clock.wallMs() + forMs;
   }
 
-  /** The node's state without a test request, so unlike `problem()` it never waits for an election. Ignores full disks. */
+  /** Unlike `problem()`, this sends no test request, so it never waits for an election. It ignores full disks. */
   get health(): Health {
     const { notReady, hasQuorum, hasOthers } = this.#ports;
     if (notReady() !== undefined) return 'not_ready';
