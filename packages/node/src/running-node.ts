@@ -23,7 +23,8 @@ export interface RunningNode {
 /** A node in the application's own process. */
 export interface EmbeddedNode extends ServingNode {
   /**
-   * Replaces `token` and `nextToken`. Connections that use neither secret are closed.
+   * Replaces the root secrets, which the `token` and `nextToken` options set at startup. Connections that authenticated
+   * with any other root secret are closed.
    * @throws {RequestError} VALIDATION for an empty secret, or if the node was started without one
    */
   setRootSecrets(current: Uint8Array, next?: Uint8Array): void;

@@ -23,7 +23,7 @@ import type { ConsistencyCheck } from '../membership/consistency-check.ts';
 import type { ClusterSlowLog } from '../status/cluster-slow-log.ts';
 import type { ClusterView } from '../status/cluster-view.ts';
 
-/** The timeout of the internal log commands that a cluster query may need. */
+/** The timeout of the Raft proposals that this node makes to serve an administrative query. */
 const COMMAND_TIMEOUT_MS = 5_000;
 const onlyForClients: Failure = { code: 'NOT_SUPPORTED', problem: 'this operation needs a native connection' };
 
@@ -111,6 +111,7 @@ export class RequestRouter implements RequestSink {
 
 function failureOf(error: unknown): Failure {
   if (!(error instanceof RequestError)) return { code: 'INTERNAL', problem: problemOf(error) };
-  // Report an internal command's unknown outcome as TIMEOUT, because the caller sent a query and not a write.
+  // If a proposal made for the query has an unknown outcome, report TIMEOUT: clients expect OUTCOME_UNKNOWN only for
+  // writes.
   return error.code === 'OUTCOME_UNKNOWN' ? { code: 'TIMEOUT', timeoutMs: COMMAND_TIMEOUT_MS } : error.failure;
 }

@@ -14,7 +14,7 @@ export interface ClientPorts {
 
 export interface Target {
   readonly address: string;
-  /** If given, any other peer is refused. */
+  /** If given, the dial fails unless the node at `address` has this peer ID. */
   readonly peerId?: string | undefined;
 }
 

@@ -2,7 +2,10 @@
 import { decodeFailure, encodeFailure, failureOf, RequestError } from '@holdfast/protocol';
 import { added, bytes, mapped, members, message, type Part, shortText, variants } from './schema.ts';
 
-/** The joiner has the key of a connected member. Retryable: that connection may be left from the joiner's last run. */
+/**
+ * A joining node has the same private key as a connected member. The join may be retried, because that connection may
+ * be left over from the joining node's previous run.
+ */
 export class KeyInUseError extends RequestError {
   /** The address of the connected member. */
   readonly address: string;

@@ -13,12 +13,11 @@ import { members, message, nested, type Part, text, variants, versioned } from '
 import { RpcServer } from './server.ts';
 import type { RpcStream } from './stream.ts';
 
-/** A request, with the kind that selects its definition. */
 type Query<K extends QueryKind = QueryKind> = { readonly kind: K } & RequestOf<K>;
 type Handler<K extends QueryKind> = (request: RequestOf<K>, from: NodeId) => Promise<ResponseOf<K>> | ResponseOf<K>;
 
 interface QueryFrame {
-  /** In the format of `qualifiedClusterId`. */
+  /** The cluster ID, followed by `@epoch` if the cluster has been through disaster recovery. */
   readonly clusterId: string;
   readonly query: { readonly kind: QueryKind };
 }

@@ -1,6 +1,5 @@
 import type { Message } from './schema.ts';
 
-/** A request and its response. */
 export interface Method<Request, Response> {
   readonly request: Message<Request>;
   readonly response: Message<Response>;

@@ -26,10 +26,10 @@ export interface MasterChoice {
 }
 
 export interface SentinelReport {
-  /** `host:port` of the sender's Redis port. Null if it has none, or is out of service. */
+  /** `host:port` of the sender's Redis port. Null if it has none, or should not receive clients now. */
   readonly redis: string | null;
   readonly sentinel: string | null;
-  /** The nodes that the sender hears from and that are in service. */
+  /** The nodes that the sender hears from and that can serve Redis clients. */
   readonly inService?: readonly NodeId[] | undefined;
   readonly master?: MasterChoice | undefined;
   /** The names by which clients know the master. */
@@ -76,7 +76,7 @@ const confirmation: Part<{ readonly configurationIndex: LogIndex; readonly membe
 };
 
 export const queries = {
-  /** The shard hashes at exactly this applied index, which the peer waits for. */
+  /** Returns a hash of each shard's data as of log entry `index`. The peer first waits until it has applied that entry. */
   'hashes-at': query(5_000, members({ index: integer }), members({ shardHashes: parts.texts })),
   /** Whether the peer's replicated state contains this member. */
   'confirm-member': query(2_000, members({ nodeId: integer, peerId: text }), confirmation),
@@ -86,7 +86,7 @@ export const queries = {
     members({ index: integer, term: integer, indexMax: integer }),
     members({ entries: list(members({ index: integer, term: integer, payload: bytes })) }),
   ),
-  /** The peer's `NodeInfo`, for the health checks. */
+  /** The peer's status and settings, for the health checks. */
   facts: query(2_000, empty, members({ json: text })),
   /** Tests whether large packets pass in both directions. */
   echo: query(2_000, members({ padding: bytes }), members({ padding: bytes })),
@@ -97,7 +97,7 @@ export const queries = {
   'allocate-member': query(12_000, joinRequest, mapped(bytes, joinReply.encode, joinReply.decode)),
   /** Tells the peer to send its clients elsewhere, because it is about to be stopped. */
   drain: query(4_000, members({ forMs: integer }), empty),
-  /** Where the peer accepts the Redis clients of a node that is leaving. */
+  /** Returns the peer's Redis address, so that the sender can move its clients there before it stops. */
   'redis-port': query(1_000, empty, otherPort),
   /** Exchanges Redis and Sentinel addresses, and the choice of the master. */
   'redis-endpoints': query(1_000, sentinelReport, sentinelReport),
@@ -106,9 +106,9 @@ export const queries = {
    * peer that it has received all of that node's messages.
    */
   'publish-numbered': query(3_000, members({ messages: each(numbered) }), empty),
-  /** The peer responds when it has forwarded the messages that it has accepted so far. */
+  /** The peer responds once it has forwarded its pending pub/sub messages to the other members. */
   'flush-messages': query(2_000, empty, empty),
-  /** A request to the peer's `SharedState`, which holds the Redis state that is not in the Raft log. */
+  /** Accesses the peer's Redis state that is not in the Raft log, such as scripts and SCAN cursors. */
   'redis-state': query(1_000, members({ body: bytes }), bytes),
 };
 

@@ -40,7 +40,7 @@ function valuesOf<T>(part: Part<T>, value: T): Packed[] {
   return values;
 }
 
-/** A field that a release has appended. It goes last in its array, and is undefined if the peer did not send it. */
+/** A field that older releases lack. It goes last in its array, and is undefined if the peer did not send it. */
 export function added<T>(part: Part<T>): Part<T | undefined> {
   return {
     write: (value, to) => (value === undefined ? void to.push(null) : part.write(value, to)),

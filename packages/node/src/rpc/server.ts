@@ -16,7 +16,10 @@ export interface ServerPorts<Request, C extends Callers> {
   readonly directory?: MemberDirectory;
   /** Throws for a request meant for another cluster or node. Runs before the membership check, whose error says less. */
   readonly checkRecipient?: (request: Request) => void;
-  /** The stream is closed when this resolves, unless it was detached. An error is reported to the caller. */
+  /**
+   * Serves a request. The stream is closed afterwards, unless the handler has taken over its channel with
+   * `stream.detach()`. An error is reported to the caller.
+   */
   readonly handle: (request: Request, stream: RpcStream, from: C extends 'members' ? Member : undefined) => unknown;
   readonly onError?: (error: unknown, remote: Remote, request: Request | undefined) => void;
 }

@@ -57,7 +57,8 @@ export class RpcStream {
   }
 
   /**
-   * Hands the channel over after a handshake. The caller must set its callbacks before yielding to the event loop.
+   * Releases the channel for direct use after a handshake. The caller must set the channel's callbacks before yielding
+   * to the event loop.
    * @throws {PeerError} if the channel has closed, or if the peer sent more before the handshake was complete
    */
   detach(): Channel {

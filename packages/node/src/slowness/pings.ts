@@ -24,7 +24,7 @@ export interface PingReport {
   readonly canLead: boolean;
   /** How often the sender wants all members to ping. */
   readonly intervalMs: number;
-  /** When slow leaders last tried to transfer leadership, in cluster time, newest first. */
+  /** When slow leaders last tried to transfer leadership, on the cluster-wide clock, newest first. */
   readonly handOversAtMs: readonly number[];
 }
 

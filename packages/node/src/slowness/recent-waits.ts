@@ -10,7 +10,7 @@ export class RecentWaits {
   #secondsMs: readonly number[] = new Array(WINDOW_SECONDS).fill(0);
   #sumOfSquares = 0;
   #count = 0;
-  /** Whether a wait ended in the last second. */
+  /** Whether the last completed second had any samples. */
   isFresh = false;
 
   add(waitMs: number): void {

@@ -25,7 +25,7 @@ export interface SlowNodePorts extends Omit<LatencyMonitorPorts, 'leadership' | 
   /** Whether this node sends leadership and clients away while it is slow. If false, slowness is only reported. */
   readonly isAvoided: boolean;
   readonly isServing: () => boolean;
-  /** Whether this node serves requests and is not drained. */
+  /** Whether this node serves requests and is not being drained of clients. */
   readonly isReady: () => boolean;
   /** Called every second with the reason why clients should leave this node, or undefined if they may stay. */
   readonly adviseClients: (cause: SlowCause | undefined) => void;
@@ -79,7 +79,8 @@ export class SlowNode {
     const [atMs, wasSlow] = [clock.monotonicMs(), this.#isSlow];
     const self = { ...own, nodeId: replica.raft.id, wasSlow };
     const found = isServing() && slownessOf(self, replica.machine.conf.voters, (id) => pingers.get(id)?.report);
-    // Moving leadership or clients to a peer helps only if the round trip to it is shorter than this node's delay.
+    // Moving leadership or clients to a peer helps only if the round trip to it is shorter than the latency that this
+    // node's slowness adds (`waitMs`).
     const better = found ? found.faster.filter((id) => this.roundTripMs(id) < found.waitMs) : [];
     if (found && better.length > 0) {
       this.#last = { ...found, atMs };

@@ -43,7 +43,7 @@ export interface OwnWaits {
 
 export interface Slowness {
   readonly cause: SlowCause;
-  /** How long the voters in `faster` wait for this node on average. */
+  /** The mean of wait(V, this node) over `faster`, the voters whose excess is at least `LIMIT_SHARE_MIN`. */
   readonly waitMs: number;
   readonly faster: readonly NodeId[];
 }

@@ -8,7 +8,7 @@ import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { sleep } from '../rpc/timeout.ts';
 import { fetchSnapshot } from './snapshot-download.ts';
 
-/** How long to look for a member that has the state. */
+/** How long to look for a member that can send a snapshot. */
 const FETCH_TIMEOUT_MS = 30_000;
 const FETCH_AGAIN_MS = 500;
 

@@ -11,7 +11,6 @@ const CONF_IDS_MAX = 1_024;
 export const snapshotFrames = { ask: 1, offer: 2, chunk: 3, received: 4, footer: 5, done: 6, failed: 7 } as const;
 /** Precedes the bytes of a chunk, in the same frame. */
 export const chunkHead = new Uint8Array([snapshotFrames.chunk]);
-/** Sent by the requester when it has received the whole snapshot. */
 export const doneFrame = new Uint8Array([snapshotFrames.done]);
 
 export interface SnapshotRequest {
@@ -23,7 +22,7 @@ export interface SnapshotRequest {
   readonly indexMin: LogIndex;
   /** The transfer to resume; 0 starts one. */
   readonly transferId: number;
-  /** How many chunks of the transfer to resume have already arrived. */
+  /** When resuming, the number of chunks that the requester already has. */
   readonly chunks: number;
 }
 

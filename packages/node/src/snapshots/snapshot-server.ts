@@ -55,7 +55,6 @@ export class SnapshotServer {
     });
   }
 
-  /** Accepts streams of current members. */
   start(): void {
     this.#server.start();
   }

@@ -13,8 +13,8 @@ const WINDOW_CHUNKS = 16;
 const STALL_MS = 30_000;
 
 /**
- * One outgoing snapshot. Chunks read from the engine's frozen view are retained until the receiver acknowledges them,
- * so that a new stream can resume where the old one broke.
+ * One outgoing snapshot. Chunks read from the storage engine are retained until the receiver acknowledges them, so that
+ * a new stream can resume where the old one broke.
  */
 export class SnapshotUpload {
   readonly id: number;
@@ -38,13 +38,12 @@ export class SnapshotUpload {
     this.#chunks = state.chunks[Symbol.asyncIterator]();
   }
 
-  /** Whether the upload has no stream. The receiver may or may not resume it. */
   get isIdle(): boolean {
     return this.#stream === undefined;
   }
 
   /**
-   * Aborts any earlier stream, and sends the chunks after the first `from`. Resolves when the receiver has them all.
+   * Aborts any earlier stream, and sends the chunks starting at index `from`. Resolves when the receiver has them all.
    * @throws {PeerError} REFUSED if `from` is outside the retained window; STALLED; CLOSED
    */
   sendOn(stream: RpcStream, from: number, limiter: RateLimiter): Promise<void> {
@@ -95,7 +94,6 @@ export class SnapshotUpload {
     }
   }
 
-  /** Reads the next chunk of the snapshot; undefined at its end. */
   async #read(): Promise<Uint8Array | undefined> {
     if (this.#isRead) return undefined;
     const { done, value } = await this.#chunks.next();

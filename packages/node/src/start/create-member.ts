@@ -10,8 +10,8 @@ import { VERSION } from '../version.ts';
 import type { StartContext } from './context.ts';
 
 /**
- * Memory reserved for deletions with the memory backend. A deletion at first increases memory use, because it adds a
- * change event. It frees memory only after compaction.
+ * Memory reserved for deletions with the memory backend. A deletion at first increases memory use, because it is
+ * recorded in the history of changes. It frees memory only after compaction.
  */
 const DELETION_RESERVE_BYTES = 48 * 1_048_576;
 

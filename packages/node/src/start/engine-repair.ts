@@ -116,7 +116,7 @@ class EngineRepairs {
     }
   }
 
-  /** Whether a restart can fix this failure and is within the limit. If so, logs the restart. */
+  /** Whether a restart can fix this failure without exceeding `REPAIRS_MAX`. If so, logs the restart. */
   allowsRestart(failure: Error): boolean {
     if (isFull(failure)) {
       this.#log(

@@ -7,9 +7,9 @@ import { isMatch, probeProtocol, serveProbe } from '../rpc/probe.ts';
 const protocol = probeProtocol('/holdfast/process/2');
 
 /**
- * Detects another process that holds this node's key. The probe dials an address with a throwaway key. A responder with
- * this node's key may be this very process, since several addresses can lead to it. So each process has a random ID,
- * and the probe asks whether the responder's ID equals ours.
+ * Detects another process that holds this node's private key. The probe dials an address, and identifies itself with a
+ * throwaway key. A responder with this node's key may be this very process, since several addresses can lead to it. So
+ * each process has a random ID, and the probe asks whether the responder's ID equals ours.
  */
 export class KeyProbe {
   readonly #platform: Platform;

@@ -10,7 +10,6 @@ export interface LockWatch {
   stop(): void;
 }
 
-/** Polls whether this node still holds the directory's lock, until stopped. */
 export function watchLock(directory: DataDirectory, clock: Clock): LockWatch {
   let isStopped = false;
   let stopTimer = () => {};

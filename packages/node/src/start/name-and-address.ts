@@ -5,9 +5,9 @@ import type { NodeRecord } from '@holdfast/storage';
 import { checkName, type NodeConfig } from '../config.ts';
 
 export interface NameAndAddress {
-  /** Undefined: derived from the peer ID. */
+  /** If undefined, the name is derived from the peer ID. */
   readonly name: string | undefined;
-  /** Undefined: the listen address. */
+  /** If undefined, the listen address is advertised. */
   readonly advertise: string | undefined;
 }
 

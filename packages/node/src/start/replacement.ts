@@ -63,7 +63,7 @@ export class SelfReplacement {
     this.#ports = ports;
   }
 
-  /** Records that peers refuse this node, so that no later start uses the data, although it looks intact. */
+  /** Records a data loss that peers have detected, so that no later start uses the data, although it looks intact. */
   async note(known: NodeRecord, loss: DataLoss): Promise<void> {
     await this.#begin(known, loss);
   }
@@ -145,7 +145,6 @@ export class SelfReplacement {
     return record;
   }
 
-  /** The stored addresses of the other members, and those from `--join`. */
   #addresses(known: NodeRecord, { peerId, address: own }: Host, address: string): string[] {
     const members = known.members.filter((member) => member.peerId !== peerId);
     const all = new Set([...addressesIn({ ...known, members }), ...this.#ports.config.join]);

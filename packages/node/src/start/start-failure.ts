@@ -31,7 +31,7 @@ function failureOf({ code, message, hint, failure }: StorageError): Failure {
     case 'LOG_OVERLOADED':
     case 'ENGINE_FAILED':
     case 'IO':
-      // INTERNAL has no hint field, so use the full message, which includes the next step.
+      // INTERNAL has no hint field, so use the full message, which includes the hint.
       return { code: 'INTERNAL', problem: message };
     default:
       return { code: 'VALIDATION', problem, hint };

@@ -1,4 +1,4 @@
-/** Binds a node's storage to its disk, for a running node and for offline commands. */
+/** Builds the dependencies and settings needed to open a node's storage, for a running node and for offline commands. */
 import type { StorageBootPorts } from '@holdfast/replica';
 import { checksum, type DataDirectory, defaultCompression, Keyring, readKeyFile } from '@holdfast/storage';
 import { defaults, type NodeConfig } from '../config.ts';
