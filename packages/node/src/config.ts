@@ -39,15 +39,18 @@ export interface NodeConfig {
   /** Which clients must authenticate: `remote` (default) exempts loopback connections, `always` does not. */
   readonly auth?: 'remote' | 'always' | undefined;
   /**
-   * After 10 seconds without a quorum, a node stops accepting tokens. For this much longer, native clients may still
-   * use them for stale reads by ID, even if they were revoked meanwhile. Default 0.
+   * After 10 seconds without a quorum, a node stops accepting access tokens. For this much longer, native clients may
+   * still use them for stale reads by session ID, even if the tokens were revoked meanwhile. Default 0.
    */
   readonly staleReadGraceMs?: number | undefined;
   /** HTTP listener for probes, metrics, the session API and the dashboard. Default: disabled. */
   readonly http?: NodeHttpSettings | undefined;
   /** Redis protocol listener. A non-loopback address requires `token`. Default: disabled. */
   readonly redis?: RedisSettings | undefined;
-  /** Overrides `redis.caches`. It needs no Redis listener, because clients may come through proxies. */
+  /**
+   * The Redis databases that evict keys; overrides `redis.caches`. It applies even without a Redis listener, because
+   * clients may come through proxies.
+   */
   readonly redisCaches?: RedisSettings['caches'] | undefined;
   /** Node name. Default: `node-` followed by eight characters of the peer id. */
   readonly name?: string | undefined;
@@ -257,7 +260,6 @@ export function checkToken({ token, log }: NodeConfig, listen: string, hadToken:
     log('warn', 'started without the root secret, so only local connections are accepted; specify --token-file');
 }
 
-/** Whether only processes of this machine can reach `host:port`. */
 function isLoopbackAddress(address: string): boolean {
   return isLoopback(splitHostPort(address).host);
 }

@@ -16,7 +16,7 @@ export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored'
   readonly host: Host;
   readonly copyGuard: Pick<CopyGuard, 'check'>;
   readonly listener: ClientListener;
-  /** The request service that all listeners share. The `Member` registers itself there to handle the requests. */
+  /** The request service that all listeners share. This member registers itself there to handle the requests. */
   readonly requests: RequestService;
   /** The members from this node's stored record, used until the replicated state catches up. */
   readonly knownMembers: readonly Member[];

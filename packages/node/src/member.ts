@@ -39,7 +39,7 @@ export class Member {
   constructor(parts: MemberParts) {
     this.#parts = parts;
     const { identity, environment, instruments } = parts;
-    // Events carry the node's name, because operators search the logs of all nodes together.
+    // Add the node's name to log lines with an `event` field, because operators search all nodes' logs together.
     const log: Logger = (level, message, fields) =>
       environment.report(level, message, fields?.event === undefined ? fields : { ...fields, node: identity.name });
     this.#replica = new Replica({

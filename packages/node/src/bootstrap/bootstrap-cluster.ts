@@ -39,7 +39,8 @@ export async function bootstrapCluster(
   checkExpect(expect, names);
   const { peerId } = host;
   const kept = await directory.readAgreement();
-  // Ignore a stored agreement that does not list this node's current key: a new key makes this a different node.
+  // Ignore a stored agreement to form a cluster unless it lists this node's current peer ID and nonce. If either has
+  // changed, this counts as a different node.
   const agreement = kept?.founders.some((initialMember) => isSame(initialMember, { ...own, peerId })) ? kept : null;
   const machineVersion = (instruments?.storage?.versions ?? builtInVersions).max;
   const self = { ...own, peerId, machineVersion, agreement };

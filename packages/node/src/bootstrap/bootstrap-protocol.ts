@@ -23,7 +23,7 @@ const FRAME_BYTES_MAX = 262_144;
 export type BootstrapState = { readonly clusterId: string } | Omit<Candidate, 'peerId'>;
 
 interface Authenticated {
-  /** The auth code derived from the token; null without a token. */
+  /** Proves that the sender knows the cluster's shared secret, the token. Null if the sender has none. */
   readonly authCode: Uint8Array | null;
 }
 

@@ -18,7 +18,10 @@ export interface BootstrapServerPorts {
   readonly state: () => BootstrapState;
 }
 
-/** Serves read-only bootstrap polls, from before this node belongs to a cluster until its process ends. */
+/**
+ * Reports this node's state to nodes that are looking for a cluster. Runs until the process ends, even after the
+ * bootstrap.
+ */
 export function startBootstrapServer({ host, clock, token: currentToken, state }: BootstrapServerPorts): void {
   new RpcServer(bootstrapProtocol, {
     host,

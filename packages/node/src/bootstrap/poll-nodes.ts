@@ -36,7 +36,7 @@ export function nodeAt(polled: PollResult['node']): string | undefined {
 
 /**
  * Returns the results in the order of `names`. Takes a few seconds at most.
- * @throws {RequestError} VALIDATION for a node of an old release
+ * @throws {RequestError} VALIDATION if a polled node runs a release before 0.6.0
  */
 export async function pollNodes(names: readonly string[], ports: PollNodesPorts): Promise<readonly PollResult[]> {
   const found = names.map(async (name) => {
@@ -77,7 +77,7 @@ async function pollNode(endpoint: string, ports: PollNodesPorts): Promise<PollRe
   }
 }
 
-/** Falls back to a peer query: a node that started as a member does not serve the bootstrap protocol. */
+/** Asks whether the remote node is a member. A node that started as one does not serve the bootstrap protocol. */
 async function memberAt(endpoint: string, { host, clock }: PollNodesPorts): Promise<PollResult['node']> {
   const member = await identifyPeer(endpoint, { host, clock, clusterId: '' });
   if (member === undefined) await refuseOldNode({ host, clock }, { address: endpoint });
@@ -89,7 +89,7 @@ async function open(address: string, { host, clock, lastPeerIds }: PollNodesPort
   try {
     if (before !== undefined) return await connect({ host, clock }, bootstrapProtocol, { address, peerId: before });
   } catch (error) {
-    // The node at this address now has a different key.
+    // WRONG_PEER means that the node at this address now has a different peer ID.
     if (Object(error).code !== 'WRONG_PEER') throw error;
     lastPeerIds.delete(address);
   }

@@ -40,7 +40,7 @@ import { type AcceptedClient, ClientHandshake, type HandshakePorts } from './cli
 import { encodeResponseWithin } from './size-limits.ts';
 
 const HANDSHAKE_TIMEOUT_MS = 5_000;
-/** Limits the memory that an unauthenticated client can use. A hello has a few hundred bytes. */
+/** Limits the memory that an unauthenticated client can use. Its first frame needs a few hundred bytes. */
 const HANDSHAKE_FRAME_BYTES_MAX = 4_096;
 /** A connection that was admitted beyond the connection limit (see `Restriction`) is closed after this long. */
 const RESTRICTED_MS = 60_000;
@@ -83,7 +83,6 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   readonly #ports: ClientConnectionPorts;
   #state: 'handshake' | 'open' | 'closed' = 'handshake';
   readonly #handshake: ClientHandshake;
-  /** Set by the handshake. */
   #client: AcceptedClient | undefined;
   #timer: Timer | undefined;
   readonly #delayedRefusals = new Set<Timer>();
@@ -141,7 +140,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     return this.#channel.remote.address;
   }
 
-  /** `VERSION HOST ID` if the client says that it is a proxy. */
+  /** The proxy's version, host and random ID, separated by spaces. Undefined unless the client claims to be a proxy. */
   get proxy(): string | undefined {
     const { proxy: version, proxyId } = this.#client?.extensions ?? {};
     if (version === undefined) return undefined;
@@ -279,8 +278,9 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   }
 
   /**
-   * Delays NO_QUORUM until the request's deadline, for a client whose token could not be verified without a quorum.
-   * Clients reconnect after that error, so immediate refusals would flood the surviving node with handshakes.
+   * Delays NO_QUORUM by the request's timeout, at most `timeouts.requestMs`, for a client whose token could not be
+   * verified without a quorum. Clients reconnect after that error, so immediate refusals would flood this node with
+   * handshakes.
    */
   #delayingRefusal({ timeoutMs }: WireRequest): ReplyTarget {
     return {

@@ -9,7 +9,7 @@ import { type ClientListener, refuseClient } from './client-listener.ts';
 const TIMER_MS_MAX = 2 ** 31 - 1;
 const stopping: Failure = { code: 'NOT_READY', problem: 'this node is stopping' };
 
-/** Whether a client admitted beyond the connection limit may use the operation. Ordinary access to sessions is refused. */
+/** Whether a client admitted beyond the connection limit may use the operation. Ordinary reads and writes are refused. */
 function isForOperators(operationCode: number): boolean {
   const definition = definitionOfCode(operationCode);
   if (definition === undefined || !('access' in definition) || isProxyRequest(definition)) return false;
@@ -54,7 +54,7 @@ export class ClientHandler {
     return this.#connections.size;
   }
 
-  /** The connected proxies, each as `VERSION HOST ID`. */
+  /** The version, host and random ID of each connected proxy, separated by spaces. */
   get proxies(): string[] {
     return [...new Set([...this.#connections].flatMap(({ proxy }) => proxy ?? []))];
   }

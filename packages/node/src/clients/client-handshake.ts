@@ -185,7 +185,7 @@ export class ClientHandshake {
 }
 
 function identityOf({ clientId, createdMs }: Hello, logTimeMs: number): Pick<AcceptedClient, 'clientId' | 'createdMs'> {
-  // Copied: a view would keep the frame alive as long as the connection.
+  // Copy the ID, because a view would keep the whole frame in memory until the connection closes.
   return { clientId: new Uint8Array(clientId), createdMs: createdMs ?? logTimeMs };
 }
 

@@ -17,7 +17,7 @@ export class ClientListener {
     host.handle(CLIENT_PROTOCOL, (channel) => this.#serve(channel), { anyone: true });
   }
 
-  /** Sets the reason for the wait, if any, that NOT_READY errors give while the node starts. */
+  /** Sets what the starting node is waiting for, which NOT_READY errors then include. */
   explain(waiting: string | undefined): void {
     this.#problem = waiting === undefined ? STARTING : `${STARTING}: ${waiting}`;
   }
@@ -28,7 +28,6 @@ export class ClientListener {
   }
 }
 
-/** Refuses a client before its handshake, with the reason. */
 export function refuseClient(channel: Channel, failure: Failure): void {
   channel.send(encodeErrorFrame(failure));
   void channel.close();

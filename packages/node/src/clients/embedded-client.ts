@@ -11,7 +11,7 @@ export interface LocalEndpoint {
   readonly host: Host;
   /** The node's advertised address. */
   readonly address: string;
-  /** The root secrets as of now. */
+  /** Returns the cluster's current root secrets, with which the clients authenticate. */
   readonly token: (() => readonly Uint8Array[]) | undefined;
   readonly accept: (channel: Channel) => void;
 }
@@ -32,8 +32,8 @@ class EmbeddedClient extends Client {
 }
 
 /**
- * Creates clients that reach their own node in-process, and other nodes through that node's host. The clients survive
- * in-process restarts of the node, during which they retry like any other client.
+ * Creates clients that reach their own node in-process, and other nodes through its network transport (`Host`). The
+ * clients survive in-process restarts of the node, during which they retry like any other client.
  */
 export class EmbeddedClients {
   readonly #clusterId: string;

@@ -23,7 +23,7 @@ export const resolveAddress: ResolveAddress = async (address) => {
 
 /**
  * Like `resolveAddress`, but returns a name unresolved if its lookup is slow, so that one name does not delay the
- * others. The lookup continues, and the caller's next round uses its result.
+ * others. The lookup continues, and a later call can use its result.
  */
 export const resolvePromptly: ResolveAddress = (address) =>
   new Promise((resolve) => {

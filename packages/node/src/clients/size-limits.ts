@@ -14,7 +14,7 @@ import {
   tooLarge,
 } from '@holdfast/protocol';
 
-/** Why a cluster before state machine version 3 refuses this write, if it does. */
+/** Returns a failure if the write exceeds the smaller size limits that apply before state machine version 3. */
 export function legacyWriteFailure(operationCode: number, body: Uint8Array): Failure | undefined {
   const { idBytesMax, commandBytesMax } = legacyLimits;
   if (body.length <= idBytesMax) return undefined;

@@ -225,7 +225,7 @@ export class Gateways {
       setRootSecrets: this.#setRootSecrets,
       stop: async () => {
         await this.#closeRedis();
-        // Ends retries and event streams while their callers can still be answered.
+        // End pending requests' retries and event streams now, while their clients can still be answered.
         this.requests.close();
         // HTTP closes last, so that it can report that the node is stopping.
         await node.stop().finally(() => this.#closeRest());
@@ -270,8 +270,8 @@ export class Gateways {
   #masterAddress(nodeAddress: string): string | null {
     if (this.#redis === undefined || this.#health() !== 'ready') return null;
     const { address } = this.#redis;
-    // If the node is on loopback, keep a wildcard host (0.0.0.0) in the address. A Sentinel replaces the wildcard with
-    // the address at which its client reached it.
+    // If the node advertises a loopback address, do not substitute it for the Redis listener's wildcard host (0.0.0.0).
+    // A Sentinel replaces the wildcard with the address at which its client reached it.
     return (
       this.#config.redis?.advertise ?? (isLoopback(hostOf(nodeAddress)) ? address : reachedAt(address, nodeAddress))
     );

@@ -7,8 +7,8 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 256;
 /**
- * How long to retry a batch while the member is disconnected. A member that has just started may have subscribers
- * behind proxies before it connects to this node.
+ * How long to retry a batch while the member is disconnected. A member that has just started may not have connected to
+ * this node yet, but may already serve subscribers through proxies.
  */
 const DISCONNECTED_RETRY_MS = 2_000;
 /** How long to retry a batch while the member is connected. Queries to a very busy member can time out. */

@@ -12,7 +12,6 @@ const WAITING_BYTES_MAX = 32 * 1_048_576;
 /** How long a flush waits for peers to accept their queued messages. A slower peer may miss them. */
 const FLUSH_MS = 2_000;
 
-/** The Redis port of this node. */
 export interface OwnRedisPort extends OwnListeners, Pick<ExecutionEnvironment, 'info'> {
   /** The address to which a stopping peer may send its clients. Null without a listener, or while out of service. */
   readonly offer: () => OtherPort | null;
@@ -50,7 +49,6 @@ export class RedisPeers {
     });
   }
 
-  /** The other members that can be reached now. */
   connectedPeers(): readonly NodeId[] {
     return this.#ports.peers().filter(this.#ports.isPeerConnected);
   }

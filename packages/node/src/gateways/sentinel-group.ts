@@ -32,7 +32,6 @@ export interface SentinelGroupPorts {
   readonly selfNodeId: NodeId;
   readonly queries: Pick<PeerQueries, 'query' | 'handle'>;
   readonly voters: () => readonly NodeId[];
-  /** The other members that this node has a connection to. */
   readonly connectedPeers: () => readonly NodeId[];
   readonly own: OwnListeners | undefined;
 }
@@ -79,8 +78,9 @@ export class SentinelGroup {
   }
 
   /**
-   * Call it before a drain begins. `#tick` withdraws this node as master when it sees the node go out of service. If
-   * one drain ended and the next began between two ticks, `#tick` would see no change without this call.
+   * Call it before a drain, which takes this node out of service for a time. `#tick` withdraws the node as master when
+   * it sees that change. If one drain ended and the next began between two ticks, `#tick` would see no change without
+   * this call.
    */
   beforeDrain(): void {
     this.#wasInService ||= this.#endpoints().redis !== null;
@@ -128,7 +128,7 @@ export class SentinelGroup {
     if (!this.#isClosed && this.#endpoints().redis === null) this.#ports.own?.onWithdrawn();
   }
 
-  /** Tells subscribers and peers what has changed, and polls the peers that have been silent. */
+  /** Tells this node's Sentinel and the peers what has changed, and polls the peers that have been silent. */
   #publish(): void {
     if (this.#isClosed) return;
     this.#ports.own?.refreshSentinel();

@@ -12,7 +12,7 @@ import type { ClusterServices } from './cluster-services.ts';
 import type { MemberContext } from './context.ts';
 import type { PeerNetwork } from './peer-network.ts';
 
-/** Serves clients: the request path, and the native listener in front of it. */
+/** Accepts native protocol clients, and routes requests to the local replica or to another member. */
 export class ClientServices {
   readonly native: ClientHandler;
   readonly #forwarding: Forwarding;
@@ -106,8 +106,8 @@ export class ClientServices {
 }
 
 /**
- * The creation time for a native client's ID, on the Raft log's clock. The cluster refuses IDs that are too old or from
- * the future. A client cannot replace a refused ID while it retries a write with an unknown outcome.
+ * The creation time for a native client's ID, on the Raft log's clock. It must be neither too old nor in the future:
+ * the cluster would refuse the ID, which a client cannot replace while it retries a write with an unknown outcome.
  *
  * A serving node uses its own clock. A starting node's clock may be ahead, so it uses the client's time if that is
  * earlier, but never a time before the last applied entry.

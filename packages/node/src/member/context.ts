@@ -4,16 +4,15 @@ import type { NodeId } from '@holdfast/raft';
 import type { Replica } from '@holdfast/replica';
 import type { MemberParts } from '../member-parts.ts';
 
-/** What all parts of a member share. */
 export interface MemberContext {
   readonly parts: MemberParts;
   readonly replica: Replica;
-  /** Adds the node's name to cluster events. */
+  /** Adds the node's name to log lines with an `event` field. */
   readonly log: Logger;
   /** Whether startup has completed. */
   readonly isServing: () => boolean;
   /** Why this node refuses requests; undefined when it accepts them. */
   readonly notReady: () => Failure | undefined;
-  /** See `SlowNode.canLead`. */
+  /** False if that peer has reported that it is slow, not ready or short of disk space. */
   readonly canLead: (nodeId: NodeId) => boolean;
 }

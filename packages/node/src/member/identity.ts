@@ -2,7 +2,7 @@ import type { NodeId } from '@holdfast/raft';
 
 export interface MemberIdentity {
   readonly clusterId: string;
-  /** The recovery epoch, which `holdfast recover` raises. */
+  /** Raised each time `holdfast recover` rebuilds the cluster after a loss of quorum. */
   readonly epoch: number;
   readonly nodeId: NodeId;
   readonly peerId: string;
