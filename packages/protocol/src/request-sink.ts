@@ -20,7 +20,10 @@ export interface ReplyTarget {
   /** When the request's timeout began, so that delays before submission count. Default: the time of submission. */
   readonly sinceMs?: number | undefined;
   readonly sender?: WriteSender | undefined;
-  /** Completes request `number` with a value of type `Answers[operation]`, which is encoded in this event loop turn. */
+  /**
+   * Completes request `number`. `response` must have the response type of `operation`, and is encoded in this event
+   * loop turn.
+   */
   reply(number: number, operation: Operation, response: object): void;
   fail(number: number, failure: Failure): void;
 }
@@ -55,7 +58,6 @@ export function responseTo<Result>(submit: (target: ReplyTarget) => void): Promi
   );
 }
 
-/** Converts any thrown value to the failure that a reply carries. */
 export function failureOf(error: unknown): Failure {
   return isRequestError(error) ? error.failure : { code: 'INTERNAL', problem: problemOf(error) };
 }

@@ -91,7 +91,7 @@ export function mayBeApplied(failure: Failure): boolean {
   return applied === 'maybe' || applied === 'yes';
 }
 
-/** Whether every later copy of the write is refused in the same way. */
+/** Whether every retry of the write would be refused in the same way. */
 export function isPermanent(failure: Failure): boolean {
   const { applied, retry } = ruleOf(failure);
   return failure.code === 'CLIENT_EXPIRED' || (retry === 'no' && applied !== 'maybe');
@@ -107,7 +107,10 @@ export function backoffMs(failures: number): number {
   return Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** failures);
 }
 
-/** A client ID dated ahead of the cluster's clock fails with VALIDATION. A new ID fixes that, as for CLIENT_EXPIRED. */
+/**
+ * A client ID contains its creation time. If that is ahead of the cluster's clock, writes fail with VALIDATION. A new
+ * ID fixes that, as for CLIENT_EXPIRED.
+ */
 function ruleOf(failure: Failure): RetryRule {
   return retryRules[createdInFutureMs(failure) === undefined ? failure.code : 'CLIENT_EXPIRED'];
 }

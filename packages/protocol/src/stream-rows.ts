@@ -43,7 +43,7 @@ interface RowContents {
   group: { name: Buffer; number: number; lastId: StreamId; entriesRead: bigint | null };
   consumer: { group: number; name: Buffer; number: number; seenAt: number; activeAt: number | null };
   pending: { group: number; id: StreamId; consumer: Buffer; deliveredAt: number; deliveries: bigint };
-  /** The index of pending entries by consumer. Each `pending` row has one. */
+  /** Indexes pending entries by consumer. Each `pending` row has one `owned` row. */
   owned: { consumer: number; id: StreamId };
 }
 
@@ -53,8 +53,9 @@ export type StreamRow<T extends StreamRowType = StreamRowType> = {
 }[T];
 
 /**
- * Each row adds this many bytes to a stream's size, besides its name and value. A native read returns entry IDs as
- * text, which can be longer than the stored IDs. With this overhead, the result never exceeds the stream's size.
+ * Each row adds this many bytes to a stream's accounted size, besides its name and value. `packedStreamEntries` returns
+ * IDs as text, which can be longer than the stored IDs. With this overhead, its output never exceeds the accounted
+ * size.
  */
 export const STREAM_ROW_OVERHEAD_BYTES = 22;
 
@@ -94,8 +95,8 @@ export function streamRowName(section: number, key: StreamId | Buffer = none): B
 
 /**
  * A row's score (numeric sort key), made of its section and its ID's milliseconds, so scores sort like names. Equal
- * scores for all rows would make searches slow: a collection's inner pages hold only scores, so each tie means loading
- * a leaf page to compare names. Scores are stored, so all replicas must use the same formula.
+ * scores for all rows would make searches slow: a collection is a tree whose inner pages hold only scores, so each tie
+ * means loading a leaf page to compare names. Scores are stored, so all replicas must use the same formula.
  */
 export function streamRowScore(name: Uint8Array): number {
   return readLength(name, 0, SECTION_BYTES) * 2 ** 43 + Math.min(readLength(name, SECTION_BYTES, 8), 2 ** 42);

@@ -20,11 +20,11 @@ export const timeouts = {
 
   /** The timeout of one attempt of a Redis or HTTP client's write. The attempt's Raft proposals expire by then too. */
   attemptMsMax: 3_000,
-  /** A proxy refuses a write with less time than this left, because sending it would risk an unknown outcome. */
+  /** A proxy refuses a write with less than this left of its timeout, because sending it would risk an unknown outcome. */
   attemptMsMin: 500,
   /** If the local replica has not answered a lookup or small write after this long, the node tries a peer. */
   failoverMs: 2_000,
-  /** A proposal that has not been applied for this long may be lost, and is sent again. */
+  /** A proposal that is still unapplied after this long may have been lost, and is sent again. */
   resendMs: 1_000,
   /** Each layer waits this much longer than the one below, so that the lower layer's more specific error arrives first. */
   replyMarginMs: 300,
@@ -53,7 +53,7 @@ export const timeouts = {
   /** The cluster forgets idle client IDs, so an ID that has not written for this long is replaced before its next write. */
   quietClientMs: 240_000,
 
-  /** How long a node or a proxy trusts a token that the leader has not confirmed. */
+  /** How long a node or proxy accepts an access token after the leader last confirmed that it is valid. */
   tokenGraceMs: 10_000,
   /** While tokens are in use, a node confirms them this often, and waits this long for the confirmation. */
   tokenRefreshMs: 2_000,
@@ -72,7 +72,10 @@ export const timeouts = {
     roundStepMs: 10,
     watchRetryMs: 50,
     retryMsMax: 1_000,
-    /** The range of the backoff for background dials. `balanceMs` spaces attempts to return to the preferred node. */
+    /**
+     * The range of the backoff for background dials. Every `balanceMs`, the client considers changing nodes to spread
+     * load or reduce latency.
+     */
     redialMsMin: 1_000,
     redialMsMax: 60_000,
     balanceMs: 50_000,
@@ -94,7 +97,10 @@ export const timeouts = {
     /** A connection that is silent for this long is dropped. `soleSilenceMs` applies if no other node is known. */
     silenceMs: 2_500,
     soleSilenceMs: 5_000,
-    /** A reply that takes this long is slow. After a change of node, a request this old is resent to the new node. */
+    /**
+     * If replies keep taking this long, the client looks for a faster node. After switching nodes, it resends requests
+     * that have waited this long on the old one.
+     */
     lagMs: 250,
     /** The most that a deadline is extended, once, if it passed while the client's process was paused. */
     graceMsMax: 250,

@@ -17,14 +17,14 @@ export interface ProxyPlatform extends Pick<Environment, 'random' | 'randomBytes
 }
 
 export interface ProxySettings {
-  /** Native addresses of some members. The proxy learns those of the others. */
+  /** The native-protocol addresses of some cluster nodes. The proxy discovers the rest. */
   readonly nodes: readonly string[];
   /** False: try `nodes` in the given order, and never switch nodes to balance load. Default true. */
   readonly spread?: boolean | undefined;
   /** The listening socket was inherited, so clients may have connected, and given up, before this process started. */
   readonly inheritsListener?: boolean | undefined;
   readonly log: Logger;
-  /** Returns the current token for local callers that bring no password. */
+  /** Returns the access token to use for clients on this host that send no password. */
   readonly localToken?: (() => Uint8Array) | undefined;
   /** Why the local token's file cannot be reloaded, for the metrics. */
   readonly localTokenProblem?: () => string | undefined;
@@ -39,7 +39,7 @@ export class ProxyCounters {
   messageGaps = 0;
   /** Published pub/sub messages that no node acknowledged in time. */
   unconfirmedMessages = 0;
-  /** How often the proxy missed key changes, or could not tell whether it had. */
+  /** How often the proxy missed, or may have missed, the cluster's notifications of changed keys. */
   changeGaps = 0;
   refusedPasswords = 0;
 }

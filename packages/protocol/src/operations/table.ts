@@ -98,7 +98,7 @@ const stateQueries = [
   time,
 ] as const;
 
-/** Queries about the cluster, which the node serves instead of its state machine. */
+/** Queries about the cluster. The node answers them outside its state machine. */
 export const clusterQueries = [
   status,
   members,
@@ -152,7 +152,6 @@ export type CommandType = Command['type'];
 export type Operation = Request['type'];
 export type OperationType = Operation | CommandType;
 
-/** The request type of an operation. */
 export type RequestOf<T extends OperationType> = Extract<Request | SystemCommand, { readonly type: T }>;
 /** The response type of each operation. */
 export type Answers = {

@@ -1,4 +1,4 @@
-/** Defines writes that transactions may contain. They must name their sessions, and have small responses. */
+/** Defines writes that transactions may contain. Each must specify its sessions by ID, and have a small response. */
 import type { Write } from './definition.ts';
 
 /** The type of an operation's field, as an application or a JSON document supplies it. */

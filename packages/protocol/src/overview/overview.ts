@@ -78,7 +78,7 @@ export interface Finding {
 
 /** The result of the health rules for one topic. */
 export interface HealthCheck {
-  /** Stable, such as `quorum`. */
+  /** A stable identifier, such as `quorum`. */
   readonly name: string;
   /** The level of the most severe finding. `unknown`: no finding, but data from a running node is missing. */
   readonly level: 'good' | 'unknown' | CheckFinding['level'];
@@ -158,6 +158,6 @@ export interface ClusterEvent {
   readonly kind: string;
   /** One sentence, such as "n3 is unreachable". */
   readonly text: string;
-  /** A duration, an address or a term. */
+  /** Supplements `text` with a duration, an address or a Raft term. */
   readonly detail: string | null;
 }

@@ -43,7 +43,7 @@ export interface SlowEntry {
 export interface SlowLogPage {
   /** Newest first. */
   readonly entries: readonly SlowEntry[];
-  /** How many entries match, including those beyond the limit. */
+  /** How many entries match the query, including those omitted from this page. */
   readonly total: number;
   /** Members whose entries are missing, because they are down or run a version without a slow log. */
   readonly missing: readonly string[];

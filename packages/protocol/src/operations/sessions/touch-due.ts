@@ -5,8 +5,8 @@ import { query } from '../definition.ts';
 import { metadata, type SessionMetadata } from '../shared/session.ts';
 
 /**
- * Checks whether a touch is due, meaning that it would change the TTL or move the expiry by at least `skipBelow * TTL`.
- * If it is not due, the query records an access, and the caller may skip the touch.
+ * Checks whether a touch (a write that restarts a session's TTL) is due: whether it would change the TTL or move the
+ * expiry by at least `skipBelow * TTL`. If not, the query records an access, and the caller may skip the touch.
  */
 export interface TouchDueQuery {
   readonly type: 'touch-due';

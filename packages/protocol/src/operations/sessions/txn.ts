@@ -20,7 +20,6 @@ export type Guard =
   | { readonly type: 'revision'; readonly id: string; readonly revision: number }
   /** The top-level field has this msgpack value; numbers are compared as numbers. */
   | { readonly type: 'field'; readonly id: string; readonly field: string; readonly value: Uint8Array };
-/** A command that a transaction may contain. */
 export type TxnOperation = RequestOfDefinition<PartDefinition>;
 /**
  * Atomically runs `thenDo` if every guard holds, otherwise `elseDo`. Each operation sees the effects of earlier ones.

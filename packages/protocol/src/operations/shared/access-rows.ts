@@ -56,7 +56,7 @@ export class AccessRows {
     return rows;
   }
 
-  /** Where the id of a row ends, and the next row begins. */
+  /** The offset at which the row ends and the next one begins. */
   after(row: AccessRow): AccessRow {
     return row + at.id + this.view.getUint16(row + at.idBytes);
   }
@@ -115,7 +115,6 @@ export class AccessRows {
     return new AccessRows(this.bytes.slice(from, end), length);
   }
 
-  /** Removes all rows, but keeps the buffer for reuse. */
   clear(): void {
     this.end = 0;
     this.length = 0;

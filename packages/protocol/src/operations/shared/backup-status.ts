@@ -18,7 +18,6 @@ export interface BackupStatus {
  */
 export const STALLED_MS = 300_000;
 
-/** Whether a running backup has stopped making progress, for example on a hung disk. */
 export function isStalled(backup: BackupStatus | null, nowMs: number): boolean {
   return backup !== null && backup.runningMs !== null && nowMs - backup.runningMs >= STALLED_MS;
 }

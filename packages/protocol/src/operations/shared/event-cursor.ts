@@ -2,7 +2,7 @@
 import { invalid } from '../../errors.ts';
 
 export interface EventCursor {
-  /** The revision of the command that caused the event. The events of a transaction or sweep share one. */
+  /** The revision of the command that caused the event. All events of a transaction or expiry sweep share one revision. */
   readonly revision: number;
   /** The index among the events of that revision, from 0. */
   readonly order: number;
@@ -20,7 +20,6 @@ export function cursorAfter({ revision, order }: EventCursor): EventCursor {
   return { revision, order: order + 1 };
 }
 
-/** Formats a cursor as `REVISION.ORDER`. */
 export function formatCursor({ revision, order }: EventCursor): string {
   return `${revision}.${order}`;
 }

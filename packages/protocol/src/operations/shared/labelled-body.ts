@@ -8,7 +8,6 @@ import { layoutBytes, readTags, readText, tagsBytes, writeTags } from '../../byt
 import { malformed } from '../../bytes/pack.ts';
 import { pooledBytes } from '../../bytes/pooled-bytes.ts';
 
-/** The layout parameters of one kind of body. */
 export interface LabelledLayout {
   readonly format: number;
   /** The size of the head. From byte 7 on, it holds numbers specific to the kind of body. */

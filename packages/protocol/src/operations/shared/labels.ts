@@ -12,7 +12,7 @@ export interface UserLimit {
 export interface Labels {
   readonly user: string | null;
   readonly tags: readonly string[];
-  /** The per-user session limit, as for `store`. */
+  /** The limit on `user`'s live sessions; null for none. */
   readonly userLimit: UserLimit | null;
 }
 

@@ -1,9 +1,12 @@
 /**
- * The encoding of a sequence of changes to a collection's members. Each change is a u8 type, then the fields below.
- * Names and values are prefixed with their u32 length.
+ * The encoding of changes to the members of a collection, such as a Redis hash or list. Each change is a u8 type, then
+ * the fields below. Names and values are prefixed with their u32 length.
  *
- * 0 put: name, value. 1 put: f64 score, name, value. 2 delete: name. 3 insert: u32 rank, value. 4 remove: u32 from, u32
- * to.
+ * - 0 put: name, value
+ * - 1 put: f64 score, name, value
+ * - 2 delete: name
+ * - 3 insert: u32 rank, value
+ * - 4 remove: u32 from, u32 to
  */
 import { plainBytes } from '../../bytes/in-place.ts';
 import { malformed } from '../../bytes/pack.ts';
@@ -22,7 +25,7 @@ export interface CollectionEffect {
    * and another effect in the same command must delete or overwrite the old ID.
    */
   readonly source: string | null;
-  /** The page size, if the collection is new. */
+  /** The size of the pages that store the members. Applies only to a new collection. */
   readonly pageBytes: number;
   /** The `data` of this command holds the encoded member changes. */
   readonly store: StoreCommand;

@@ -6,14 +6,14 @@ export interface Scope {
   readonly db: number;
 }
 
-/** In a Redis database other than 0, an ID starts with this mark, the database number and a colon. */
+/** Keys are stored under IDs. Outside database 0, an ID starts with this mark, the database number and a colon. */
 const DATABASE_MARK = '\u0010';
 /** Marks a Redis key that is not text. The rest of the ID has one Latin-1 character for each byte of the key. */
 const BINARY_MARK = '\u0011';
 
 /**
- * A filter that the request service has restricted to a token's scope. The scope is not part of the query's encoding,
- * so clients cannot set it. A node that forwards the query sends the scope separately.
+ * A query's filter, restricted by the node to a token's scope. The scope is not part of the query's encoding, so
+ * clients cannot set it. A node that forwards the query sends the scope separately.
  */
 export type Narrowed<Filter> = Filter & {
   /** If set, only IDs in this scope match. Needed when no prefix can express the scope, as for all of database 0. */

@@ -21,7 +21,7 @@ export interface SessionMetadata {
 
 export interface Session {
   readonly id: string;
-  /** One msgpack value. Only field operations interpret it. */
+  /** One msgpack value. The cluster parses it only for operations on individual fields. */
   readonly data: Uint8Array;
   readonly metadata: SessionMetadata;
 }

@@ -2,7 +2,8 @@
  * The body of a `store`. It has a custom binary layout, because it is decoded on receipt and again on every node, and
  * msgpack would take four times as long.
  *
- * The head holds: f64 TTL in ms, f64 expected revision, f64 lifetime in ms, u16 per-user session limit (0: none).
+ * From byte 7, it holds: f64 TTL in ms, f64 expected revision, f64 lifetime in ms, u16 per-user session limit (0:
+ * none).
  */
 
 import { setFloat64, setUint16, uint16At } from '../../bytes/in-place.ts';
