@@ -18,7 +18,8 @@ export function encodeCommandBody(command: Command): Uint8Array {
 }
 
 /**
- * Decodes the body of a command; `data` is a view on `body`. Types are checked here, limits by `checkCommand`.
+ * Decodes the body of a command. Session data in the result is a view on `body`. Types are checked here, limits by
+ * `checkCommand`.
  * @throws {RequestError} UPGRADE_REQUIRED for a code this version does not know; VALIDATION; TOO_LARGE
  */
 export function decodeCommandBody(operationCode: number, body: Uint8Array): Command {

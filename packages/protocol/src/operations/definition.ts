@@ -18,11 +18,12 @@ export type AccessLevel = 'monitor' | 'read' | 'write' | 'admin';
 interface Protected<R> {
   readonly access: AccessLevel | ((request: R) => AccessLevel);
   /**
-   * The keys that the operation reads, changes or counts. This decides how a token limited to a scope may use it:
+   * The keys that the operation reads, changes or counts. This decides how a token limited to a scope (a database and
+   * key prefix) may use it:
    * - `named`: the keys from `idsOf`, which must be in the scope;
    * - `filter`: the keys that match the request's `filter`, which is narrowed to the scope;
    * - `user`: the sessions of the request's `user`, ignoring those outside the scope;
-   * - `token`: the keys in past requests of the request's `token`, which is forced to the caller's own;
+   * - `token`: the keys in the slow log, so the request's `token` filter is set to the caller's token;
    * - `all`: any key, so scoped tokens are refused;
    * - `none`: no keys, so the scope is irrelevant.
    */
@@ -56,7 +57,10 @@ export interface Query<R extends { readonly type: string }, A> extends Definitio
    * from its local view.
    */
   readonly isLinearizable: (request: R) => boolean;
-  /** Whether a node serves the query even without state or a quorum. Default false. */
+  /**
+   * Whether a node serves the query even while starting, stopping, installing a snapshot or lacking a quorum. Default
+   * false.
+   */
   readonly isAlwaysServed?: boolean;
   /** Whether the query is a simple lookup, with no scan and no work by other nodes. Default false. */
   readonly isQuick?: boolean;

@@ -36,7 +36,6 @@ export const operationCodes = Object.fromEntries(definitions.map(({ type, code }
   readonly [T in OperationType]: number;
 };
 
-/** The definition of a code; undefined when this version knows none. */
 export function definitionOfCode(operationCode: number): AnyDefinition | undefined {
   return byCode[operationCode];
 }
@@ -101,7 +100,8 @@ export function idsOf(command: ClientCommand): readonly string[] {
 
 /**
  * The bytes that a response occupies in the cluster's cache for retries; 0 for operations with small responses. The
- * cluster refuses a client's writes once its cache is full, so the client tracks the same total and waits instead.
+ * cluster refuses a client's writes once that client's share is full, so the client tracks the same total and waits
+ * instead.
  */
 export function cachedBytesOf(operation: Command['type'], response: object): number {
   const definition = definitionOf(operation);
@@ -123,7 +123,7 @@ export function isClusterQuery(query: Query): query is ClusterQuery {
 
 const proxyTypes: ReadonlySet<string> = new Set([...proxyWrites, ...proxyQueries].map(({ type }) => type));
 
-/** Whether a node's Redis front end handles the request, instead of its replica. */
+/** Whether the operation is one of those defined for Redis proxies. */
 export function isProxyRequest(request: AnyRequest): request is ProxyWrite | ProxyQuery {
   return proxyTypes.has(request.type);
 }
@@ -134,7 +134,7 @@ export function isLinearizable(query: Query): boolean {
   return definition.kind === 'query' && definition.isLinearizable(query);
 }
 
-/** Whether a node serves the query even without state or a quorum. */
+/** Whether a node serves the query even while starting, stopping, installing a snapshot or lacking a quorum. */
 export function isAlwaysServed(query: Query): boolean {
   const definition = definitionOf(query.type);
   return definition.kind === 'query' && definition.isAlwaysServed === true;

@@ -34,12 +34,12 @@ export interface BackupBeginQuery {
 }
 /** A backup part that a node has begun. Even for an incremental part, the totals describe the whole state at `index`. */
 export interface BackupBegun extends BackupCursor {
-  /** Valid only on the node that issued it, until a minute after the last chunk was read. */
+  /** Valid only on the node that issued it. It expires after a minute without a read. */
   readonly backupId: string;
   readonly clusterId: string;
   /** The backup includes every change up to this revision, and none after. */
   readonly revision: number;
-  /** Log time, ms since 1970. */
+  /** Log time (the clock that timestamps log entries), in ms since 1970. */
   readonly logTimeMs: number;
   /** Includes expired sessions that have not been swept. */
   readonly sessions: number;

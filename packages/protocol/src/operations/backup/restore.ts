@@ -59,7 +59,8 @@ export const restoreBegin = write({
 
 /**
  * For a restore in `merge` mode, copies the next batch of existing sessions into the staging area, so that the commit
- * need not block. Repeat it until `isDone` before sending any chunk. It also resets the restore's idle timer.
+ * need not block other requests. Repeat it until `isDone` before sending any chunk. It also resets the restore's idle
+ * timer.
  *
  * From state machine version 6, it has a second job. If a flush or `delete-by-user` arrives during the restore, this
  * command removes the affected sessions from the staging area. A node proposes it for that purpose before a commit.

@@ -6,7 +6,10 @@ export interface Cleanup {
   readonly removedSinceLastCleanup: number;
 }
 
-/** Removes all expired sessions. It is a query, because the leader proposes the removals itself. */
+/**
+ * Removes all expired sessions. It is a query because the request is not logged: the leader proposes separate removal
+ * commands.
+ */
 export const cleanup = query({
   type: 'cleanup',
   code: 69,

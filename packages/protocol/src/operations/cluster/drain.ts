@@ -15,7 +15,6 @@ export const drain = query({
   access: 'admin',
   keys: 'none',
   request: request<DrainQuery>('drain', { nodeId: integer, forMs: integer }),
-  /** Name of the node. */
   answer: response<{ readonly node: string }>({ node: text }),
   isLinearizable: () => false,
 });

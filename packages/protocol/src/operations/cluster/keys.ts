@@ -28,7 +28,7 @@ export interface KeyReport {
 /** The rotation in progress, or the last one since the node started. */
 export interface KeyRotationState {
   readonly phase: 'log' | 'state' | 'checkpoint' | 'done' | 'failed';
-  /** State records examined so far. */
+  /** The storage engine's records examined so far. */
   readonly records: number;
   /** Why the rotation failed. */
   readonly problem: string | null;

@@ -12,7 +12,6 @@ export interface MemberList {
   readonly items: readonly MemberInfo[];
 }
 
-/** The response of all operations that return the member list. */
 export const memberListCodec = response<MemberList>({
   items: rows(
     membersOf<MemberInfo>({

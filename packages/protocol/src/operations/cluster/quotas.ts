@@ -18,7 +18,10 @@ export const QUOTA_KEY_BYTES_MIN = 256;
 export interface QuotaLimits extends Scope {
   readonly sessionsMax: number | null;
   readonly sizeBytesMax: number | null;
-  /** A session that has no user and was never read may be evicted after being idle this long. Null disables eviction. */
+  /**
+   * A session that has an expiry but no user, and was never read, may be evicted after being idle this long. Null
+   * disables eviction.
+   */
   readonly evictAfterMs: number | null;
 }
 
@@ -29,7 +32,7 @@ export interface QuotaUsage {
 }
 
 export interface QuotaInfo extends QuotaLimits, QuotaUsage {
-  /** False while the existing sessions are being counted. Until then the usage is a lower bound. */
+  /** False while the existing sessions are being counted. Meanwhile the usage is a lower bound. */
   readonly isCounted: boolean;
   readonly evictedTotal: number;
 }

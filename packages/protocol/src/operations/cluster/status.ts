@@ -32,7 +32,7 @@ export interface NodeStatus {
   /** Null if the node takes no scheduled backups, or its status is unknown. */
   readonly backup: BackupStatus | null;
 }
-/** `low`: free space is below the reserve. `full`: the log cannot allocate its next file. */
+/** `low`: free space is below `--disk-reserve`. `full`: the log cannot allocate its next file. */
 export type DiskState = 'ok' | 'low' | 'full';
 
 export interface ClusterStatus {

@@ -3,7 +3,7 @@ import { query } from '../definition.ts';
 
 export interface ClusterTime {
   readonly logTimeMs: number;
-  /** Wall clock time minus log time. */
+  /** Wall clock time minus log time, the clock that timestamps log entries. */
   readonly wallOffsetMs: number;
 }
 

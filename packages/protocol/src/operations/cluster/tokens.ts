@@ -40,7 +40,7 @@ interface TokenRights {
 }
 
 export interface TokenInfo extends TokenRights {
-  /** In log time. */
+  /** In milliseconds, by the clock that timestamps log entries. */
   readonly createdAt: number;
   readonly expiresAt: number | null;
 }

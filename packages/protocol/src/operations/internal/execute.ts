@@ -30,7 +30,7 @@ export interface ExecuteCommand {
   readonly commands: number;
   /** How many of those commands only read. */
   readonly reads: number;
-  /** Opaque to everything but the executor. */
+  /** The encoded Redis commands. */
   readonly input: Uint8Array;
   /** Not encoded. Builds the full input for a retry, if `input` omits script texts that the leader may lack. */
   readonly fallbackInput?: (() => Uint8Array) | undefined;
@@ -93,9 +93,12 @@ export interface EffectsDependencies {
 }
 
 export interface EffectsResult {
-  /** `retry`: nothing was applied, and the request may be sent again under a new identity. */
+  /** `retry`: nothing was applied, and the request may be sent again under a new request ID. */
   readonly outcome: 'applied' | 'retry';
-  /** Null only for a retry, if the output was too long for the deduplication table and the node no longer has it cached. */
+  /**
+   * Null only for a duplicate request, if the output was too long for the deduplication table and the node no longer
+   * has it cached.
+   */
   readonly output: Uint8Array | null;
 }
 

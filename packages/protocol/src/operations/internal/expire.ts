@@ -5,7 +5,10 @@ import { systemWrite } from '../definition.ts';
 /** The leader's expiry sweep: removes those of `ids` that have expired at the entry's time. */
 export interface ExpireCommand {
   readonly type: 'expire';
-  /** Marks the last command of a cleanup, which resets `removedSinceLastCleanup` and may have no IDs. */
+  /**
+   * Marks the last command proposed for a client's `cleanup` request. This command resets `removedSinceLastCleanup`,
+   * and may have no IDs.
+   */
   readonly endsCleanup?: boolean;
   readonly ids: readonly string[];
 }

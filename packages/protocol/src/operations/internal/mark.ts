@@ -1,7 +1,7 @@
 import { integer, request, response } from '../../bytes/parts.ts';
 import { systemWrite } from '../definition.ts';
 
-/** Every node keeps its per-shard hashes as of this entry, so that they can be compared. */
+/** Makes every node record a hash of each shard's state at this log entry, so that replicas can be compared. */
 export const mark = systemWrite({
   type: 'mark',
   code: 132,

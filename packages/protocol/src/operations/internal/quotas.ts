@@ -28,7 +28,7 @@ export const quotaBaseline = systemWrite({
   answer: response<{ readonly isApplied: boolean }>({ isApplied: boolean }),
 });
 
-/** Removes those of `ids` that the scope's quota may evict at the entry's time, until enough space is free. */
+/** Removes those of `ids` that the scope's quota may evict at the entry's time, until usage is down to 90% of the quota. */
 export interface EvictCommand extends Scope {
   readonly type: 'evict';
   readonly ids: readonly string[];

@@ -2,7 +2,10 @@ import { integer, request, response } from '../../bytes/parts.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
-/** Records a jump of the nodes' wall clocks. Log time does not jump with them, so TTLs are unaffected. */
+/**
+ * Records a jump of the nodes' wall clocks. Log time, the clock that timestamps log entries, does not jump with them,
+ * so TTLs are unaffected.
+ */
 export interface SetWallOffsetCommand {
   readonly type: 'set-wall-offset';
   /** Wall clock time minus log time. */

@@ -33,7 +33,7 @@ export interface ProxyStatus {
   /** The applied log index, and how many replicas besides the leader are certain to have it. */
   readonly index: number;
   readonly replicas: number;
-  /** The cluster's current time in milliseconds since 1970, converted from log time to wall clock time. */
+  /** The cluster's current wall clock time, in milliseconds since 1970. */
   readonly wallTimeMs: number;
 }
 
@@ -66,7 +66,10 @@ export interface ProxyMessage extends SubscriptionName {
 }
 
 export interface MessagePage {
-  /** The number of the first message, counted from 0 per pub/sub stream. Null: the requested stream is unknown. */
+  /**
+   * The number of the first message, counted from 0 per stream. A stream is a node's feed of pub/sub messages to a
+   * proxy. Null: the requested stream is unknown.
+   */
   readonly first: number | null;
   readonly messages: readonly ProxyMessage[];
 }

@@ -52,7 +52,7 @@ export interface RedisFlushCommand {
 /** Announces a `FLUSHDB`, so that a restore in progress does not bring the keys back. It deletes nothing. */
 export interface RedisBeginFlushCommand {
   readonly type: 'redis-begin-flush';
-  /** Null for all databases. The node narrows it to the caller's scope. */
+  /** Null for all databases. The node limits the flush to keys that the caller may access. */
   readonly database: number | null;
 }
 

@@ -10,7 +10,7 @@ export interface GetQuery {
   readonly id: string;
   /** Read the node's local copy, which may be outdated. */
   readonly stale: boolean;
-  /** In-process only: a collection is returned as an empty map, without reading its members. */
+  /** Not encoded. If true, a Redis collection is returned as an empty map, without reading its members. */
   readonly skipsCollection?: boolean;
 }
 

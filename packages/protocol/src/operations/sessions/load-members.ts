@@ -18,7 +18,7 @@ import { metadataCodec } from '../shared/session-body.ts';
 export interface LoadMembersCommand {
   readonly type: 'load-members';
   readonly id: string;
-  /** Null: the session must not exist. */
+  /** The revision that session `id` must have, or null if it must not exist. */
   readonly ifRevision: number | null;
   readonly kind: CollectionKind;
   /** The collection that the previous `load-members` stored; null in the first step. It is renamed to `id`. */

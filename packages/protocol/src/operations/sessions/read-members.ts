@@ -13,7 +13,10 @@ export interface ReadMembersQuery {
   readonly offset: number;
   readonly limit: number;
   readonly stale: boolean;
-  /** Required for a stream. True counts and returns only its entries. False includes its other rows, such as groups. */
+  /**
+   * Required for a Redis stream. True counts and returns only its entries. False includes its metadata, such as
+   * consumer groups.
+   */
   readonly entriesOnly?: boolean | undefined;
 }
 
