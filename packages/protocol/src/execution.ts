@@ -7,7 +7,7 @@ import type { ReplyTarget } from './request-sink.ts';
 
 export interface ViewedSession {
   readonly metadata: SessionMetadata;
-  /** A copy; undefined unless requested, and for a collection. */
+  /** A copy of the value. Undefined if the data was not requested, or the value is a collection. */
   readonly data: Uint8Array | undefined;
   /** Set if the value is a collection (such as a hash or list) whose members are stored in separate pages. */
   readonly collectionKind?: CollectionKind;
@@ -15,9 +15,9 @@ export interface ViewedSession {
   readonly collection?: Collection;
 }
 
-/** All sessions at one moment. */
+/** All sessions (keys with their values) at one moment. */
 export interface StateView {
-  /** The log time of the view. */
+  /** The view's time on the clock that timestamps log entries ("log time"). */
   readonly nowMs: number;
   /** Wall clock time minus log time. */
   readonly wallOffsetMs: number;
@@ -70,8 +70,8 @@ export interface LeaderView {
    */
   readonly recordsMisses?: boolean;
   /**
-   * How busy the log is: the bytes of log entries and execution results that are ahead of this request. Entries that
-   * the request has waited for still count after they are applied.
+   * How busy the log is: the bytes of writes ahead of this request, whether logged or only computed. Writes computed
+   * while the request was queued count even after they are applied.
    */
   backlogBytes?(): number;
   /** Why the active state machine version cannot write this ID; undefined if it can. */
@@ -100,9 +100,9 @@ export interface LeaderView {
 }
 
 /**
- * Computes the effects of an `execute` request. It may run repeatedly for one request, so it must have no side effects.
- * While the log has unapplied entries (`LeaderView.isPending` is present), it must finish synchronously. If it cannot,
- * it returns undefined and is called again later.
+ * Runs a request's Redis commands on the leader, and returns the changes to log. It may run repeatedly for one request,
+ * so it must have no side effects. While the log has unapplied entries (`LeaderView.isPending` is present), it must
+ * finish synchronously. If it cannot, it returns undefined and is called again later.
  */
 export type Executor = (input: Uint8Array, view: StateView) => Effects | Promise<Effects> | undefined;
 
@@ -159,7 +159,7 @@ export interface ChangeObserver {
 /** Direct access to the local replica. */
 export interface LocalState {
   submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void;
-  /** Visits the sessions that are live at `nowMs`, in no particular order. The caller authorizes them. */
+  /** Visits the sessions that are live at `nowMs`, in no particular order. The caller must check access permissions. */
   visitIds(prefix: string, nowMs: number, visit: SessionVisitor): Promise<void>;
   /**
    * Totals for each non-empty group, counting expired sessions that are not yet removed. Only the first call with a

@@ -1,4 +1,4 @@
-/** Decides when a request queue sheds load, in the native client and in each native connection of a node. */
+/** Decides when a request queue sheds load, in Holdfast's own client and in a node's connections to such clients. */
 import { Threshold } from '@holdfast/base';
 
 /** The sample period for measuring throughput. A queue that sheds load keeps only as much as it can serve in one period. */

@@ -19,7 +19,10 @@ export const sinceVersion = {
   largeValues: 3,
   /** Several reads of one backup may be in progress. */
   parallelBackupReads: 3,
-  /** A restore that replaces all data, or merges into an empty cluster, is staged while the cluster keeps serving. */
+  /**
+   * A restore that replaces all data, or merges into an empty cluster, loads in the background while the cluster keeps
+   * serving.
+   */
   stagedRestores: 3,
   /** A tombstone lasts until the latest expiry that its session ever had. */
   latestExpiry: 3,
@@ -29,9 +32,9 @@ export const sinceVersion = {
   exactText: 4,
   /** Quotas and eviction. */
   quotas: 4,
-  /** The `refresh` operation, which logs a single Redis `EXPIRE` directly. */
+  /** The `refresh` operation, which logs a Redis `EXPIRE` itself instead of its effects. */
   refresh: 4,
-  /** `revoke-sessions` exists, and `delete-by-user` never stops early. */
+  /** `revoke-sessions` exists, and `delete-by-user` no longer stops at a byte limit. */
   atomicRevocation: 4,
   /** The data that one command reads and writes is limited. Earlier versions measure it, but enforce no limit. */
   workBudget: 4,
@@ -42,8 +45,8 @@ export const sinceVersion = {
   /** The deduplication records of idle clients move to disk, and their large cached replies are dropped. */
   spilledClients: 4,
   /**
-   * Logged Redis effects carry their log index and may list the keys read. Replicas check both, so the leader can
-   * execute commands before earlier entries are applied.
+   * Logged Redis effects apply only at their expected log index, and only if the keys that they list as read are
+   * unchanged. The leader can thus execute commands before earlier entries are applied.
    */
   pipelinedExecution: 4,
   /** A tombstone records the time of the deletion. */
@@ -62,14 +65,13 @@ export const sinceVersion = {
   lacksMemory: 4,
 
   // Version 5, release 0.4.0.
-  /** The state holds the offset between log time and the wall clocks. */
+  /** The state holds the offset between log time (the timestamps of entries) and the wall clocks. */
   wallOffset: 5,
   /** A restore that merges a backup into existing data runs incrementally while the cluster keeps serving. */
   steppedMerge: 5,
   /**
-   * During a restore, or after damaged data was salvaged, a client may write to a session that exists only in a backup,
-   * such as to delete it. The write leaves a tombstone with a reserved ID, so that a restore does not revive the
-   * session.
+   * During a restore, or after a recovery dropped damaged sessions, a client may write or delete a session that exists
+   * only in a backup. This leaves a special tombstone, so that a restore does not revive the session.
    */
   missedWrites: 5,
   /** Snapshots may contain the storage engine's raw blocks instead of individual rows. */
@@ -77,9 +79,9 @@ export const sinceVersion = {
 
   // Version 6, release 0.5.0.
   /**
-   * A table of bounded size records each deletion or flush of sessions that exist only in a backup, and its scope, so
-   * that a restore does not revive those sessions. Also, a client may repeat `restore-begin` before the first chunk, to
-   * lower `deletedAfter`.
+   * A table of bounded size records each deletion or flush of sessions that exist only in a backup, with the caller's
+   * token scope, so that a restore does not revive those sessions. Also, a client may repeat `restore-begin` before
+   * sending data, to lower the revision after which deleted sessions stay deleted.
    */
   mergeRule: 6,
   /** Every member serves the operations of Redis proxies. */
@@ -92,7 +94,7 @@ export const sinceVersion = {
   // Version 7, release 0.7.0.
   /** Streams are a kind of collection. */
   streams: 7,
-  /** Every member understands requests that omit the texts of scripts. No log entry changes. */
+  /** Every member understands requests that name Lua scripts by SHA-1 alone. The log format is unchanged. */
   omittedScripts: 7,
 } as const;
 

@@ -2,9 +2,9 @@
  * The payload of a log entry: one batch of commands. Its custom layout takes one allocation, and lets the leader write
  * the time in place.
  *
- * Head: u8 format, u8 zero, u16 machine version, u32 origin node, f64 origin incarnation, f64 batch number, f64 time,
- * u32 count. Command: u8 flags (1: identity follows), u8 code, u32 body length, [16 bytes client id, f64 its creation
- * time, f64 sequence, f64 lowest unanswered], body.
+ * Head: u8 format, u8 zero, u16 state machine version, u32 proposing node, f64 its incarnation, f64 batch number, f64
+ * time, u32 count. Command: u8 flags (1: identity follows), u8 code, u32 body length, [16 bytes client id, f64 its
+ * creation time, f64 sequence number, f64 lowest unanswered sequence number], body.
  */
 
 import { plainBytes } from '../bytes/in-place.ts';
@@ -16,7 +16,6 @@ import type { BatchCommand, BatchHeader, RequestIdentity } from './wire.ts';
 
 const BATCH_FORMAT = 1;
 
-/** Bytes of a batch before its first command. */
 export const BATCH_HEAD_BYTES = 36;
 const TIME_OFFSET = 24;
 const COMMAND_HEAD_BYTES = 6;

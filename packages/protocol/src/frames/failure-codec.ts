@@ -44,7 +44,7 @@ export function encodeFailure(failure: Failure): Uint8Array {
   const record: Readonly<Record<string, unknown>> = failure;
   for (const name of Object.keys(failureFields[failure.code])) {
     const value = record[name] as Packed;
-    // A message may quote part of a string. A lone surrogate would make the whole frame undecodable.
+    // A message may quote a string cut inside a surrogate pair, which would make the whole frame undecodable.
     values.push(typeof value === 'string' ? value.toWellFormed() : value);
   }
   if (isShed(failure)) values.push(true);

@@ -30,7 +30,6 @@ export type FrameKind = keyof typeof frameKinds;
 const kindsByCode = new Map<number | undefined, string>(Object.entries(frameKinds).map(([name, code]) => [code, name]));
 export const FRAME_VERSION = 1;
 
-/** Bytes of a request or reply frame before its first item. */
 export const FRAME_HEAD_BYTES = 4;
 /** Bytes of a request in a frame besides its body: number u32, code u8, timeout u32, two f64, body length u32. */
 export const REQUEST_HEAD_BYTES = 29;
@@ -191,7 +190,6 @@ class ItemWriter {
 
   #last: number;
 
-  /** Reserves the head of the next item, and returns its offset. */
   head(): { readonly view: DataView; readonly at: number } {
     const at = this.#at;
     this.#at += this.#headBytes;

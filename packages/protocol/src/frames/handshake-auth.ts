@@ -46,8 +46,8 @@ export function nodeAuthCode({ serverKey }: Verifier, handshake: HandshakeTransc
 }
 
 /**
- * Signs the handshake for one side. The basic handshake, which does not use SCRAM, passes the root secret as `key` and
- * sends the result as its auth code.
+ * Signs the handshake for one side. The older handshake, which does not use SCRAM, passes the cluster's shared secret
+ * as `key` and sends the result as its auth code.
  */
 export function handshakeAuthCode(
   key: Uint8Array,

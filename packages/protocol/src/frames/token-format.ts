@@ -10,7 +10,7 @@ export function formatToken(name: string, secret: Uint8Array): string {
   return `hft.${name}.${Buffer.from(secret).toString('hex')}`;
 }
 
-/** Null for anything that is not a token, such as a root secret. */
+/** Null for anything that is not a token, such as the cluster's shared secret. */
 export function tokenNameOf(credential: Uint8Array): string | null {
   const text = Buffer.from(credential.subarray(0, 256)).toString('latin1');
   const name = /^hft\.([^.]+)\.[0-9a-f]{64}$/.exec(text)?.[1];

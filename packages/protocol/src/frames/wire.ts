@@ -16,7 +16,6 @@ export interface RequestIdentity {
   readonly lowestUnanswered: number;
 }
 
-/** One request in a request frame. */
 export interface WireRequest {
   /** Chosen by the client, unique among its open requests on this channel; the reply repeats it. */
   readonly number: number;
@@ -45,7 +44,7 @@ export interface Hello {
   readonly nonce: Uint8Array;
 }
 
-/** Optional named fields of the extended handshake. A receiver ignores the names that it does not know. */
+/** Optional named fields of the extended (SCRAM) handshake. A receiver ignores the names that it does not know. */
 export type Extensions = Readonly<Record<string, string | number | boolean>>;
 
 /** The node's reply to a hello that offers the extended handshake. */
@@ -56,7 +55,7 @@ export interface Challenge {
 
 /** The client's reply to a challenge. */
 export interface Authenticate {
-  /** An auth code for each credential of the client. `tokenName` is null for a root secret. */
+  /** Proofs that the client knows each of its credentials. `tokenName` is null for the cluster's shared secret. */
   readonly authCodes: readonly { readonly tokenName: string | null; readonly authCode: Uint8Array }[];
   readonly extensions: Extensions;
 }
@@ -80,7 +79,7 @@ export interface Welcome {
   readonly extensions?: Extensions;
 }
 
-/** The header of a log entry's batch of commands. The proposing node uses it to find all the waiting requests at once. */
+/** The header of a log entry's batch of commands. The proposing node uses it to find the requests that await this entry. */
 export interface BatchHeader {
   readonly originNode: number;
   /** Random for each process start, so that entries from before a restart match no pending proposal. */

@@ -13,7 +13,7 @@ import { limits } from './limits.ts';
 const BYTES32 = 0xc6;
 const BYTES32_HEADER_BYTES = 5;
 
-/** Raw bytes (`--raw`) are measured without their msgpack header; other values by their encoded size. */
+/** A value of raw bytes is measured without its msgpack header; other values by their encoded size. */
 export function checkData(data: Uint8Array, bytesMax: number = limits.valueBytesMax): void {
   checkBytes(data, 'the session data');
   if (data.length > bytesMax) checkUserBytes(data, bytesMax);

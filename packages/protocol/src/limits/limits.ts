@@ -15,7 +15,10 @@ export const limits = {
   /** The members of one Redis hash, set, list or sorted set, or the rows of one stream. */
   collectionMembersMax: 10_000_000,
   collectionBytesMax: 1_024 * 1_048_576,
-  /** The data that `take` may return. The reply is cached for retries, and must fit older clients' smaller frames. */
+  /**
+   * The data that `take` (like GETDEL) may return. The reply is cached for retries, and must fit older clients' smaller
+   * frames.
+   */
   takeBytesMax: 3 * 1_048_576,
   /** The nesting depth of maps and arrays that the decoder accepts. */
   valueDepthMax: 128,
@@ -33,7 +36,7 @@ export const limits = {
   commandBytesMax: 20 * 1_048_576,
   /** A batch of commands for one log entry takes no more once it reaches this size. */
   batchBytesMax: 1_048_576,
-  /** One log entry without its record header. */
+  /** The payload of one log entry. */
   entryBytesMax: 22 * 1_048_576,
   /** One frame between authenticated peers that both support large frames. */
   frameBytesMax: 24 * 1_048_576,
@@ -56,7 +59,10 @@ export const limits = {
   fieldBytesMax: 512,
   /** Fields that one command sets and removes. */
   fieldsPerCommandMax: 1_000,
-  /** Operations in each branch of a transaction, counting every ID of a delete. Guards have the same limit. */
+  /**
+   * Limits each part of an if/then/else transaction: its conditions, and each branch's operations. Every ID of a delete
+   * counts as one operation.
+   */
   txnOperationsMax: 128,
   /** The highest per-user session limit, and the most sessions of a user that one command deletes. */
   sessionsPerUserMax: 1_000,
@@ -73,23 +79,22 @@ export const limits = {
   commandWorkBytesMax: 128 * 1_048_576,
   /** Once a log entry has read and written this much stored data, its remaining commands are deferred to another entry. */
   entryWorkBytesMax: 32 * 1_048_576,
-  /** Time to live: a hundred years. */
   ttlMsMax: 100 * 365 * 86_400_000,
   /** Responses that the cluster caches for one client's retries. */
   clientWindow: 1_024,
   /**
-   * The size of the `take` and transaction responses that the cluster caches for one client's retries. At the limit,
-   * the cluster refuses all of the client's writes except the oldest pending one.
+   * The size of one client's unacknowledged `take` and transaction responses at which the client delays new writes.
+   * Before state machine version 4, the cluster also refuses all of its writes then, except the oldest pending one.
    */
   clientKeptBytesMax: 1_048_576,
   /** A client id is remembered at least this long after its last write (log time). */
   clientIdleMs: 10 * 60_000,
-  /** Client ids remembered at once; below state machine version 4, further ones are refused. */
+  /** Before state machine version 4, the cluster remembers this many client IDs, and refuses further ones. */
   clientsMax: 100_000,
   shardsMax: 4_096,
   /** The data of one `restore-chunk` command: enough for one session of the maximum size. */
   restoreChunkBytesMax: 9 * 1_048_576,
-  /** Backups that may retain the log at once. A further one replaces the oldest. */
+  /** Backups that may hold back log compaction at once. A further one replaces the oldest. */
   backupHoldsMax: 8,
   /** Concurrent chunk reads of one backup, from state machine version 3 on. */
   backupReadsMax: 8,
