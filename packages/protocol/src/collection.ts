@@ -1,7 +1,7 @@
 /** Hashes, sets, lists, sorted sets and streams as the state machine stores them. */
 import { sinceVersion } from './machine-versions.ts';
 
-/** The kinds whose members are plain user data. A stream's members are the internal rows of `stream-rows.ts`. */
+/** The kinds whose members are plain user data. A stream's members are internal records, such as consumer groups. */
 export const basicKinds = ['hash', 'set', 'list', 'zset'] as const;
 /** A kind's index in this list is stored on disk and in the log, so the order must not change. */
 export const collectionKinds = [...basicKinds, 'stream'] as const;
@@ -52,7 +52,7 @@ export type MemberChange =
 export interface Collection {
   readonly kind: CollectionKind;
   readonly size: number;
-  /** As reported in the session's metadata. */
+  /** The collection's size as one MessagePack value. For a stream, it is an upper bound. */
   readonly sizeBytes: number;
   has(name: Uint8Array): boolean;
   find(name: Uint8Array): CollectionMember | undefined;

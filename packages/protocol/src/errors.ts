@@ -34,7 +34,7 @@ export type Failure =
     }
   /** Refused: the token is valid, but its role or scope does not allow the request. `problem` names the missing right. */
   | { readonly code: 'FORBIDDEN'; readonly problem: string; readonly hint: string }
-  /** A read timed out or, with a `problem`, an operation in several steps failed partway. It is safe to retry. */
+  /** A read timed out or, if `problem` is set, a multi-step operation failed partway. It is safe to retry. */
   | { readonly code: 'TIMEOUT'; readonly timeoutMs: number; readonly problem?: string }
   /** The write may have been applied, or may be applied later. Retrying with the same request id never applies it twice. */
   | { readonly code: 'OUTCOME_UNKNOWN'; readonly requestId: string }
@@ -56,7 +56,10 @@ export type Failure =
 
 export type FailureCode = Failure['code'];
 
-/** The values of `reason`. The state machine must set none: its failures are stored, and must match across releases. */
+/**
+ * The values of `reason`. The state machine must never set `reason`, because its failures are stored and must match
+ * across releases.
+ */
 export const failureReasons = [
   'backup-not-open',
   'redis-port-unavailable',

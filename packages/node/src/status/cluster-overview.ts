@@ -89,7 +89,7 @@ export class ClusterOverview {
     this.#exchange.publish();
   }
 
-  /** Another node is up, and not about to be stopped. */
+  /** Whether any other node is up and is not being drained for a shutdown. */
   get hasOthers(): boolean {
     const { self, clock } = this.#ports;
     const nowMs = clock.wallMs();
@@ -225,7 +225,8 @@ export class ClusterOverview {
       drainedUntilMs: last?.drainedUntilMs ?? null,
       occupant: this.#addresses.occupantOf(nodeId),
       info: node.info,
-      // Clear `runningMs` if the node's gossip is stale. Otherwise its backup would wrongly appear stalled.
+      // Clear `runningMs` if the node's gossip is stale. Otherwise a backup that has since finished would appear
+      // stalled.
       backup: backup === null || node.isFresh ? backup : { ...backup, runningMs: null },
       backupEveryMs: last?.backupEveryMs ?? null,
     };

@@ -94,8 +94,8 @@ export class ClusterView {
 }
 
 /**
- * A member's entry in `status`. If its gossip is stale, only the version and the backup status are taken from it.
- * Backup schedulers need that status, and can tell its age from its timestamps.
+ * A member's entry in `status`. If the member's gossiped `descriptor` is stale, only its `version` and `backup` are
+ * used. Backup schedulers need `backup`, and can tell its age from its timestamps.
  */
 export function nodeStatus({ member, descriptor, isFresh, isUp, role }: SeenNode, commitIndex: number): NodeStatus {
   const fresh = isFresh ? descriptor : undefined;

@@ -8,8 +8,8 @@ import { Since } from './since.ts';
 /** Shorter disconnections are not reported. */
 const DOWN_REPORTED_AFTER_MS = 2_000;
 /**
- * If this node did not see a backup run, it reports the backup only if it is at most this old. A starting node may find
- * old backups on disk, and those are not new events.
+ * A completed backup that this node never saw in progress is reported only if it is at most this old. A starting node
+ * may find old backups on disk, and those are not new events.
  */
 const NEW_BACKUP_MS = 60_000;
 
@@ -34,7 +34,10 @@ export class ClusterWatch {
   /** Since when each node has been down, in wall clock time. */
   readonly down = new Since();
   readonly #downReported = new Since();
-  /** Nodes that have been seen up. Only these can be reported as unreachable. Startup logs nodes that never connected. */
+  /**
+   * Nodes that have been seen up. Only these can be reported as unreachable. Nodes that never connected are logged by
+   * the startup code instead.
+   */
   readonly #met = new Since();
   #seen: ReadonlyMap<NodeId, SeenNode> = new Map();
   #leader: { readonly nodeId: NodeId; readonly term: number } | undefined;

@@ -1,7 +1,8 @@
 /**
- * Measures this process's memory for the budget, and keeps its garbage small. Near the limit, each measurement
- * estimates garbage as the growth of V8's allocations since the last full collection. Too much garbage triggers a minor
- * collection, then a full one if that did not suffice. The shares below are fractions of the memory limit.
+ * Measures this process's memory use, and forces garbage collections to keep it below the memory limit. Near the limit,
+ * each measurement estimates garbage as the growth of V8's allocations since the last full collection. Too much garbage
+ * triggers a minor collection, then a full one if that did not suffice. The shares below are fractions of the memory
+ * limit.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -21,14 +22,14 @@ const GARBAGE_SHARE = 1 / 16;
  */
 const REUSING_GARBAGE_SHARE = 1 / 8;
 const GROWTH_SHARE = 1 / 128;
-/** Below this share of the limit, no collection is forced. */
+/** While memory use is below this share of the limit, no collection is forced. */
 const COLLECT_FROM = 0.5;
 /**
  * While memory use is below this share of the limit, forced collections are rate-limited. Large replies could otherwise
  * force one in every event loop iteration.
  */
 const URGENT_FROM = 0.75;
-/** Above this share of the memory limit, half of `GARBAGE_SHARE` already forces a collection. */
+/** While memory use is above this share of the limit, the garbage limit is half of `GARBAGE_SHARE`. */
 const CRITICAL_FROM = 0.88;
 const PAUSE_PER_COLLECTION_MS = 20;
 /** With a memory limit below this, large buffers use mmap, which returns freed memory at once but costs page faults. */

@@ -9,7 +9,7 @@ const STALE_AFTER_MS = 6_000;
 
 export interface MetricsExchangePorts {
   readonly clock: Clock;
-  /** Undefined on a host without gossip: then only this node is known. */
+  /** Undefined if the transport has no gossip. No metrics are then exchanged. */
   readonly gossip: Gossip | undefined;
   readonly clusterId: string;
   readonly bootCounter: number;
@@ -18,7 +18,6 @@ export interface MetricsExchangePorts {
   readonly own: () => NodeMetrics;
 }
 
-/** A node's latest metrics report. */
 export interface MetricsReport {
   readonly metrics: NodeMetrics;
   /** How many entries the sender was behind this node's commit index when the report arrived. */

@@ -10,7 +10,7 @@ import { choice, integer, members, message, nested, orNull, shortText, versioned
 /** Longer backup problems and warnings are truncated. */
 const PROBLEM_LENGTH_MAX = 500;
 const PUBLISH_EVERY_MS = 1_000;
-/** The minimum interval between publications that changes trigger. */
+/** A change triggers a publication no sooner than this long after the previous publication. */
 const PUBLISH_PAUSE_MS = 250;
 /** A node whose gossip is this recent counts as up, even without a Raft connection. */
 const HEARD_MS = 3_000;
@@ -22,7 +22,7 @@ export interface NodeDescriptor {
   readonly name: string;
   readonly address: string;
   readonly peerId: string;
-  /** Null while the node does not know. Leader and follower are voters. */
+  /** Null until the node appears in its own Raft configuration. Leader and follower are voters. */
   readonly role: (typeof roles)[number] | null;
   /** The software version. */
   readonly version: string;
@@ -55,8 +55,8 @@ export interface NodeDescriptorsOptions {
   readonly own: () => NodeDescriptor;
   readonly isPeerConnected: (nodeId: NodeId) => boolean;
   /**
-   * Whether the member is connected with another boot counter. The gossip then comes from a second process with the
-   * same key, and is ignored so that it cannot change the member's address.
+   * Whether the member's Raft connection belongs to a process with a different boot counter. The gossip then comes from
+   * a second process with the member's private key, and is ignored so that it cannot change the member's address.
    */
   readonly isOtherProcess: (nodeId: NodeId, bootCounter: number) => boolean;
 }

@@ -1,4 +1,4 @@
-/** The metrics that a node gossips every two seconds for the cluster overview, in addition to its descriptor. */
+/** The metrics that a node gossips every two seconds for the cluster overview. */
 import { decodeArray, encodeArray, Fields } from '@holdfast/protocol';
 
 const FORMAT = 1;

@@ -29,7 +29,6 @@ interface Counted {
   readonly redisCommands: number;
 }
 
-/** Computes this node's own metrics. */
 export class OwnMetrics {
   readonly #ports: OwnMetricsPorts;
   readonly #startedAtMs: number;

@@ -18,7 +18,10 @@ const padding = new Uint8Array(16_384);
 const CHECK_EVERY_MS = 1_000;
 /** A path counts as lossy after this many failed exchanges in a row. One failure may be just a paused process. */
 const FAILURES_MIN = 2;
-/** How long a peer's report is shown. A peer repeats its report every few seconds while the fault lasts. */
+/**
+ * How long a peer's report of packet loss stays in `meters.info`. A peer repeats its report every few seconds while the
+ * fault lasts.
+ */
 const REPORT_LIFETIME_MS = 12_000;
 const timeouts = ['OUTCOME_UNKNOWN', 'TIMEOUT', 'NO_QUORUM'] as const;
 
@@ -38,8 +41,8 @@ export class PacketLoss {
   /** For each peer whose last large `echo` query timed out, the number of consecutive timeouts. */
   #failures = new Map<NodeId, number>();
   /**
-   * The packet loss that peers have reported with the small `packet-loss` query. A peer's `NodeInfo` has the same
-   * information, but may be too large to cross the faulty path.
+   * The packet loss that peers have reported with the small `packet-loss` query. A peer's `meters.info`, which this
+   * node polls, has the same information, but may be too large to cross the faulty path.
    */
   readonly #reports = new Map<NodeId, { readonly isOutOfService: boolean; readonly untilMs: number }>();
   #isOutOfService = false;
@@ -107,7 +110,10 @@ export class PacketLoss {
     else if (responses.includes(false)) this.#setOutOfService(false);
   }
 
-  /** Has a peer echo a large message. Uses a new TCP connection, since an undeliverable packet would block a shared one. */
+  /**
+   * Asks a peer to echo a large message. Uses a new TCP connection, since an undeliverable packet would block a shared
+   * one.
+   */
   async #exchange(nodeId: NodeId): Promise<Outcome> {
     try {
       await this.#ports.queries.querySeparately(nodeId, { kind: 'echo', padding });

@@ -6,7 +6,7 @@ import type { Platform } from '../platform.ts';
 /** How long the info is cached. Every readiness probe needs the info, and measuring memory requires file reads. */
 const CACHE_MS = 1_000;
 
-/** Memory use and settings, for the health rules. */
+/** Reports this process's memory use and settings for the cluster's health checks. */
 export function processInfo({ clock, process }: Platform, config: NodeConfig): () => NodeInfo {
   let info: NodeInfo = {};
   let staleAtMs = Number.NEGATIVE_INFINITY;

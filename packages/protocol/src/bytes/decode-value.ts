@@ -21,7 +21,7 @@ export function decodeValue(bytes: Uint8Array): unknown {
 
 /**
  * Decodes session data, or returns the raw bytes if they are not valid msgpack. One malformed session therefore cannot
- * fail a whole listing, or be lost by `take`.
+ * fail a whole listing, or be lost by a request that deletes and returns it.
  */
 export function decodeStored(bytes: Uint8Array): unknown {
   try {
@@ -44,7 +44,7 @@ function decodePacked(bytes: Uint8Array, packings: number): unknown {
   return new ValueUnpacker(bytes, packings).value();
 }
 
-/** Also decodes maps, dates, bigints and the escapes of `storedText`. The result shares no memory with the input. */
+/** Also decodes maps, dates and bigints, and unescapes strings. The result shares no memory with the input. */
 class ValueUnpacker extends Unpacker {
   readonly #packings: number;
   readonly #mayHaveEscapes: boolean;
@@ -100,7 +100,7 @@ class ValueUnpacker extends Unpacker {
     return Object.fromEntries(entries.map(([key, value]) => [String(key), value]));
   }
 
-  /** Consumes the next key and value only if they are `DEEPER_KEY` and bytes. */
+  /** If the next map entry is an embedded subtree (`DEEPER_KEY` with a binary value), consumes it and returns its bytes. */
   #packedValue(): Uint8Array | undefined {
     const { bytes, at } = this;
     const token = bytes[at] as number;

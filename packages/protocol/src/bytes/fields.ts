@@ -2,8 +2,8 @@
 import { malformed } from './pack.ts';
 
 /**
- * A cursor over decoded values. Every reader names its field, so that an error says which one is wrong.
- * @throws {RequestError} VALIDATION from every reader
+ * A cursor over decoded values. The typed methods take the field's name, so that an error says which field is wrong.
+ * @throws {RequestError} VALIDATION if a value is missing or has the wrong type
  */
 export class Fields {
   readonly #values: readonly unknown[];
@@ -31,7 +31,6 @@ export class Fields {
     return value;
   }
 
-  /** A safe integer. */
   integer(name: string): number {
     const value = this.#values[this.#at++];
     if (typeof value !== 'number' || !Number.isSafeInteger(value)) throw this.wrong(name, 'a whole number');
@@ -45,7 +44,6 @@ export class Fields {
     return value;
   }
 
-  /** Any finite number. */
   number(name: string): number {
     const value = this.#values[this.#at++];
     if (typeof value !== 'number' || !Number.isFinite(value)) throw this.wrong(name, 'a number');

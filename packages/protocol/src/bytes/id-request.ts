@@ -10,8 +10,8 @@ const SHORT_TEXT_BYTES_MAX = 31;
 type Setting = boolean | number | null;
 
 /**
- * A fast codec for `[id, setting]` requests, such as get and touch. It handles the common encodings directly, and
- * leaves all others, including errors, to `general`.
+ * A fast codec for requests of a session ID and one setting, such as a TTL. It handles the common encodings directly,
+ * and leaves all others, including malformed ones, to `general`.
  * @param make builds the request, or returns undefined if the setting has the wrong type
  */
 export function idRequest<R extends { readonly id: string }>(

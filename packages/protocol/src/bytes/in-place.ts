@@ -1,6 +1,6 @@
 /**
- * Reads and writes numbers and short strings at an offset in a byte array. Creating a Buffer or DataView, or making a
- * native call for an ID, would cost more than the rest of a small request.
+ * Reads and writes numbers and short strings at an offset in a byte array. Creating a Buffer or DataView, or calling
+ * the native UTF-8 codec for a short string, would cost more than the rest of a small request.
  */
 import { TextEncoder } from 'node:util';
 import { textOfBytes } from './text.ts';

@@ -1,6 +1,7 @@
 /**
- * State machine versions 1 to 3 drop a leading byte order mark from MessagePack strings of more than 64 bytes in commands.
- * That was a bug of the decoder, but logs and their recorded digests depend on it.
+ * State machine versions 1 to 3 drop a leading byte order mark from MessagePack strings of more than 64 bytes in
+ * commands. That was a bug of the decoder, but replaying their logs must reproduce it to match the recorded state
+ * digests.
  */
 import { utf8Bytes } from './text.ts';
 import { Unpacker } from './unpack.ts';

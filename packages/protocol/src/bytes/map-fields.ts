@@ -21,7 +21,7 @@ export interface MapField {
   readonly end: number;
 }
 
-/** The fields by name, in the order of the data. @throws {RequestError} VALIDATION when it is not such a map */
+/** The fields by name, in stored order. @throws {RequestError} VALIDATION unless `data` is a map with string keys */
 export function readFields(data: Uint8Array, count?: ParseCount & { fields: number }): Map<string, MapField> {
   const fields = new Map<string, MapField>();
   const head = readMapHead(data);

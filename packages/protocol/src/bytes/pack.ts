@@ -88,7 +88,8 @@ export function scanValue(
   count?: ParseCount,
 ): number | string {
   const end = bytes.length;
-  // The values left in the current array, and in those around it. A scalar allocates nothing.
+  // `left` counts the unread values of the current array, and `outer` those of the enclosing arrays. `outer` is created
+  // lazily, so scanning a scalar allocates nothing.
   let left = 1;
   let outer: number[] | undefined;
   let items = 0;

@@ -87,7 +87,6 @@ export function members<T extends object>(parts: { readonly [K in keyof T]-?: Pa
   };
 }
 
-/** Encodes `value` with `part`, and returns the array elements. */
 export function valuesOf<T>(part: Part<T>, value: T): Packed[] {
   const values: Packed[] = [];
   part.write(value, values);
@@ -154,7 +153,6 @@ export function response<A extends object>(parts: { readonly [K in keyof A]-?: P
   return body(members(parts), responseLimits);
 }
 
-/** The codec of a request body. */
 export function request<R extends { readonly type: string }>(
   type: R['type'],
   parts: { readonly [K in keyof Omit<R, 'type'>]-?: Part<R[K]> },

@@ -12,7 +12,7 @@ const ESCAPE_BASE = 0x10_0000;
 /** A byte that occurs in every escape and rarely elsewhere. Data without it needs no unescaping. */
 export const ESCAPE_BYTE = 0xf4;
 
-/** A subtree that would exceed the depth limit is encoded separately, and stored as `{ [DEEPER_KEY]: bytes }`. */
+/** In session data, a subtree beyond the nesting limit is encoded separately, and stored as `{ [DEEPER_KEY]: bytes }`. */
 export const DEEPER_KEY = EMPTY_ESCAPE;
 
 /** Matches lone surrogates, and characters that would be mistaken for the second half of an escape. */
@@ -24,8 +24,8 @@ export function storedText(text: string): string {
 }
 
 /**
- * Escapes a field name. `__proto__` is escaped too, because nodes and msgpackr treat it specially. A non-string is
- * returned unchanged, for validation to refuse.
+ * Escapes a field name. `__proto__` is escaped too, because servers reject that name and msgpackr treats it specially.
+ * A non-string is returned unchanged, for validation to refuse.
  */
 export function storedName(name: string): string {
   if (typeof name !== 'string') return name;

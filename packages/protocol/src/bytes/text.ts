@@ -1,7 +1,7 @@
 /** UTF-8 helpers, and quoting for error messages. */
 import { TextDecoder } from 'node:util';
 
-/** UTF-8 bytes of `text`. A lone surrogate counts three, as its replacement would. */
+/** The UTF-8 size of `text`. A lone surrogate counts as three bytes, like the U+FFFD that replaces it. */
 export function utf8Bytes(text: string): number {
   return Buffer.byteLength(text, 'utf8');
 }

@@ -7,8 +7,8 @@ import { float64At, textAt, uint16At } from './in-place.ts';
 const float32 = new DataView(new ArrayBuffer(4));
 
 /**
- * Decodes the kinds of values in Holdfast's own arrays, from bytes that `scan` has accepted. Binary values are views,
- * and 64-bit integers are numbers.
+ * Decodes all types except maps and extensions. The bytes must already have been validated by `scan` in `pack.ts`.
+ * Binary values are views on the input, and 64-bit integers are numbers.
  */
 export class Unpacker {
   protected readonly bytes: Uint8Array;
