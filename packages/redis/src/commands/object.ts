@@ -1,4 +1,4 @@
-/** OBJECT, which key browsers call. Its encodings are the names that Redis uses for small and large values. */
+/** OBJECT, which GUI clients call. OBJECT ENCODING reports the encoding that Redis would use for a similar value. */
 import type { Keyspace } from '../execution/keyspace.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { ValueType } from '../values/value.ts';

@@ -64,7 +64,6 @@ export function bindSha(
 
 const usage = ['LOAD <script>', 'EXISTS <sha1>...', 'FLUSH', 'KILL'];
 
-/** Runs SCRIPT on a node. */
 export async function script(session: Caller, args: readonly Buffer[]): Promise<Reply> {
   const { scripts } = session.port.shared;
   const subcommand = String(args[1]).toLowerCase();

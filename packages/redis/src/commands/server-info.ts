@@ -13,9 +13,9 @@ import { REDIS_VERSION } from '../protocol/version.ts';
 import { DATABASES_MAX } from '../values/ids.ts';
 
 /**
- * How long INFO waits for the node to count its keys, which it does once after loading a state. The wait is short,
- * because clients send INFO when they connect. INFO then omits the Keyspace section, unless it was explicitly
- * requested.
+ * How long INFO waits for the node to count its keys, which it does once after loading its data. The wait is short,
+ * because clients send INFO when they connect. On timeout, INFO omits the Keyspace section. An explicit request for
+ * that section waits without limit.
  */
 const KEYSPACE_WAIT_MS = 100;
 
@@ -153,7 +153,7 @@ export function isWanted(title: string, args: readonly Buffer[]): 'requested' | 
   return (names.length === 0 || names.includes('default')) && title !== 'Commandstats' ? 'default' : undefined;
 }
 
-/** Scoped tokens get no Keyspace section, because its totals include other scopes. */
+/** A token restricted to a key prefix gets no Keyspace section, because the totals cover all keys. */
 function wantsKeyspace({ principal }: Requester, args: readonly Buffer[]): ReturnType<typeof isWanted> {
   return principal.scope === undefined ? isWanted('Keyspace', args) : undefined;
 }

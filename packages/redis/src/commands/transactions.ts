@@ -1,4 +1,4 @@
-/** MULTI, EXEC and WATCH. The connection itself queues a transaction's commands. */
+/** MULTI, EXEC and WATCH. `CommandRouter` queues the commands between MULTI and EXEC. */
 
 import type { Answers, StateView } from '@holdfast/protocol';
 import { Transaction } from '../connection/transaction.ts';

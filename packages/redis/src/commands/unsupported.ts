@@ -1,6 +1,6 @@
 /**
- * A Redis feature that applications use and Holdfast lacks. Administrative commands, and commands with which libraries
- * probe a server, do not count as such features.
+ * The Redis features that applications use and Holdfast lacks. The list omits administrative commands, and commands
+ * with which libraries probe a server.
  */
 import type { Requester } from '@holdfast/frontend';
 

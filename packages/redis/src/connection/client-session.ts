@@ -58,9 +58,11 @@ export interface ClientSession extends TrackedClient {
   readonly isEnding: boolean;
   /** The number of subscribed channels and patterns. */
   subscriptions: number;
-  /** Set if the client has asked for a MOVING push before this node stops. `database` is its database at that time. */
+  /**
+   * Set if the client has asked to be redirected by a MOVING push before this node stops. `database` was the selected
+   * database when it asked.
+   */
   moving: { readonly wantsAddress: boolean; readonly database: number } | undefined;
-  /** Ends all subscriptions. */
   unsubscribe(): void;
   /** Closes the connection after the pending replies. */
   close(): void;

@@ -44,8 +44,8 @@ export class ClientSocket {
       onData(bytes.length);
     });
     socket.on('drain', () => {
-      // The client is reading replies, so restart its wait time. A client that closes after a long wait is assumed to
-      // have timed out, and its pending writes are dropped.
+      // The client is reading replies, so reset how long it has waited for them. A client that closes after a long wait
+      // is assumed to have timed out, and its pending writes are dropped.
       sender.onProgress(clock.monotonicMs());
       onChange();
     });

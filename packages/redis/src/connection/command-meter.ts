@@ -37,7 +37,7 @@ export class MeteredCommand implements MeteredRequest {
   }
 }
 
-/** Counts the commands of one connection for INFO, and passes them to the recorder. */
+/** Counts the commands of one connection for INFO, and records them for metrics and the slow log. */
 export class CommandMeter {
   /** The shared start time of the commands that are parsed together. If NaN, `start` reads the clock. */
   takenAtMs = Number.NaN;

@@ -264,8 +264,8 @@ export class CommandRouter {
     const { requestBytes: sizeBytes } = this.#reader;
     let command = this.#meter.start([call]);
     const onWake = (): void => {
-      // Restart the client's wait time. A close after a long wait counts as a client timeout and drops pending writes,
-      // but this client asked to wait.
+      // Do not count the time spent blocked as waiting for a reply. A client that closes after a long wait is assumed
+      // to have timed out, and its pending writes are dropped.
       this.#session.sender.onProgress(this.#ports.requests.clock.monotonicMs());
       this.#meter.takenAtMs = Number.NaN;
       command = this.#meter.start([call]);
@@ -400,8 +400,8 @@ export class CommandRouter {
       this.#pendingReplies -= 1;
       if (this.#pendingReplies === 0) this.#group = undefined;
       this.#repeats.settled(writes, reply);
-      // Restart the client's wait time after a slow command such as KEYS. A close after a long wait counts as a client
-      // timeout, and drops pending writes.
+      // Do not count a slow command such as KEYS toward the wait for later replies. A client that closes after a long
+      // wait is assumed to have timed out, and its pending writes are dropped.
       if (isAlone && !(reply instanceof ReplyError))
         this.#session.sender.onProgress(this.#ports.requests.clock.monotonicMs());
       // HELLO replies in the version that it selects.

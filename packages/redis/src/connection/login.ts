@@ -50,7 +50,10 @@ export class Login {
     return this.#authenticator.anonymousCheck?.appliesTo(this.#caller) === true;
   }
 
-  /** Call while `isUndecided`. Rejects if the cluster cannot be asked now. */
+  /**
+   * Asks the cluster what the client may do without a password. Call while `isUndecided`. Rejects if the cluster is
+   * unavailable.
+   */
   async decide(): Promise<void> {
     await this.#authenticator.anonymousCheck?.run(this.#caller);
     if (!this.#isClosed) this.reset();

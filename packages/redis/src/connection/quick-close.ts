@@ -10,7 +10,7 @@ const POLL_MS = 5;
 /** How long a connection must be idle to be closed. The requirement shrinks as the stop proceeds. */
 const pauseMs = new Threshold('redis.stopPauseMs', 80, [1, 20]);
 const PAUSE_SHRINKS_FOR_MS = 450;
-/** After this time, no connection may start another pipeline. */
+/** This long after the stop begins, no connection may start another pipeline. */
 const cutOffMs = new Threshold('redis.stopCutOffMs', 600, [1, 20]);
 /** Extra time to finish a pipeline. Some libraries resend the whole of an interrupted pipeline. */
 const pipelineMs = new Threshold('redis.stopPipelineMs', 200, [0, 1]);
@@ -18,7 +18,7 @@ const pipelineMs = new Threshold('redis.stopPipelineMs', 200, [0, 1]);
 const LINGER_MS = 100;
 
 /**
- * Resolves when all connections have closed, or after `timeoutMs`.
+ * Resolves when all connections have closed, or after `cutOffMs` plus `timeoutMs`.
  * @param connections a live map, which changes as connections close or finish a TLS handshake
  * @param hasSockets whether any socket is open, if only for a handshake
  */

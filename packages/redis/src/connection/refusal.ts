@@ -27,7 +27,7 @@ export function refusalOf(
 }
 
 /**
- * Commands on keys are authorized by their `Call`.
+ * Checks permissions, except for commands on keys, which the `Call` constructor checks later.
  * @throws {ReplyError} NOPERM
  */
 export function authorize(command: Command, args: readonly Buffer[], session: ClientSession): void {

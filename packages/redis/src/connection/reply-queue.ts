@@ -40,7 +40,7 @@ export class ReplyQueue {
     return slot;
   }
 
-  /** The memory budget may close the connection during this call. */
+  /** Fills a slot. If that exceeds the memory budget, the connection may be closed during this call. */
   settle(slot: Slot, reply: Reply, sizeBytes = replyBytes(reply)): void {
     slot.reply = reply;
     slot.replyBytes = sizeBytes;

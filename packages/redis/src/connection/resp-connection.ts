@@ -35,8 +35,8 @@ const OPEN_BYTES_MAX = 8 * 1_048_576;
  */
 const ABANDONED_PER_TURN = 64;
 /**
- * A socket read this large shows that the client is sending a bulk load, not waiting for replies, so its wait time
- * restarts. A close after a long wait would count as a client timeout, and drop pending writes.
+ * A socket read this large indicates a bulk load, so the time until then does not count as waiting for replies. A
+ * client that closes after a long wait is assumed to have timed out, and its pending writes are dropped.
  */
 const BULK_READ_BYTES = 16_384;
 /** A client that has not authenticated within this time is disconnected. */
@@ -223,7 +223,7 @@ export class RespConnection implements ClientSession, BufferHolder {
     this.port.keyEvents.endIfUnwanted();
   }
 
-  /** @param lingerMs see `ClientSocket.end` */
+  /** @param lingerMs how long the socket still accepts input, to avoid a TCP reset */
   close(lingerMs: number = this.#lingerMs): void {
     this.#lingerMs = lingerMs;
     this.#isEnding = true;

@@ -9,8 +9,8 @@ import { replyBytes } from '../protocol/reply-size.ts';
 
 export const COMMANDS_MAX = 100_000;
 /**
- * Limits the total size of a transaction's replies to connection commands. The limit is low, because the reply to
- * COMMAND takes many times its encoded size in memory.
+ * Limits the total size of a transaction's replies to connection commands, such as PING or INFO. The limit is low,
+ * because the reply to COMMAND takes many times its encoded size in memory.
  */
 const DEFERRED_BYTES_MAX = 4 * 1_048_576;
 /** Connection commands yield to the event loop after this long. */

@@ -1,4 +1,7 @@
-/** The input and output of an `execute` request. Both cross between nodes, so later releases may only append fields. */
+/**
+ * Encodes Redis commands for the leader (the input), and their replies (the output). Both cross between nodes, so later
+ * releases may only append fields.
+ */
 import { type Principal, Requester, type RequestService } from '@holdfast/frontend';
 import { decodeArray, encodeArray, Fields, type Packed } from '@holdfast/protocol';
 import { Call, type KeyCommand } from '../commands/call.ts';
@@ -127,7 +130,7 @@ export function encodeOutput(
 }
 
 export function decodeOutput(output: Uint8Array): Outcome[] {
-  // A copy, so that waiting replies do not retain the log entry.
+  // Copy the output, or queued replies would keep the Raft entry that contains it in memory.
   const fields = open(Buffer.from(output), 'the replies to Redis commands');
   const outcomes = rows(fields, (outcome) => ({
     reply: unpackReply(outcome.any()),
@@ -235,7 +238,6 @@ function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, length);
 }
 
-/** Reads a list of lists. */
 function rows<T>(from: Fields, read: (row: Fields) => T): T[] {
   return repeat(from.list('rows'), (list) => read(list.list('row')));
 }

@@ -9,15 +9,15 @@ export class Key {
   /** Undefined until a command stores or deletes the key. */
   isPresent: boolean | undefined;
   value: Value | EncodedValue | PagedValue | undefined;
-  /** The size of the data newly written to this key, as counted by `MemoryUse.hold`. */
+  /** The size of the data newly written to this key. The total over all keys is limited. */
   newBytes = 0;
   /** Stays set if the key is deleted afterwards. */
   isValueChanged = false;
   expiresAt: number | null = null;
   areTimesChanged = false;
-  /** The key was deleted at some point, so any later value is a new session. */
+  /** The key was deleted at some point, so the deletion is logged even if the key is set again. */
   isEnded = false;
-  /** A write found the key missing. That is logged as a deletion, so that a restore does not bring the key back. */
+  /** A write found the key missing. That is logged as a deletion, so that a pending restore from backup skips the key. */
   isMissed = false;
   /** The key was overwritten, so it loses the user, tags and lifetime that were read. */
   isReplaced = false;

@@ -36,7 +36,7 @@ const BULK_BYTES = 262_144;
 export interface ExecutionEnvironment {
   /** The Raft tick. A longer tick extends the time limit of scripts. */
   readonly tickMs?: number | undefined;
-  /** The page size of new collections. All their thresholds derive from it, so tests lower it. */
+  /** The page size of new collections. Tests lower it, so that small collections span several pages. */
   readonly collectionPageBytes?: number | undefined;
   /** The memory budget's limits on the values that a command or transaction reads, and on its reply. */
   readonly valueBytesMax?: ValueLimits | undefined;
@@ -57,8 +57,8 @@ export interface WatchedKey {
   /** The revision of the whole state. */
   readonly revision: number;
   /**
-   * The key's expiry, or 0 if it was absent. WATCH needs it, because expiring or natively touching a key creates no new
-   * revision.
+   * The key's expiry, or 0 if it was absent. WATCH needs it, because no revision is created when a key expires, or when
+   * a Holdfast client's `touch` renews its TTL.
    */
   readonly expiresAt: number | null;
 }
@@ -215,7 +215,7 @@ export class Keyspace {
     key.labels = undefined;
   }
 
-  /** Stores an increment's result, and returns it as GET would. A number stored by a native client stays a number. */
+  /** Stores an increment's result, and returns it as GET would. A value stored as a MessagePack number keeps that type. */
   setSum(id: string, sum: Buffer): Buffer {
     const before = this.#get(id);
     this.set(id, before instanceof EncodedValue ? new EncodedValue(encodeSum(sum, before.data)) : sum);
@@ -227,8 +227,8 @@ export class Keyspace {
     const key = this.#key(id);
     this.noteIfMissing(id);
     if (!this.has(id)) return false;
-    // The deleted value counts as memory in use, because the delete event carries it. A paged collection does not
-    // count, because the state machine limits the size of its event.
+    // The deleted value counts as memory in use, because the change event for watchers carries it. A paged collection
+    // does not count, because the state machine limits the size of its event.
     if (key.value === undefined && key.loaded?.collectionKind === undefined)
       this.#memory.countDeleted(key.loaded?.metadata.sizeBytes ?? 0);
     this.#remove(key);
@@ -236,7 +236,7 @@ export class Keyspace {
     return true;
   }
 
-  /** If the key is missing, logs it as deleted, so that a restore cannot bring it back (`LeaderView.recordsMisses`). */
+  /** While a restore from backup is pending, logs a missing key as deleted, so that it is not restored. */
   noteIfMissing(id: string): void {
     if (this.view.leader?.recordsMisses && !this.has(id)) this.#key(id).isMissed = true;
   }

@@ -63,12 +63,10 @@ export function idAt(call: Call, at: number): StreamId {
   return requireId(idText(call, at));
 }
 
-/** Parses all remaining arguments as IDs. */
 export function idsFrom(keyspace: Keyspace, call: Call, from: number): StreamId[] {
   return workOf(keyspace, call).map([...call.args.keys()].slice(from), (at) => idAt(call, at));
 }
 
-/** Parses an ID, `-` or `+`. */
 export function idOrExtreme(text: string, sequence = 0n): StreamId {
   return text === '-' ? 0n : text === '+' ? STREAM_ID_MAX : requireId(text, sequence);
 }

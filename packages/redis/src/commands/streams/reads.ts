@@ -20,7 +20,6 @@ interface ReadOptions {
   isNoAck?: boolean;
 }
 
-/** One of the streams that a command reads. */
 interface Source {
   readonly key: Buffer;
   readonly stream: Stream;
