@@ -10,7 +10,7 @@ export interface NotedKeys {
 const NAMES_MAX = 10_000;
 const SAMPLE_MAX = 100;
 
-/** Keys to name in the report, each with one reason. */
+/** Collects keys for a migration's final report, each with one reason, such as why it was skipped. */
 export class KeyNotes {
   readonly #byReason = new Map<string, { names: Set<string>; overflow: number }>();
   /**

@@ -2,7 +2,7 @@ import type { NotedKeys } from './key-notes.ts';
 import type { MigrationOptions } from './migration.ts';
 import type { RedisAddress } from './redis/address.ts';
 
-/** `kept`: an application has written or deleted the session, so the import left it alone. */
+/** What the import did with a key in the cluster. `kept`: left alone, because an application has written or deleted it. */
 export type Outcome = 'created' | 'updated' | 'deleted' | 'unchanged' | 'kept';
 
 export interface ImportOptions extends MigrationOptions {

@@ -28,8 +28,8 @@ export async function runImport(client: ClusterClient, options: ImportOptions): 
   }
   const tls = await loadTls(options.source.isEncrypted, options);
   const { warnings, warn } = collectWarnings(options);
-  // This request tells the client the cluster's time. It uses the default timeout, to fail early if the cluster is
-  // unreachable.
+  // The client learns the cluster's time from the reply. The request uses the default timeout, to fail early if the
+  // cluster is unreachable.
   await client.execute<'stats'>({ type: 'stats' });
   const applicationWrites = new ApplicationWrites(client, scope, warn, await currentPosition(client));
   const [lock, skipped, undeleted] = [new ImportLock(client), new KeyNotes(), new KeyNotes()];
@@ -69,7 +69,7 @@ function syncWithRetries(context: ImportContext): Promise<SyncResult> {
 /** The check has its own connection, because some services disconnect a client that sends CONFIG. */
 async function warnOfFindings({ options, warn }: ImportContext): Promise<void> {
   try {
-    // Omit `no-keys`, which comes from a sample: the import scans all keys, and warns by itself if there are none.
+    // The `no-keys` finding is based on a sample. Omit it: the import scans all keys, and warns if there are none.
     for (const { code, text, advice } of (await checkSource(options)).findings)
       if (code !== 'no-keys') warn(`${text} ${advice}`);
   } catch (error) {

@@ -8,7 +8,7 @@ export interface Scope {
   readonly prefix: Buffer;
 }
 
-/** A scope as it is serialized in checkpoints and locks. */
+/** The serialized form of a `Scope`. */
 export interface StoredScope {
   readonly database: number | null;
   readonly prefix: Uint8Array;

@@ -69,7 +69,7 @@ export class Synchronizer {
     const total = selected.reduce((sum, [, count]) => sum + count, 0);
     this.#progress = startOf('copying', scope.prefix.length > 0 ? undefined : total);
     const imported = await new SyncPlanner(this.#context, connection, reader, this.#ownership).plan([...counts.keys()]);
-    // Checkpoint only after planning: a server that the planner refuses must not become a known source.
+    // A checkpoint records this server as a known source, so write it only after the planner has accepted the server.
     await this.#checkpoint(true);
     for (const { database, missing } of imported) await this.#copier.deleteMissing(database, missing);
     for (let database = 0; database < DATABASES_MAX; database += 1) {
@@ -123,7 +123,10 @@ export class Synchronizer {
     return counts;
   }
 
-  /** Saves the import's state: periodically if only the event position has advanced, otherwise at once. */
+  /**
+   * Saves the import's state if it has changed. The position in the cluster's event history alone is saved only
+   * periodically.
+   */
   async #checkpoint(isOpen: boolean): Promise<void> {
     const { client, scope, applicationWrites } = this.#context;
     const { position, change } = applicationWrites;

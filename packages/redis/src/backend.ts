@@ -16,7 +16,7 @@ export interface OtherPort {
  */
 export type Health = 'ready' | 'draining' | 'no_quorum' | 'not_ready';
 
-/** The node behind the port. It can be called at any time, even while it starts or rebuilds its engine. */
+/** The node behind the port. It can be called at any time, even while it starts or rebuilds its storage engine. */
 export interface RedisBackend extends Omit<Backend, 'authenticator'> {
   readonly authenticator: Authentication;
   readonly cluster: ClusterAccess;

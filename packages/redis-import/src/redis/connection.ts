@@ -1,4 +1,4 @@
-/** A pipelined connection to Redis. It never reconnects, because that would silently lose tracked changes. */
+/** A pipelined connection to Redis. It never reconnects, because that would silently lose CLIENT TRACKING invalidations. */
 
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';

@@ -4,7 +4,7 @@ import type { RedisConnection } from './connection.ts';
 /** ElastiCache keeps this key for itself. */
 const serviceKey = Buffer.from('ElastiCacheMasterReplicationTimestamp');
 
-/** The keys of the selected database that have a literal prefix. A page can be empty, and a key can come twice. */
+/** Yields the selected database's keys that start with `prefix`. A page can be empty, and a key can come twice. */
 export async function* scanKeys(connection: RedisConnection, prefix: Buffer): AsyncGenerator<readonly Buffer[]> {
   const escaped = prefix.toString('latin1').replace(/[*?[\]\\]/g, '\\$&');
   const pattern = Buffer.from(`${escaped}*`, 'latin1');

@@ -4,8 +4,8 @@ import { type CollectionKind, type CollectionMember, isRequestError, legacyLimit
 import { encodeField, encodeText, encodeValue, fieldNameOf } from '@holdfast/redis/values';
 
 /**
- * A collection with more members is stored in pages, as the Redis port does. If it were stored as one value, every
- * lookup would decode all members.
+ * A larger collection is stored member by member, as if Redis commands had built it. If it were stored as one value,
+ * every lookup would decode all members.
  */
 const INLINE_MEMBERS_MAX = 128;
 const empty = new Uint8Array(0);

@@ -1,6 +1,6 @@
 /**
- * Reads keys and encodes them as the Redis port does. Replies count against the source's `maxmemory` and can cause
- * evictions, so only one batch of bounded size is in flight.
+ * Reads keys from Redis and encodes their values for Holdfast. Replies count against the source's `maxmemory` and can
+ * cause evictions, so only one batch of bounded size is in flight.
  */
 
 import { isRequestError, limits } from '@holdfast/protocol';
@@ -14,7 +14,7 @@ import { SourceCollection } from './collection.ts';
 import { isCollection, measureKeys, type SizedKey } from './key-sizes.ts';
 import { describeStream, SourceStream } from './stream.ts';
 
-/** A value whose members are uploaded in steps. */
+/** A value whose members may take several requests to write to the cluster. */
 export type SourceMembers = SourceCollection | SourceStream;
 
 export interface SourceKey {

@@ -92,7 +92,10 @@ export class SourceStream {
     this.content = hash.digest();
   }
 
-  /** Yields the rows as of the XINFO reply; a later copy gets newer entries and groups. Redis 6 lacks some counters. */
+  /**
+   * Yields the stream's rows, omitting entries and groups newer than the XINFO reply: they are imported when the key is
+   * next copied. Redis 6 lacks some XINFO fields.
+   */
   async *#rows(): AsyncGenerator<StreamRow> {
     const info = this.#info;
     const groups = (info.get('groups') as Items).map(infoOf);

@@ -1,6 +1,6 @@
 /**
- * Detects application writes to the imported keys in the cluster's event history. They mean that the cutover has
- * happened: the source is out of date, and importing from it could undo logouts.
+ * Searches the cluster's event history for application writes to the imported keys. They mean that the application has
+ * switched to Holdfast: Redis is out of date, and importing from it could restore deleted sessions.
  */
 import { formatTime } from '@holdfast/base';
 import {
@@ -36,7 +36,7 @@ export class ApplicationWrites {
   readonly #written = new Set<string>();
   /**
    * Keys, by ID, that Redis still had after an application wrote them in Holdfast. A full sync checks whether Redis has
-   * deleted them since. It needs this list because their sessions may have lost the import's tag.
+   * deleted them since. It needs this list because the write may have removed the tag that marks a session as imported.
    */
   readonly onBothSides = new Map<string, Buffer>();
   position: EventCursor;
@@ -55,7 +55,7 @@ export class ApplicationWrites {
     return this.#written.has(id);
   }
 
-  /** @throws {RequestError} NOT_READY once after a recovery, so that the import starts over with a full sync */
+  /** @throws {RequestError} NOT_READY once after the cluster is recovered from quorum loss, to force a full sync */
   async poll(): Promise<void> {
     const { end, lost } = await this.#replay(this.position, (event) => {
       this.change ??= describe(event);

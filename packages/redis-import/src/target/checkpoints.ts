@@ -12,7 +12,7 @@ import { DATABASE_SIGN } from '@holdfast/redis/values';
 import { type ClusterClient, listSessions, requestOptions } from '../cluster-client.ts';
 import { decodeScope, encodeScope, type Scope, type StoredScope } from '../scope.ts';
 
-/** How a source was last seen; see `ServerState`. */
+/** A source's name, and its Redis server's last known address, run ID and replication IDs. */
 export interface SourceIdentity {
   readonly name: string;
   readonly address: string;
@@ -24,7 +24,7 @@ export interface Checkpoint {
   readonly scope: Scope;
   /** Undefined in legacy checkpoints, which were written before version 0.2. */
   readonly source: SourceIdentity | undefined;
-  /** The cluster's events before this position have been examined. */
+  /** The cluster's events before this position have been checked for application writes to the imported keys. */
   readonly position: EventCursor;
   /** True if the import had not finished, so events after `position` may be its own writes. */
   readonly isOpen: boolean;

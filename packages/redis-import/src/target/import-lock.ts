@@ -1,6 +1,7 @@
 /**
  * Prevents concurrent imports of the same keys from the same source, which could overwrite a new value with an old one.
- * Each import keeps a session with a TTL alive; among overlapping ones, the lowest revision holds the lock.
+ * Each import stores a session and keeps renewing its TTL. If scopes overlap, the session with the lowest revision
+ * holds the lock.
  */
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';

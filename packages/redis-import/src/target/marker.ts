@@ -14,7 +14,10 @@ export interface Marker {
   readonly digest: string;
 }
 
-/** Set in the transaction that deletes a copy, so that the events show that an import deleted it. */
+/**
+ * An import sets this tag in the transaction that deletes a session, to distinguish its deletion events from an
+ * application's.
+ */
 export const DELETION_TAG = 'redis-import-deletion';
 
 const format = /^redis-import:([\w-]{8}):(-|\w+):(-|\w+):([\w-]+)$/;
@@ -27,7 +30,7 @@ export function sourceIdOf(name: string): string {
   return createHash('sha1').update(name).digest('base64url').slice(0, 8);
 }
 
-/** The digest includes the ID, so that a renamed or regenerated session counts as modified although it keeps its tag. */
+/** The digest includes the ID, so that a session moved to another ID counts as modified although it keeps its tag. */
 export function digestOf(id: string, data: Uint8Array): string {
   return createHash('sha1').update(id).update(data).digest('base64url').slice(0, 16);
 }

@@ -89,7 +89,8 @@ export class SessionWriter {
     }
     if (this.#isLiveCollection(key)) return (await this.#upload(id, revision, key)) ? 'updated' : undefined;
     const store = this.#storeCommand(id, key);
-    // Delete and recreate the session, because `hasImportedExpiry` needs the TTL to count from its creation.
+    // Delete and recreate the session: an expiry other than creation time plus TTL would look like an application's
+    // change.
     const thenDo: TxnOperation[] = [
       storeCommand(id, encodeValue(null), { ...(ttlMs !== null && { ttlMs }), tags: [DELETION_TAG] }),
       { type: 'delete', ids: [id] },
@@ -107,8 +108,8 @@ export class SessionWriter {
 
   /** False if the session is not at this revision. */
   async #upload(id: string, ifRevision: number | null, { data, expiresAt }: CollectionKey): Promise<boolean> {
-    // The `content` getter sorts the members, which must happen before the upload. Its result is not kept, because
-    // uploading a large stream recomputes it.
+    // The `content` getter sorts the members, which must happen before the upload. Read `content` again below, because
+    // a large stream is reread from Redis during the upload and may have changed.
     void data.content;
     return uploadCollection(this.#client, data, () => {
       this.#lock.assertHeld();

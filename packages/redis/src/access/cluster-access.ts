@@ -40,7 +40,7 @@ export interface ClusterAccess {
 
   /** Executes a batch of read-only commands. */
   read(run: Run, ports: ReadPorts): void;
-  /** The input of an `execute` request. */
+  /** Encodes commands as the input of the `execute` request that runs them on the leader. */
   encode(principal: Principal, units: readonly Unit[]): Uint8Array;
   readonly mayRunScript: (call: Call) => boolean;
 
@@ -60,7 +60,10 @@ export interface ClusterAccess {
   info(session: Caller, args: readonly Buffer[], ownText: () => string): Promise<string>;
   script(session: Caller, args: readonly Buffer[]): Promise<Reply>;
   pubsub(session: Caller, args: readonly Buffer[]): Reply | Promise<Reply>;
-  /** Tells a node that a proxy refused an unsupported command, because `doctor` queries only nodes. */
+  /**
+   * Tells a node that a proxy refused an unsupported command, because `holdfast doctor` collects such refusals only
+   * from nodes.
+   */
   reportUnsupported?(session: Caller, name: string): void;
 
   /** Sends a message at most once, and returns the number of its receivers. */
@@ -69,6 +72,9 @@ export interface ClusterAccess {
   deliver(requester: Requester, publication: Publication): void;
   /** Resolves when all responsive nodes have the caller's current subscriptions in their subscriber counts. */
   announceSubscriptions(requester: Requester): Promise<unknown>;
-  /** Call after a connection changes its token. Resolves once it gets the new token's key changes and messages. */
+  /**
+   * Call after a connection authenticates with another token. Resolves once invalidations and pub/sub messages arrive
+   * under that token.
+   */
   onTokenChange(session: Caller): Promise<void>;
 }

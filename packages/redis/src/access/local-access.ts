@@ -28,7 +28,7 @@ import type { NumberedPublication } from '../messages/message-backlog.ts';
 import { typeOf } from '../values/value.ts';
 import type { ClusterAccess, ReadPorts } from './cluster-access.ts';
 
-/** How messages reach the other nodes. */
+/** How pub/sub messages reach the other nodes. */
 interface MessagePeers {
   /** Returns a name that no other publisher has. */
   newPublisher(): string;
@@ -104,7 +104,6 @@ export class LocalAccess implements ClusterAccess {
     return requester.service.state.committed().index;
   }
 
-  /** @param id defaults to this node's next message ID */
   publish(requester: Requester, publication: Publication, id?: MessageId): number {
     const receivers = this.#shared.counts.receivers(publication);
     this.deliver(requester, publication, id);
@@ -131,7 +130,7 @@ export class LocalAccess implements ClusterAccess {
     return this.#shared.announceSubscriptions();
   }
 
-  /** Nothing to do: a node sees the changes and messages of all tokens. */
+  /** Nothing to do: a node receives all key changes and messages, whichever access tokens its clients use. */
   async onTokenChange(): Promise<void> {}
 }
 
@@ -166,7 +165,7 @@ function execute(run: Run, { environment, sendToLeader }: ReadPorts): void {
   );
 }
 
-/** While the local replica is unavailable, reads are executed like writes. */
+/** While the local replica is unavailable, reads are forwarded to another node. */
 function readsOnLeader({ service }: Requester): boolean {
   return service.isForwarding;
 }

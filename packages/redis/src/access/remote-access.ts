@@ -63,7 +63,7 @@ export class RemoteAccess implements ClusterAccess {
     );
   }
 
-  /** Omits the principal, which the node takes from the native connection. */
+  /** Omits the principal, which the node knows from the proxy's authenticated connection. */
   encode(_principal: Principal, units: readonly Unit[]): Uint8Array {
     return encodeUnits(units);
   }

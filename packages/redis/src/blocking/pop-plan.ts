@@ -4,7 +4,10 @@ import { OTHER_TYPE } from './queue-sizes.ts';
 import type { Waiter, WaitQueue } from './waiter.ts';
 
 export interface PopPlan {
-  /** Each batch is one request with one token. Batches share no key, so they may execute in any order. */
+  /**
+   * Each batch is one request, for waiters with the same access token. Batches share no key, so they may execute in any
+   * order.
+   */
   readonly batches: readonly (readonly Waiter[])[];
   /** The waiters that have an element to pop, but must wait until these batches have run. */
   readonly deferred: readonly Waiter[];

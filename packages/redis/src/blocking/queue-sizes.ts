@@ -13,7 +13,7 @@ export const OTHER_TYPE = -1;
 
 type Execute = (requester: Requester, units: readonly Unit[]) => Promise<readonly Outcome[]>;
 
-/** Reads each key with the token of its first waiter. */
+/** Reads each key's size with the credentials of its first waiter. */
 export async function countByToken(execute: Execute, queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
   const groups = new Map<string, { readonly requester: Requester; readonly queues: WaitQueue[] }>();
   for (const queue of queues) {

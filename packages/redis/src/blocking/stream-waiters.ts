@@ -81,7 +81,7 @@ export class StreamWaiters extends Waiters {
 
   #onError(waiter: Waiter, error: Reply): void {
     const { call } = waiter.request;
-    // As in Redis, an XREAD goes on waiting if its key gets another type.
+    // As in Redis, an XREAD of one key goes on waiting if that key gets another type.
     if (waiter.isBlocked && call.isRead && waiter.queues.length === 1 && lineOf(error).startsWith('WRONGTYPE')) return;
     // A read that went through the leader can fail like a write: with an unknown outcome, or because another client in
     // its batch gave up. Retry it in both cases.
