@@ -102,7 +102,10 @@ export class RawNode {
   get hasLease(): boolean {
     return this.#core.leadTransferee === NONE && this.#core.lease.isHeld;
   }
-  /** With `leaseTiming`: for how much longer this node refuses to vote or campaign, because a leader may hold a lease. */
+  /**
+   * How much longer this node refuses to vote or campaign, because a leader may hold a lease. Always 0 if leases are
+   * timed in ticks.
+   */
   get promiseRemainingMs(): number {
     return this.#core.promise.remainingMs();
   }

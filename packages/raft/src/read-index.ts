@@ -37,7 +37,7 @@ function openRound(core: Core, request: ReadRequest | undefined): void {
 /**
  * Whether a read can skip the heartbeat round, because the leader and the requesting follower form a majority. The
  * round would prove that a majority was still in this term after the read began. These two nodes prove it without a
- * round: the leader is in this term now, and the follower accepts the response only if it still is.
+ * round: the leader is in this term now, and the follower accepts the response only while it is in this term too.
  */
 function isConfirmedByRequester(core: Core, { from }: ReadRequest): boolean {
   return core.config.askerConfirmsRead && core.tracker.quorumOf((id) => (id === core.id || id === from ? 1 : 0)) === 1;

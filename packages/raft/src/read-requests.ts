@@ -3,7 +3,7 @@ import type { LogIndex, NodeId } from './types.ts';
 /** A read that waits for confirmation of leadership. */
 export interface ReadRequest {
   readonly from: NodeId;
-  /** The requester's id of this attempt. */
+  /** An ID that the requester chooses anew for each attempt at the read. */
   readonly context: number;
 }
 

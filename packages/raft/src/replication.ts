@@ -6,8 +6,8 @@ import { releasePostponedReads } from './read-index.ts';
 import type { Entry, EntryType, NodeId, Term } from './types.ts';
 
 /**
- * In `StateProbe`, the leader repeats its append after every heartbeat response. If the append exceeds this share of
- * `inflightBytesMax`, the repeats carry no entries, because they would congest a slow network.
+ * While probing for where a peer's log matches, the leader repeats its append after every heartbeat response. If the
+ * append exceeds this share of `inflightBytesMax`, the repeats omit the entries, which would congest a slow network.
  */
 const LARGE_PROBE_SHARE = 1 / 64;
 

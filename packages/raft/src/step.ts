@@ -113,7 +113,6 @@ function handleOldTerm(core: Core, { type, from, snapshot }: Message): void {
   }
 }
 
-/** The proposal that automatically leaves a joint configuration. */
 function leaveJoint(core: Core): Message {
   const entry = { term: 0, index: 0, type: 'EntryConfChangeV2', data: new Uint8Array(0) } as const;
   return createMessage('MsgProp', core.id, { from: core.id, entries: [entry] });

@@ -5,7 +5,10 @@ import { createMessage } from './message.ts';
 import { reduceUncommitted } from './replication.ts';
 import { APPEND_THREAD, APPLY_THREAD, type Entry, type HardState, type Message, type SnapshotMeta } from './types.ts';
 
-/** Builds a `Ready`'s `MsgStorageAppend`. Undefined if there is nothing to write and no message waits for earlier writes. */
+/**
+ * Builds the request to write to the log. Undefined if there is nothing to write and no message waits for earlier
+ * writes.
+ */
 export function createAppendWork(
   core: Core,
   entries: readonly Entry[],

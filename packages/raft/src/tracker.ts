@@ -42,7 +42,6 @@ export class Tracker {
     return this.config.voters.size === 1 && this.config.votersOutgoing.size === 0;
   }
 
-  /** The incoming and outgoing voters, in ascending order. */
   voterIds(): NodeId[] {
     return [...new Set([...this.config.voters, ...this.config.votersOutgoing])].sort((a, b) => a - b);
   }

@@ -89,7 +89,10 @@ export interface Message {
   readonly to: NodeId;
   readonly from: NodeId;
   readonly term: Term;
-  /** The term of the entry before `entries` (MsgApp), the last entry (vote requests), or `rejectHint` (MsgAppResp). */
+  /**
+   * The term of the entry before `entries` (MsgApp), of the candidate's last entry (vote requests), or of the entry at
+   * `rejectHint` (MsgAppResp).
+   */
   readonly logTerm: Term;
   /**
    * A log index. In MsgHeartbeat, it is instead the leader's lease: the milliseconds in which the follower must not
@@ -107,7 +110,10 @@ export interface Message {
   readonly snapshot: SnapshotMeta | undefined;
   readonly reject: boolean;
   readonly rejectHint: LogIndex;
-  /** The request ID in ReadIndex messages, the round ID in heartbeats, or `CAMPAIGN_BY_TRANSFER` in vote requests. */
+  /**
+   * The request ID in ReadIndex messages, or the ReadIndex round's ID in heartbeats. In a vote request,
+   * `CAMPAIGN_BY_TRANSFER` marks a leadership transfer.
+   */
   readonly context: number;
   /** Only in storage messages: to be delivered once the work is durable (append) or applied (apply). */
   readonly responses: readonly Message[];
@@ -148,7 +154,7 @@ export interface Ready {
 /** Synchronous read access to the stable part of the log, provided by the driver. */
 export interface LogView {
   initialState(): { readonly hardState: HardState; readonly conf: ConfState };
-  /** The index after the snapshot base: the oldest entry that can be read. */
+  /** The index of the oldest entry that is not compacted away. */
   firstIndex(): LogIndex;
   lastIndex(): LogIndex;
   /** The term of the entry at `index`, also at `firstIndex() - 1`; undefined when compacted away or not there yet. */

@@ -90,7 +90,7 @@ export class Unstable {
     }
   }
 
-  /** `low` inclusive to `high` exclusive; both within the entries. */
+  /** The entries from log index `low` (inclusive) to `high` (exclusive), which must all be in `entries`. */
   slice(low: LogIndex, high: LogIndex): readonly Entry[] {
     return this.entries.slice(low - this.offset, high - this.offset);
   }

@@ -38,7 +38,7 @@ export async function* listSessions(
   } while (cursor !== null);
 }
 
-/** The position of the cluster's next event. */
+/** The cursor from which a `watch` request returns only future changes. */
 export async function currentPosition(client: ClusterClient): Promise<EventCursor> {
   return (await client.execute<'watch'>({ type: 'watch', from: null, filter: {}, waitMs: 0 }, requestOptions)).next;
 }

@@ -35,7 +35,6 @@ export class KeyCopier {
     this.#onCopied = onCopied;
   }
 
-  /** Copies all keys of a database that have the prefix. */
   copyDatabase(database: number, isFirstCopy: boolean): Promise<void> {
     return this.#copy(database, scanKeys(this.#source.connection, this.#context.scope.prefix), isFirstCopy, false);
   }
@@ -52,8 +51,8 @@ export class KeyCopier {
   }
 
   /**
-   * Deletes the copies of keys that `SyncPlanner` found missing in Redis. Unlike `copyChanged`, it does so even after a
-   * flush of Redis, because the planner has approved these deletions.
+   * Deletes the copies of keys that a full sync found missing in Redis. Unlike `copyChanged`, it does so even after a
+   * flush of Redis, because the caller has approved these deletions.
    */
   deleteMissing(database: number, keys: readonly Buffer[]): Promise<void> {
     return this.#copy(database, batches(keys, PAGE_SIZE), false, true);
@@ -81,7 +80,7 @@ export class KeyCopier {
     for await (const keys of pages) {
       for await (let batch of exists ? reader.read(keys) : [keys.map((key): SourceKey => ({ key, expiresAt: null }))]) {
         if (!isPlanned && !batch.every(isPresent)) {
-          // If a flush removed these keys, the next full sync decides whether to delete their copies.
+          // If FLUSHDB or FLUSHALL removed these keys, the next full sync decides whether to delete their copies.
           await tracker.flush();
           if (tracker.needsFullSync) batch = batch.filter(isPresent);
         }
@@ -91,7 +90,7 @@ export class KeyCopier {
     }
   }
 
-  /** Writes one key to the cluster. The session of a missing or skipped key is deleted, so that no stale copy remains. */
+  /** Writes one key to the cluster. If the key is missing or skipped, deletes its stale copy instead. */
   async #write(database: number, found: SourceKey, isFirstCopy: boolean): Promise<void> {
     const { applicationWrites, outcomes, skipped } = this.#context;
     const { key, skipReason } = found;

@@ -9,15 +9,16 @@ import { isCollection, measureKeys, type SizedKey } from '../source/key-sizes.ts
 const KEYS_MAX = 20_000;
 const DURATION_MS_MAX = 2_000;
 /**
- * Members sampled per collection. Measuring must be cheap, because Redis's other clients wait while it runs hundreds of
- * these pipelined commands.
+ * Members sampled per collection. The number is small, because Redis's other clients wait while it runs hundreds of
+ * pipelined MEMORY USAGE commands.
  */
 const MEASURED_MEMBERS = 16;
 /** The assumed size of a collection member if MEMORY USAGE is denied. */
 const MEMBER_BYTES = 64;
 /**
  * The check warns of a BullMQ queue with more finished jobs than this, because one script may have to delete them all.
- * The threshold is a fifth of the keys that a script may write: a job can have several keys, and scripts can time out.
+ * The threshold is only a fifth of the keys that Holdfast lets a script write, because a job can have several keys, and
+ * scripts can time out.
  */
 export const FINISHED_JOBS_MAX = 5_000;
 

@@ -52,7 +52,8 @@ export class ChangeCollector {
     return this.#inTurn(async () => {
       if (this.needsFullSync) return;
       const end = await currentPosition(this.#client);
-      // A revision jump this large means a quorum recovery, which may have discarded writes without an event.
+      // A revision jump this large means a recovery from a lost quorum, which may have discarded writes without an
+      // event.
       if (end.revision - this.#position.revision > RECOVERY_REVISION_GAP / 2) return this.#loseTrack();
       for (const filter of this.#filters) await this.#read(filter, end);
       this.#position = end;

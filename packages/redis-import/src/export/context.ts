@@ -15,7 +15,7 @@ export interface ExportContext {
   readonly guard: TargetGuard;
   readonly streams: StreamGuard;
   readonly outcomes: { copied: number; deleted: number };
-  /** `inexact`: large collections that changed while they were read. */
+  /** Keys to list in the final report. `inexact` holds large collections that changed while they were read. */
   readonly notes: Readonly<Record<'skipped' | 'inexact' | 'converted' | 'unlabeled', KeyNotes>>;
   /** Reports each distinct message once. */
   readonly warn: (message: string) => void;

@@ -31,8 +31,8 @@ export class Exporter {
     this.#context = context;
     this.#connection = connection;
     this.#copier = new SessionCopier(context, connection, () => this.#step());
-    // Watch only the exported prefixes, because a scoped token may not watch others. An export of all databases
-    // requires an unscoped token, and so can watch everything.
+    // Watch only the exported prefixes, because the access token may be limited to them. An export of all databases
+    // requires an unrestricted token, and so can watch everything.
     const filters = scope.database === undefined ? [{}] : reader.filters();
     this.#feed = new ChangeCollector(client, filters, (id) => reader.includes(id));
   }

@@ -10,7 +10,7 @@ import type { RedisValue } from './redis-value.ts';
 
 export interface Expiring {
   readonly key: Buffer;
-  /** In cluster time. */
+  /** The expiry time, by the Holdfast cluster's clock. */
   readonly expiresAt: number | null;
 }
 
@@ -21,7 +21,10 @@ type Send = (commands: readonly RedisCommand[]) => Promise<readonly RedisReply[]
 const addCommands = { string: 'SET', hash: 'HSET', set: 'SADD', list: 'RPUSH', zset: 'ZADD' } as const;
 /** Arguments per command. The number is even, so that field-value and score-member pairs stay together. */
 const ARGUMENTS_MAX = 2_000;
-/** Each page renews this TTL, so the staging key expires only if the export stops. */
+/**
+ * The TTL of the temporary key in which a collection is built. Each page renews it, so the key expires only if the
+ * export stops.
+ */
 const STAGING_TTL_MS = 120_000;
 /** The lowest limit on the size of a value that Redis can be configured with. */
 const BULK_LIMIT_BYTES_MIN = 1_048_576;

@@ -22,7 +22,7 @@ export interface ExportReport {
   readonly deleted: number;
   /** Sessions that Redis cannot represent. */
   readonly skipped: readonly NotedKeys[];
-  /** Sessions whose copy in Redis lacks something, such as tags or native value types. */
+  /** Sessions whose copy in Redis lost information, such as tags or the type of a value that became a string. */
   readonly altered: readonly NotedKeys[];
   readonly upToDateAtMs: number;
   /** Why the application should not switch to the target. Empty if the cutover is safe. */

@@ -24,7 +24,7 @@ export interface RedisValue {
 export type Content =
   | { readonly kind: 'value'; readonly value: RedisValue }
   | { readonly kind: 'stream'; readonly rows: MemberPage['items'] }
-  /** A collection that takes several pages. */
+  /** A collection too large to read in one request. */
   | { readonly kind: 'large'; readonly first: MemberPage }
   | { readonly kind: 'absent'; readonly skipReason?: string };
 
@@ -35,7 +35,7 @@ export async function contentOf(reader: SessionReader, { id, data }: ListItem): 
   if (data !== null && typeOf(data) === 'string')
     return { kind: 'value', value: { type: 'string', args: [decodeText(data)], isConverted: isNative(data) } };
   if (data !== null && typeOf(data) === 'hash') return hashOf(data);
-  // Sets, lists, sorted sets and streams are all listed as arrays. Read a page of members to learn the type.
+  // `data` encodes sets, lists, sorted sets and streams alike, as arrays. Read a page of members to learn the type.
   const first = await reader.members(id);
   if (first === undefined) {
     const isGone = (await reader.metadata(id)) === undefined;
@@ -63,7 +63,10 @@ export function valueOfPage(kind: RedisValue['type'], items: MemberPage['items']
   return { type: kind, args, isConverted };
 }
 
-/** Whether the session has a user, lifetime or tags, which Redis cannot store. Tags that an import added do not count. */
+/**
+ * Whether the session has a user, maximum lifetime or tags, which Redis cannot store. Tags that an import added do not
+ * count.
+ */
 export function hasLabels({ user, tags, lifetimeMs }: SessionMetadata): boolean {
   return user !== null || lifetimeMs !== null || tags.some((tag) => !importTag.test(tag));
 }

@@ -1,4 +1,4 @@
-/** Makes keys of the target equal to their sessions, one page at a time. */
+/** Copies the cluster's sessions to their keys in the target Redis, one page at a time. */
 
 import { invalid, type ListItem, type SessionMetadata } from '@holdfast/protocol';
 import { DATABASE_SIGN } from '@holdfast/redis/values';
@@ -39,7 +39,6 @@ export class SessionCopier {
     this.#onStep = onStep;
   }
 
-  /** Copies one page of listed sessions. */
   async copy(sessions: readonly ListItem[]): Promise<void> {
     const { reader } = this.#context;
     const reads = sessions.flatMap((session) => {
@@ -149,8 +148,8 @@ export class SessionCopier {
   }
 
   /**
-   * Omits the writes that would delete or overwrite a stream that `StreamGuard` protects. The cluster's copy of such a
-   * stream may be outdated.
+   * Omits the writes that would delete or overwrite a stream that an application wrote to Redis. The cluster's copy of
+   * such a stream may be outdated.
    */
   async #skipProtected(reads: readonly Read[]): Promise<Read[]> {
     const { streams, notes, warn } = this.#context;
@@ -181,7 +180,7 @@ export class SessionCopier {
       return isWhole;
     });
     if (isExact) return;
-    // The collection changed during the copy. That change's event makes the export copy the key again.
+    // The collection changed during the copy. The export watches for changes, so it will copy the key again.
     if ((await reader.metadata(id)) === undefined) await this.#writer.delete([key]);
     else notes.inexact.set(database, key, 'changed while it was copied');
   }

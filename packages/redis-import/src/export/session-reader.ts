@@ -1,4 +1,4 @@
-/** Reads the sessions of a scope from the cluster. */
+/** Reads the cluster's sessions within a scope: the selected databases and key prefix. */
 import {
   type Answers,
   type CollectionKind,
@@ -55,7 +55,7 @@ export class SessionReader {
     return isEverything(this.#scope) || keyWithin(this.#scope, id) !== undefined;
   }
 
-  /** Undefined for an ID that only native clients can address. */
+  /** Undefined if no Redis key maps to this session ID. */
   keyOf(id: string): RedisKey | undefined {
     const database = databaseOf(id);
     const key = Number.isNaN(database) ? undefined : keyOf(database, id);

@@ -1,4 +1,7 @@
-/** Turns the rows of one stream into the commands that build it in Redis. */
+/**
+ * Turns a stream's stored rows (its metadata, entries, groups, consumers and pending IDs) into the commands that build
+ * it in Redis.
+ */
 import { type CollectionMember, decodeStreamRow, formatStreamId, type StreamRow } from '@holdfast/protocol';
 import type { RedisCommand } from '../redis/connection.ts';
 import type { RedisReply } from '../redis/reply-reader.ts';

@@ -10,7 +10,7 @@ import { databasesIn, type Scope } from '../scope.ts';
 import type { TargetGuard } from './target-guard.ts';
 
 export class StreamGuard {
-  /** The IDs of the sessions that this run has last written as streams. */
+  /** The IDs of the keys whose latest copy by this run was a stream. */
   readonly written = new Set<string>();
   readonly #guard: TargetGuard;
   readonly #mayReplace: boolean;
@@ -41,7 +41,7 @@ export class StreamGuard {
     }
   }
 
-  /** Returns the keys that hold the target's own streams in the selected database. */
+  /** Returns the keys that hold protected streams in the selected database. */
   async protectedAmong<T extends { key: Buffer; id: string }>(
     connection: RedisConnection,
     keys: readonly T[],

@@ -44,7 +44,7 @@ export class TargetGuard {
   /** Warnings about writes or evictions that cannot be detected, because the server lacks the statistics. */
   readonly blindSpots = new Set<string>();
 
-  /** @param exportName identifies the cluster and the scope */
+  /** @param exportName identifies the source cluster, database and key prefix */
   constructor(exportName: string) {
     this.#exportName = exportName;
   }
@@ -71,9 +71,9 @@ export class TargetGuard {
   }
 
   /**
-   * Records in Redis that no other client has written during this export, so that the next run needs no --replace. The
-   * record is a cached script that is never run: unlike a key, it can be stored when memory is full, is invisible to
-   * SCAN, and is lost in a restart together with the statistics.
+   * Records in Redis that no other client has written during this export, so that the next run may overwrite the keys
+   * without --replace. The record is a cached script that is never run: unlike a key, it can be stored when memory is
+   * full, is invisible to SCAN, and is lost in a restart together with the statistics.
    * @param ownsStreams also record that the next run may overwrite every selected stream
    */
   async leaveReceipt(connection: RedisConnection, ownsStreams: boolean): Promise<void> {
