@@ -1,4 +1,4 @@
-/** A Redis proxy: the Redis front end of a node, in a process of its own, over the native client. */
+/** A Redis proxy. It runs a node's Redis front end as a separate process, and reaches the cluster as a Holdfast client. */
 
 export type { ProxyPlatform, ProxySettings } from './context.ts';
 export { RedisProxy } from './redis-proxy.ts';

@@ -36,7 +36,10 @@ function isLocalhost(expected: string, { address, port }: AddressInfo): boolean 
   return expected === `localhost:${port}` && isLoopback(address);
 }
 
-/** Looks up a Unix socket's path, which Node.js does not expose. Fails for abstract sockets and other network namespaces. */
+/**
+ * Looks up a Unix socket's path, which Node.js does not expose. Returns undefined if the socket is abstract or in
+ * another network namespace.
+ */
 function socketPathOf(fd: number): string | undefined {
   try {
     const line = new RegExp(`^(?:\\S+ +){6}${fstatSync(fd).ino} (/.*)$`, 'm');

@@ -40,7 +40,7 @@ interface Stream {
   /** The next read must ask the node to resume from the feed's offsets. */
   mustResume: boolean;
   isRead: boolean;
-  /** The expected number of the next page. */
+  /** The sequence number expected on the next page (the response to one long poll). */
   nextNumber: number;
   /** A message arrives once per matching subscription. If its copies span pages, they wait here until all have arrived. */
   readonly held: ProxyMessage[];

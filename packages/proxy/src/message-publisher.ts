@@ -6,13 +6,13 @@ import type { Upstream } from './upstream.ts';
 const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 256;
 /**
- * With this many bytes waiting, messages from scripts and transactions are refused. A plain PUBLISH is limited by its
- * connection's input budget instead.
+ * With this many bytes waiting, messages from scripts and transactions are refused. A plain PUBLISH counts toward its
+ * connection's limit on pending input instead.
  */
 const UNAWAITED_BYTES_MAX = 64 * 1_048_576;
 
 interface PublisherPorts extends ProxyContext {
-  /** Pending while a new subscription is on its way to the node. See `MessageFeed.subscribing`. */
+  /** Pending while a new subscription is on its way to the node. Batches wait for it, so that the subscriber gets them. */
   subscribing(): Promise<void> | undefined;
 }
 

@@ -25,7 +25,7 @@ const METER_TURN_MS = 10_000;
 const PROBE_MS = 1_000;
 const noPeers = { reachable: () => [], request: () => Promise.reject(new Error('a proxy has no peers')) };
 
-/** Creates the Redis listener. The simulator uses `RedisPort.unbound`, and passes its connections to `accept`. */
+/** Creates the Redis listener. The simulator supplies one that opens no socket. */
 export type OpenPort = (backend: RedisBackend, statistics: Statistics) => RedisPort | Promise<RedisPort>;
 
 /** A node's Redis front end, backed by the remote cluster instead of a local replica. It stores nothing. */
@@ -124,7 +124,10 @@ export class RedisProxy {
     return this.#port;
   }
 
-  /** Why commands would fail now; undefined if they would not. With no token in use, it only checks reachability. */
+  /**
+   * Why commands would fail now; undefined if they would not. With no credential in use, it only checks that a node is
+   * reachable.
+   */
   async problem(): Promise<string | undefined> {
     if (this.#isStopping) return 'the proxy is stopping';
     const { accepted, problem, nodes } = this.upstreams;

@@ -16,7 +16,7 @@ const pollWaitMs = { usual: 1_000, forCaches: 200 };
 /** The pause between polls, so that a busy cluster returns many changes in few responses. */
 const PAGE_PAUSE_MS = 2;
 const RETRY_MS = 100;
-/** Polling continues for this long after its last use, because workers send one blocking pop after another. */
+/** Polling continues for this long after a client last needed it, because queue consumers repeat their blocking pops. */
 const LINGER_MS = 5_000;
 
 /** The changes that one token may see. */
@@ -44,7 +44,7 @@ export class RemoteChanges implements ChangeSource {
   readonly #port: () => PortContext;
   readonly #listeners = new Set<ChangeListener>();
   readonly #streams = new Map<Upstream, Stream>();
-  /** The causes of the changes that are being reported, by key. */
+  /** For the revision being passed to listeners: which keys were changed by a rename or a flush. */
   #causes = new Map<string, ChangeCause>();
 
   constructor(context: ProxyContext, upstreams: Upstreams, port: () => PortContext) {
@@ -197,7 +197,7 @@ export class RemoteChanges implements ChangeSource {
   }
 }
 
-/** The revision of the last change that can precede the cursor: 6 for the cursor 7.0, and 7 for 7.1. */
+/** The revision of the last change that can precede the cursor. `order` is the cursor's position within its revision. */
 function lastRevisionBefore(cursor: EventCursor | undefined): number {
   return cursor === undefined ? 0 : cursor.revision - Number(cursor.order === 0);
 }

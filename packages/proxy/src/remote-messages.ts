@@ -42,7 +42,7 @@ export class RemoteMessages {
     await (this.#feeds.get(upstream) ?? this.#newFeed(upstream)).announce();
   }
 
-  /** Pending while a new subscription of this token is on its way to the node. */
+  /** Pending while a new subscription is on its way to a node through `upstream`. */
   subscribing(upstream: Upstream): Promise<void> | undefined {
     return this.#feeds.get(upstream)?.subscribing;
   }

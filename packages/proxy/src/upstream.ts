@@ -53,7 +53,7 @@ class NativeClient extends Client {
     return super.hasBatchedGets;
   }
 
-  /** Like `execute`, but `get` resolves to undefined for a missing key, which saves an exception. */
+  /** Sends a request. A `get` of a missing key resolves to undefined, to avoid the cost of an exception. */
   send(request: Request, options: RequestOptions): Promise<unknown> {
     return this.submit(request, options, decodeResponse, request.type === 'get');
   }
@@ -93,7 +93,7 @@ export class Upstream {
       nodes: nodes.ranked,
       [nodeListOption]: nodes,
       ...(secret !== undefined && { token: secret }),
-      // The cast is safe, because a client uses its host only to dial.
+      // The cast is safe, because `Client` uses `host` only to open connections, which the dialler can do.
       host: dialler as Host,
       [environmentOption]: { clock, steadyMs, wallMs, random, randomBytes, soon },
       [proxyOption]: extensions,
@@ -147,7 +147,7 @@ export class Upstream {
     return this.#confirming;
   }
 
-  /** Disconnects the callers, and closes the native connections. */
+  /** Closes this credential's Redis connections and its connections to the nodes. */
   end(reason: Failure): Promise<void> {
     if (!this.ended.aborted) {
       this.problem = reason;

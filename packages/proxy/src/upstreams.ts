@@ -25,7 +25,7 @@ const replaced: Failure = { code: 'NOT_AUTHORISED', problem: 'a new token has ta
 /** Undefined stands for no credential. */
 type Secret = Uint8Array | undefined;
 
-/** One `Upstream` for each credential that the nodes have accepted, and the checks of new credentials. */
+/** Checks new credentials with the nodes, and keeps one `Upstream` (a cluster client) for each accepted credential. */
 export class Upstreams {
   /** Keyed by the hash of the credential. */
   readonly accepted = new Map<string, Upstream>();
@@ -72,7 +72,7 @@ export class Upstreams {
     return undefined;
   }
 
-  /** Undefined for a principal that `principalOf` did not create, such as one of the front end itself. */
+  /** The principal's upstream. Undefined if `principalOf` did not create the principal, as for internal requests. */
   of(principal: Principal | undefined): Upstream | undefined {
     return principal && this.#byPrincipal.get(principal);
   }

@@ -1,14 +1,14 @@
 /**
- * An application that gives up on a write closes its connection, and goes on: it may log the user out through another
- * connection. The write that it left behind, an orphan, must not take effect after that. Three rules see
- * to it, and none needs to know the keys of a write:
+ * An application that gives up on a write closes its connection, and may then write the same key through another one,
+ * for example to delete a session at logout. The abandoned write, an orphan, must not take effect after that. Three
+ * rules ensure this, without knowing a write's keys:
  *
- * 1. The proxy stops retrying an orphan once its client counts as having given up (`isLate`), and cancels it at the node.
- * 2. A copy may still be on its way. So after every unknown outcome the proxy sends an empty write, which declares
- *    all earlier request IDs as finished. Once that is applied, the cluster refuses the copy.
+ * 1. The proxy stops retrying an orphan once its client has given up (`isLate`), and cancels it at the node.
+ * 2. An earlier attempt may still be in transit. So after every unknown outcome the proxy sends an empty write, which
+ *    declares all earlier request IDs as finished. Once that is applied, the cluster refuses the delayed attempt.
  * 3. Later writes through this proxy wait until both the orphan and that empty write have ended.
  *
- * A logout through another proxy does not wait, so it is safe only while this proxy runs and reaches the cluster.
+ * A write through another proxy does not wait, so it is safe only while this proxy runs and reaches the cluster.
  */
 import { Threshold, type Timer, TransientMap } from '@holdfast/base';
 import { GracefulAbort } from '@holdfast/client/internal';

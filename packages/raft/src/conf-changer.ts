@@ -11,7 +11,6 @@ export class ConfChangeProblem extends Error {
   override readonly name = 'ConfChangeProblem';
 }
 
-/** A configuration, with each member's replication progress. */
 export interface Configuration {
   readonly config: TrackerConfig;
   readonly progress: Map<NodeId, Progress>;
@@ -28,7 +27,7 @@ interface Draft {
 
 export class ConfChanger {
   readonly #tracker: Tracker;
-  /** The index at which probing of a new member starts. */
+  /** The local log's last index, where replication to a new member starts. */
   readonly #lastIndex: LogIndex;
 
   constructor(tracker: Tracker, lastIndex: LogIndex) {

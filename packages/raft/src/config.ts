@@ -22,7 +22,7 @@ export interface LeaseTiming {
   readonly isSupportedByAll: () => boolean;
 }
 
-/** Configuration of a Raft node. Times are in ticks; the driver chooses the tick interval. */
+/** Configuration of a Raft node. Times are in ticks; the application chooses the tick interval. */
 export interface RaftConfig {
   readonly id: NodeId;
   /** Election timeout. The actual timeout is randomized between this value and twice this value. */
@@ -69,8 +69,8 @@ export interface RaftConfig {
   /** Appends configuration changes without validating them. For tests; default false. */
   readonly disableConfChangeValidation?: boolean;
   /**
-   * Allows applying committed entries that are not yet durable locally. The driver must then write each `Ready`'s new
-   * entries before applying its committed ones. Default false.
+   * Allows applying committed entries that are not yet durable locally. For each batch of Raft output (`Ready`), the
+   * application must then write the new entries before applying the committed ones. Default false.
    */
   readonly applyUnstableEntries?: boolean;
 }

@@ -96,7 +96,6 @@ function learnCommit(core: Core, commit: LogIndex, term: Term): void {
   if (core.log.matchTerm(commit, term)) core.log.commitTo(commit);
 }
 
-/** Handles a vote or pre-vote response. */
 export function countVote(core: Core, { from, reject, commit, logTerm }: Message): void {
   if (reject && commit > 0) {
     learnCommit(core, commit, logTerm);

@@ -9,7 +9,7 @@ export interface InflightLimits {
 /** Appends sent to one peer and not yet acknowledged, bounded by count and by bytes. */
 export class Inflights {
   readonly #limits: InflightLimits;
-  /** Last index and bytes of each append, oldest first; those before `#head` are freed. */
+  /** The last index and size of each append, oldest first. Those before `#head` are already acknowledged. */
   #lastIndexes: LogIndex[] = [];
   #sizes: number[] = [];
   #head = 0;

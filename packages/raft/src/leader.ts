@@ -126,7 +126,7 @@ function onSnapshotStatus({ reject }: Message, progress: Progress): void {
   if (progress.state !== 'StateSnapshot') return;
   if (reject) progress.pendingSnapshot = 0;
   progress.becomeProbe();
-  // Wait for the peer's response, or after a failure for the next heartbeat, before sending more.
+  // Pause appends until the peer acknowledges the snapshot or, if the transfer failed, responds to a heartbeat.
   progress.isFlowPaused = true;
 }
 

@@ -43,8 +43,8 @@ export class Lease {
   }
 
   /**
-   * How long each heartbeat asks followers not to vote. It is 0 without a lease. It is also 0 with a tick-based lease,
-   * for which followers refuse votes without being asked.
+   * How long each heartbeat asks followers not to vote. It is 0 if leases are unavailable. It is also 0 with a
+   * tick-based lease, for which followers refuse votes without being asked.
    */
   get requestMs(): number {
     return this.#timing !== undefined && this.#isAvailable() ? this.#timing.promiseMs : 0;

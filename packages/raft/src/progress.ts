@@ -26,7 +26,7 @@ export class Progress {
   /** Index of the snapshot in flight, or 0. */
   pendingSnapshot: LogIndex = 0;
   readonly inflights: Inflights;
-  /** The highest commit index that was sent, so that an idle peer is told of a new one exactly once. */
+  /** The commit index last sent to the peer, kept to avoid redundant empty appends. */
   #sentCommit: LogIndex = 0;
 
   constructor(next: LogIndex, isLearner: boolean, inflights: Inflights) {

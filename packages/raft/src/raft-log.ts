@@ -9,7 +9,7 @@ export interface RaftLogOptions {
   readonly applyingBytesMax: number;
 }
 
-/** The whole log as Raft sees it: the stable part behind {@link LogView}, and the unstable tail. */
+/** The whole Raft log: the durable entries in {@link LogView}, followed by those not yet durable (`unstable`). */
 export class RaftLog {
   readonly #view: LogView;
   readonly unstable: Unstable;
@@ -156,7 +156,7 @@ export class RaftLog {
     this.unstable.restore(snapshot);
   }
 
-  /** The newest snapshot that could be sent; undefined while there is none at hand. */
+  /** The newest snapshot that can be sent to a follower, if any. */
   snapshot(): SnapshotMeta | undefined {
     return this.unstable.snapshot ?? this.#view.snapshot();
   }
