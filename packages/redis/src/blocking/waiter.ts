@@ -11,7 +11,6 @@ const OVERHEAD_BYTES = 512;
 
 export type WaitQueue = KeyQueue<Waiter>;
 
-/** A blocking command, as its connection hands it over. */
 export interface PopRequest extends BlockingPop {
   readonly call: Call;
   readonly version: ProtocolVersion;
@@ -32,7 +31,7 @@ export class Waiter {
   readonly number: number;
   /** In the order in which the command names their keys. */
   readonly queues: readonly WaitQueue[];
-  /** Equal for waiters with the same rights, which may share a request. */
+  /** Identifies the client's access token. Waiters with the same token may have their pops batched in one request. */
   readonly token: string;
   /** Set once the keys had no element for this waiter. Until then it cannot time out. */
   isBlocked = false;

@@ -20,7 +20,7 @@ export abstract class Waiters implements ChangeListener {
   readonly #service: RequestService;
   protected readonly cluster: ClusterAccess;
   readonly #queues = new KeyQueues<Waiter>();
-  /** The waiters that are not blocked yet, in arrival order. */
+  /** New waiters, in arrival order. A waiter is new until a round answers it, or finds no element and blocks it. */
   readonly #newcomers = new Set<Waiter>();
   #arrivals = 0;
   #isServing = false;

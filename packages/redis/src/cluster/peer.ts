@@ -10,7 +10,7 @@ const STEPS = 6;
 /** Limits the requests to one peer, so that Redis clients cannot exhaust the RPC streams between nodes. */
 const IN_FLIGHT_MAX = 4;
 
-/** The requests to the `SharedState` of one other node, and whether that node responds. */
+/** Sends requests to one other node, and tracks whether that node responds. */
 export class Peer {
   /** The peer is frozen, partitioned or very busy. Its next response clears the flag. */
   isSilent = false;
@@ -38,7 +38,7 @@ export class Peer {
       this.#watch(0);
       return response;
     } catch (error) {
-      // Drop an unresponsive peer's queued requests. No client waits for them, so they would pile up.
+      // Drop an unresponsive peer's queued requests. `unlessSilent` lets callers go on, so requests would pile up.
       if (this.isSilent) for (const { fail } of this.#queue.splice(0)) fail(error);
       throw error;
     } finally {

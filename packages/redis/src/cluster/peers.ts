@@ -2,7 +2,7 @@ import type { Clock } from '@holdfast/base';
 import { decodeArray, encodeArray, Fields, type Packed } from '@holdfast/protocol';
 import { Peer } from './peer.ts';
 
-/** Carries requests to the `SharedState` of other nodes. */
+/** Carries requests about scripts, SCAN cursors and subscriptions to other nodes. */
 export interface PeerTransport {
   readonly clock: Clock;
   readonly reachable: () => readonly number[];

@@ -2,9 +2,9 @@ import { BoundedCache } from '../bounded-cache.ts';
 import type { Peers } from './peers.ts';
 
 export interface ScanPosition {
-  /** An index into the ID prefixes that the pattern can match. */
+  /** SCAN lists the stored keys under each prefix that its pattern can match. This is the current prefix's index. */
   readonly prefix: number;
-  /** The list cursor within that prefix. It is valid on every node, and only for that prefix. */
+  /** Where the listing of that prefix resumes. It is valid on every node, and only for that prefix. */
   readonly cursor: string | null;
 }
 

@@ -15,7 +15,7 @@ export class SubscriptionFeed {
   #sequence = 0;
   #last = Promise.resolve();
   #isQueued = false;
-  /** The last update failed, so clients do not wait for this peer. */
+  /** Whether the last update failed. If so, SUBSCRIBE and UNSUBSCRIBE reply without waiting for this peer's update. */
   isFailing = false;
 
   constructor(

@@ -8,7 +8,6 @@ import { workOf } from './collections/work-limit.ts';
 import { SYNTAX_ERROR } from './expiry-options.ts';
 import { requireInteger } from './numbers-in-text.ts';
 
-/** One operation of BITFIELD. */
 interface Field {
   readonly action: string;
   readonly isSigned: boolean;

@@ -7,7 +7,8 @@ import { requireAccess, requireKeys } from './permissions.ts';
 
 /**
  * Write commands that may read a key without writing it, such as the source of COPY. For other writes, `run` may log a
- * missing key as deleted, so that a pending restore cannot revive it. That would be wrong for a key that is only read.
+ * missing key as deleted, so that a pending restore from a backup cannot revive it. That would be wrong for a key that
+ * is only read.
  */
 const readsSomeKeys = /^eval|^bitop$|^copy$|^pfmerge$|^sort$|store$/;
 
@@ -74,13 +75,12 @@ export const writesMembers = { ...writesKey, isLinear: true } as const;
 const QUICK_ARGUMENTS_MAX = 1_000;
 const nothing = Buffer.alloc(0);
 
-/** One invocation of a command, with its arguments and keys. */
 export class Call {
   readonly requester: Requester;
   readonly command: KeyCommand;
   /** Starts with the command name. */
   readonly args: readonly Buffer[];
-  /** The session IDs of the keys, in argument order. */
+  /** The IDs under which the keys are stored, in argument order. */
   readonly keys: readonly string[];
   readonly database: number;
 

@@ -177,7 +177,7 @@ function unblock({ port, requester }: ClientSession, args: readonly Buffer[]): R
     throw new ReplyError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR');
   }
   const blocked = port.sessions.get(Number(requireInteger(args[2])));
-  // A waiter whose keys are still being read counts as blocked too, because Redis has no such intermediate state.
+  // A blocking command counts as blocked even during the first check of its keys, which is instantaneous in Redis.
   if (blocked?.waiter === undefined) return 0;
   audit(requester, 'client|unblock', `client=${blocked.address}`);
   blocked.waiter.unblock(

@@ -76,8 +76,8 @@ export function flushCommand({ principal }: Requester, database: number | 'all')
 }
 
 /**
- * Commits the flush to the Raft log before the keys are listed. Otherwise a concurrent restore could add keys after the
- * listing, and they would survive the flush.
+ * Commits the flush to the Raft log before the keys are listed. Otherwise a concurrent restore from a backup could add
+ * keys after the listing, and they would survive the flush.
  */
 async function announce(requester: Requester, database: number | 'all'): Promise<void> {
   try {

@@ -33,7 +33,7 @@ export interface ConnectionCommand extends Named {
    * When the command runs if it is sent between MULTI and EXEC. By default, it runs after the commit.
    * - `unqueued`: it runs and replies at once.
    * - `early`: it runs at once, because later commands depend on it, and replies in EXEC.
-   * - `atomic`: see `atomic-commands.ts`.
+   * - `atomic`: its version in `atomic-commands.ts` runs within the transaction.
    */
   readonly inTransaction?: 'unqueued' | 'early' | 'atomic';
   /** Returns the reply, or for EXEC the transaction to execute. @throws {ReplyError} */
@@ -43,7 +43,7 @@ export interface ConnectionCommand extends Named {
 /** A command on a whole database. It waits for earlier commands, and later commands wait for it. */
 export interface DatabaseCommand extends Named {
   readonly kind: 'database';
-  /** A scoped token reaches only the keys in its scope. */
+  /** The required right. If the client's token is limited to a key prefix, the command affects only those keys. */
   readonly access: 'read' | 'write';
   readonly run: (database: Database, args: readonly Buffer[]) => Promise<Reply>;
 }

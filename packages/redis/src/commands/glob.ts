@@ -55,7 +55,7 @@ export class MatchBudget {
     throw new Abort('ERR the pattern is too expensive to match, and nothing was written: use a shorter one');
   };
 
-  /** Matches one key. Each key first adds steps to the budget, so a search of more keys may take longer. @throws {Abort} */
+  /** Matches one key, after refilling the budget, so that the allowed work grows with the keys searched. @throws {Abort} */
   matchesKey(pattern: Buffer, key: Buffer): boolean {
     this.#left = Math.min(STEPS_MAX, this.#left + STEPS_PER_KEY + STEPS_PER_BYTE * key.length);
     return matches(pattern, key, this.spend);

@@ -17,7 +17,7 @@ export interface Search {
 
 export const everything: Search = { pattern: Buffer.from('*'), type: undefined };
 
-/** The keys on a page of sessions that match the pattern. */
+/** The keys of the listed items that match the pattern. */
 export function keysIn(items: readonly ListItem[], { number }: Database, { pattern }: Search): Buffer[] {
   const keys: Buffer[] = [];
   const budget = new MatchBudget();
@@ -37,7 +37,10 @@ export async function ofType(
   return type === undefined ? items : cluster.ofType(requester, items, type);
 }
 
-/** The ID prefixes of keys that can match within the caller's scope. Prefixes longer than any ID are dropped. */
+/**
+ * The prefixes of the stored IDs of keys that can match and that the caller may access. Prefixes longer than any ID are
+ * dropped.
+ */
 export function prefixesFor(
   { number, requester }: Pick<Database, 'number' | 'requester'>,
   { pattern }: Search,
@@ -50,7 +53,7 @@ export function prefixesFor(
   return prefixesOf(number, longer).filter((prefix) => utf8Bytes(prefix) <= limits.idBytesMax);
 }
 
-/** All sessions that the search may match. Those that are created meanwhile may be included or not. */
+/** Lists all keys that the search may match. Those that are created meanwhile may be included or not. */
 export async function* pagesOf(database: Database, search: Search): AsyncGenerator<readonly ListItem[], undefined> {
   const withData = search.type !== undefined;
   for (const prefix of prefixesFor(database, search)) {

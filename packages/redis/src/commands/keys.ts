@@ -36,7 +36,7 @@ function renamenx(keyspace: Keyspace, call: Call): Reply {
   return 1;
 }
 
-/** The destination ID of MOVE or COPY. It needs no scope check, because a scoped token cannot name another database. */
+/** The destination ID of MOVE or COPY. `Call` has already authorized the key name, and `databaseIn` the database. */
 function destinationOf(call: Call, database: number, key: Buffer): string {
   const id = idOf(database, key);
   if (id === call.key) throw new ReplyError('ERR source and destination objects are the same');

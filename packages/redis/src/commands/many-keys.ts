@@ -31,7 +31,7 @@ export async function setMany(call: Call): Promise<Reply> {
   // Validate large values before the first write, so that an oversized value cannot leave the command half done.
   for (const [id, bytes] of values)
     if (bytes.length > STEP_BYTES_MAX) checkCommand(storeCommand(id, encodeText(bytes), {}));
-  // Retry on overload, because a node refuses a proxy's write that has queued too long.
+  // A node refuses a proxy's write that has queued too long. Retry that step, rather than leave MSET half done.
   const write = (): Promise<void> =>
     writeEffects(call.requester, step).catch((error) =>
       isRequestError(error) && isShed(error.failure) ? write() : failAfter(written)(error),

@@ -52,8 +52,8 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
     await session.port.cluster.announceSubscriptions(session.requester);
     return reply;
   };
-  // Commands of one group do not wait for each other. A keyspace subscription gets no group, because the next command
-  // could overtake it while it waits for the event watch to start.
+  // Commands of one group do not wait for each other. A subscription to keyspace notifications gets no group, because
+  // the next command could overtake it while it awaits `keyEvents.whenWatching`.
   const group: ConnectionCommand['group'] = (args) =>
     args.some((name) => isAboutKeys(name.toString('latin1', 0, CHANNEL_BYTES_MAX))) ? undefined : 'subscriptions';
   return { ...ofSubscribers, name: verb, access: 'read', arity: -2, group, run };
@@ -92,7 +92,6 @@ function publish({ port, requester, database }: ClientSession, args: readonly Bu
 
 const usage = ['CHANNELS [<pattern>]', 'NUMPAT', 'NUMSUB', 'SHARDCHANNELS [<pattern>]', 'SHARDNUMSUB'];
 
-/** Runs PUBSUB on a node. */
 export function pubsub({ port, requester }: Caller, args: readonly Buffer[]): Reply {
   const { counts } = port.shared;
   const { principal } = requester;

@@ -1,4 +1,4 @@
-/** Commands on hashes. A session that holds an object is a hash, and its values are returned as text. */
+/** Commands on hashes. An object stored through the native API counts as a hash, and its values are returned as text. */
 import type { Keyspace } from '../../execution/keyspace.ts';
 import { MapReply, ok, PairsReply, type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { HashEntry } from '../../values/collections.ts';

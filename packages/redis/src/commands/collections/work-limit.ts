@@ -12,8 +12,8 @@ export type Item = Uint8Array | HashEntry | ScoredMember;
 const VISITED_MEMBERS_MAX = 250_000;
 const VISITED_BYTES_MAX = 64 * 1_048_576;
 /**
- * The time limit in Raft ticks, unless followers were warned of a stall. Heartbeats are 2 ticks apart, so followers
- * hear nothing for at most 6 + 2 ticks. The shortest election timeout is 10.
+ * The time limit in Raft ticks, unless the leader has told its followers to delay elections (`requestStall`).
+ * Heartbeats are 2 ticks apart, so followers hear nothing for at most 6 + 2 ticks. The shortest election timeout is 10.
  */
 const TICKS_MAX = 6;
 const TICK_MS_MIN = 50;
@@ -57,7 +57,7 @@ export class WorkLimit {
     return this;
   }
 
-  /** Whether the current command has done enough work to require a pause afterwards. */
+  /** Whether the current command did so much work that the next slow one must pause, to let heartbeats through. */
   get isLarge(): boolean {
     return this.#steps >= LARGE_STEPS;
   }
@@ -126,7 +126,7 @@ export class WorkLimit {
   }
 }
 
-/** Commands that execute together share one limit. The command or transaction that exceeds it is retried alone. */
+/** Commands that execute in one batch share a time limit. The command or transaction that exceeds it is retried alone. */
 const workLimits = new WeakMap<Keyspace, WorkLimit>();
 
 export function workOf(keyspace: Keyspace, call: Call): WorkLimit {
