@@ -16,7 +16,6 @@ import type { ConfState, Entry, EntryType, LogIndex, Message, MessageType, Snaps
 import type { Promised } from './members/peer-memory.ts';
 import type { ResourceStatus } from './writes/store-gate.ts';
 
-/** Failures of the protocol between members. */
 export type PeerErrorCode =
   /** Bytes that no member of this version sends. */
   | 'MALFORMED'
@@ -44,7 +43,10 @@ export interface PeerFrameHeader {
   readonly epoch: number;
   /** The sender's log time: the cluster-wide clock that timestamps entries and decides expiry. */
   readonly logTimeMs: number;
-  /** The term of the last leader that `logTimeMs` was synchronized with. Default 0: it may come from wall clocks alone. */
+  /**
+   * The term of the last leader that `logTimeMs` was synchronized with. The default, 0, means that `logTimeMs` may come
+   * from wall clocks alone.
+   */
   readonly timeTerm?: Term;
   /** The sender's wall clock. The leader gradually adjusts log time toward the median of the voters' wall clocks. */
   readonly wallMs: number;

@@ -23,14 +23,14 @@ interface ReplicaPeers {
   readonly send: (messages: readonly Message[]) => void;
   /** Whether messages to that peer can be sent now. */
   readonly isReachable: (nodeId: NodeId) => boolean;
-  /** Fetches a snapshot from another member's `serveState`. The leader is the last resort. */
+  /** Fetches a snapshot from another member. The leader is the last resort. */
   readonly fetchState: (wanted: SnapshotWanted) => Promise<IncomingSnapshot>;
-  /** Fetches entries from another member's `backups.appliedLog`. @throws {RequestError} BACKUP_GAP if none has them */
+  /** Fetches applied entries from another member, for a backup. @throws {RequestError} BACKUP_GAP if none has them */
   readonly fetchEntries: AppliedLogPorts['fetchEntries'];
   readonly onLeader: (lead: NodeId) => void;
   /** A read is about to block this node for up to this long. */
   readonly onStall: (durationMs: number) => void;
-  /** The configuration or the member table changed. */
+  /** The Raft configuration or a member's details changed. */
   readonly onMembers: () => void;
 }
 
@@ -42,7 +42,10 @@ export interface ReplicaSettings {
   readonly checkpointBytes?: number | undefined;
   /** The time between the leader's sweeps of expired sessions. With 0, sweeps run only on request. */
   readonly cleanupIntervalMs: number;
-  /** IDs per expire command. The sweeper's other sizes derive from it. Default 100. */
+  /**
+   * Sessions removed per command of an expiry sweep. Also scales the sweep's search size and mass expiry threshold.
+   * Default 100.
+   */
   readonly sweepBatchSize?: number | undefined;
   /** Enables monitoring of free disk space. Without it, space is assumed to suffice. */
   readonly diskSpace?: DiskSpaceOptions | undefined;

@@ -153,7 +153,7 @@ export class Replica {
     return this.#state.diskState;
   }
 
-  /** The result of the last poll. Undefined before the first, or if disk space is not monitored. */
+  /** Undefined until disk space is first measured, or if it is not monitored. */
   get diskFreeBytes(): number | undefined {
     return this.#state.diskFreeBytes;
   }
@@ -256,7 +256,10 @@ export class Replica {
     this.#writes.proposals.onTick();
   }
 
-  /** Waits until this node's state machine version is registered, and any resulting upgrade is applied. */
+  /**
+   * Waits until the cluster has recorded which state machine version this node supports, and any resulting upgrade is
+   * applied.
+   */
   settleVersion(): Promise<void> {
     return this.#maintenance.versions.settle();
   }

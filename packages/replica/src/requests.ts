@@ -110,7 +110,7 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
     try {
       return this.#ports.notReady() === undefined ? this.#ports.machine().storedBytes(id) : 0;
     } catch {
-      // Ignore a damaged record in this size estimate. Applying the write reads it again, and reports the damage.
+      // Ignore a damaged record: this size only estimates the cost of a write, which reports the damage when applied.
       return 0;
     }
   }

@@ -15,9 +15,9 @@ export interface PeerMemoryFilePorts {
 }
 
 /**
- * Persists a {@link PeerMemory} across restarts, rewriting its file every five seconds if it has changed. A crash loses
- * the latest updates, but other nodes have them, and each peer's next frame repeats them. A missing or damaged file
- * counts as empty, since its contents only ever serve to refuse peers.
+ * Persists the terms and log indices that peers have acknowledged, every five seconds if they have changed. A crash
+ * loses the latest updates, but other nodes have them, and each peer's next message repeats them. A missing or damaged
+ * file counts as empty, since it serves only to refuse peers whose disks were rolled back.
  */
 export class PeerMemoryFile {
   readonly memory: PeerMemory;
@@ -50,7 +50,6 @@ export class PeerMemoryFile {
     await this.#save(report);
   }
 
-  /** Stops without saving. */
   abandon(): void {
     this.#isStopped = true;
     this.#timer?.cancel();

@@ -36,8 +36,8 @@ export interface RememberedPeer extends Promised {
 }
 
 /**
- * One node's record of all its peers. Every frame carries its sender's acknowledgments, so followers track each other
- * too, and the first node that a rolled-back peer connects to is likely to notice.
+ * One node's record of all its peers. Every frame (a batch of Raft messages) carries its sender's acknowledgments, so
+ * followers track each other too, and the first node that a rolled-back peer connects to is likely to notice.
  */
 export class PeerMemory {
   /** The records are mutated, because nearly every frame updates one. */

@@ -5,7 +5,6 @@ import type { Clock } from '../time/clock.ts';
 import type { ClaimRefusal, PeerClaim, Promised } from './peer-memory.ts';
 import type { PeerMemoryFile } from './peer-memory-file.ts';
 
-/** Why a peer's connection is refused. */
 export type PeerObjection =
   | ClaimRefusal
   | 'REMOVED'

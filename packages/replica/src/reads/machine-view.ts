@@ -23,7 +23,7 @@ import type { ReadCounter } from '../maintenance/read-counter.ts';
 import { asFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';
 
-/** Thrown when `ReadPacer` postpones a query's first value to a later event loop iteration. Read counts are unchanged. */
+/** Postpones a query whose first value exceeds this event loop iteration's read budget. No read was counted yet. */
 export class ValueTooLargeNow {
   readonly sizeBytes: number;
 
@@ -41,7 +41,7 @@ export class MachineView implements QueryView {
   isAheadOfLog = false;
   /** The total size of the values and pages read so far. */
   readBytes = 0;
-  /** The query read a session that had never been read. Until that read is replicated, a quota may evict the session. */
+  /** The query read a session that a quota may evict as never read, until this read is replicated. */
   hasFirstRead = false;
   /** The query is being rerun, so it must not raise read counts again, except for sessions created since its first run. */
   isCounted = false;

@@ -29,8 +29,8 @@ export function memberPage(
   // Copy the revision now, because `machine.readPage` invalidates `record`.
   const { revision } = record;
   const tree = record.collectionBytes > 0 ? openCollection(record.data, machine.readPage) : undefined;
-  // A request without `entriesOnly` comes from a release before 0.7.0. Refuse it, because that release's export would
-  // treat the stream as malformed, and delete its key in Redis.
+  // A request without `entriesOnly` comes from a CLI before 0.7.0. Refuse it, because when exporting to Redis, that CLI
+  // would treat the stream as malformed, and delete its key there.
   if (tree?.kind === 'stream' && entriesOnly === undefined) {
     const problem = 'the key is a stream, which needs the holdfast command of release 0.7.0 or later';
     throw new RequestError({ code: 'NOT_SUPPORTED', problem });

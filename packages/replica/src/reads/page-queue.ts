@@ -3,12 +3,12 @@ import type { Failure } from '@holdfast/protocol';
 import type { Clock } from '../time/clock.ts';
 import type { WaitingRead } from './read-rounds.ts';
 
-/** Limits the `list` pages built at once. Each holds up to a megabyte, and takes time in every event loop iteration. */
+/** Each page being built holds up to a megabyte, and takes time in every event loop iteration. */
 const pagesMax = new Threshold('replica.listPagesMax', 16, [1, 1]);
 
 const tooLate: Failure = { code: 'OVERLOADED', problem: 'this node has too many pending list requests' };
 
-/** Limits how many pages of `list` are built at once. The others wait in order. */
+/** Limits how many requests to list sessions build their page of results at once. The others wait in order. */
 export class PageQueue {
   readonly #clock: Clock;
   readonly #notReady: () => Failure | undefined;

@@ -48,7 +48,7 @@ export interface QueriesPorts {
   readonly pages: Readonly<Record<'scans' | 'users', PageQueue>>;
   readonly watches: Watches;
   readonly backups: Backups;
-  /** Log time now, for `--stale` reads. */
+  /** This node's estimate of log time, the cluster-wide clock that timestamps entries. Used for stale reads. */
   readonly nowMs: () => number;
   readonly notReady: () => Failure | undefined;
   readonly engineStats: () => Promise<Record<string, number | string>>;
@@ -88,7 +88,6 @@ export class Queries {
     else this.#serveOther(read, query, nowMs);
   }
 
-  /** Serves without asking the leader. */
   serveLocally(read: WaitingRead): void {
     const { query } = read;
     const { nowMs, views } = this.#ports;

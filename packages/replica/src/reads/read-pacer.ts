@@ -5,7 +5,7 @@ import type { WaitingRead } from './read-rounds.ts';
 
 /** Large reads yield to the event loop after this many bytes. */
 const sliceBytes = new Threshold('replica.readSliceBytes', 4 * 1_048_576, [1, 2_048]);
-/** Reads below this share of `sliceBytes` never wait for large ones, and do not count toward the slice. */
+/** Reads below this share of `sliceBytes` never wait for large ones, and do not count toward that limit. */
 const SMALL_SHARE = 1 / 1_024;
 /**
  * Limits the time per event loop iteration that is wasted on loading a session, only to find it large and postpone its

@@ -28,7 +28,7 @@ export interface WaitingRead {
   readonly deadlineMs: number;
   readonly target: ReplyTarget;
   readonly number: number;
-  /** The query has already run once, and its read counts have been replicated. */
+  /** The query has already run once, and raised the replicated access counts of its sessions. */
   readonly isCounted?: boolean;
 }
 
@@ -46,7 +46,7 @@ export interface ReadRoundsPorts {
   /** Requests a read index from Raft. Returns false if there is no leader. */
   readonly readIndex: (context: number) => boolean;
   readonly appliedIndex: () => number;
-  /** Serves one read: everything up to its index is applied; `nowMs` is the leader's log time after the read began. */
+  /** Serves a read whose read index is applied. `nowMs` is the leader's clock, sampled after the read began. */
   readonly serve: (read: WaitingRead, nowMs: number) => void;
   /** Called with a round's reads just before they are served, to prefetch their sessions. */
   readonly prepare?: (reads: readonly WaitingRead[]) => void;

@@ -26,13 +26,13 @@ interface ViewReadsPorts {
 export interface ViewWaits {
   /** The query found a session expired, but no applied entry's timestamp has reached that expiry yet. */
   readonly forTime?: (read: WaitingRead) => void;
-  /** The query read a session that had never been read. Until that read is replicated, a quota may evict the session. */
+  /** The query read a session that a quota may evict as never read, until this read is replicated. */
   readonly forCounts?: (read: WaitingRead, nowMs: number) => void;
 }
 
 /**
- * Serves queries that read their keys from one state. Postponing them is safe: any state from the read index on is
- * valid.
+ * Serves view queries: functions that read any number of keys atomically. Postponing them is safe, because any state at
+ * or after the read index is linearizable.
  */
 export class ViewReads {
   readonly #ports: ViewReadsPorts;

@@ -10,7 +10,7 @@ const watchesMax = new Threshold('replica.waitingWatchesMax', 16_384, [1, 2]);
 const CHECK_MS = 250;
 /** Notifying watchers may block the event loop for this long. The rest are notified in a later turn. */
 const SLICE_MS = 4;
-/** Each watcher gets its own copy of an event. After this many bytes, yield so that the memory budget can react. */
+/** Each watcher gets its own copy of an event. After this many bytes, yield so that memory limits can be enforced. */
 const sliceBytes = new Threshold('replica.watchSliceBytes', 2 * 1_048_576, [1, 2_048]);
 /** The approximate memory overhead of a decoded event. */
 const EVENT_BYTES = 512;

@@ -83,7 +83,7 @@ export function entriesAfter(log: Log, appliedIndex: LogIndex): DroppedEntries |
   return { firstIndex, lastIndex, writes };
 }
 
-/** The readable entries with commands, from `from` to before `to`. */
+/** Yields the entries in `[from, to)` that are still in the log and contain commands. */
 export function* commandEntries(log: Log, from: LogIndex, to: LogIndex): Generator<LogEntry> {
   const entries = entriesOf(log, Math.max(from, log.firstIndex()), Math.min(to, log.lastIndex() + 1));
   for (const { type, index, term, data } of entries) {

@@ -12,7 +12,7 @@ import type { DroppedEntries } from './log-replay.ts';
 /** The data that a recovery drops from the surviving node. */
 export interface Losses {
   readonly entries: DroppedEntries | null;
-  /** Why the replay ended early, other than by `--until`. */
+  /** Why the log replay ended early, unless the operator requested that with `--until`. */
   readonly logProblem: string | null;
   /** The dropped sessions and Redis keys. */
   readonly sessions: readonly DroppedSession[];
@@ -21,7 +21,7 @@ export interface Losses {
   readonly ranges: readonly UnreadableRange[];
   /** Writes that were not replayed, because their outcome is unknown. Their sessions are dropped. */
   readonly uncertainWrites: readonly LoggedWrite[];
-  /** The number of lost tombstones. They keep a restore or a delayed save from undoing a recent logout. */
+  /** The number of lost tombstones, which keep a restore or a delayed write from reviving a deleted session. */
   readonly tombstones: number;
   /** Lost records of retryable requests, events and read counts. */
   readonly systemRecords: number;

@@ -44,7 +44,7 @@ export function planRecovery(
 }
 
 /**
- * Carries out a plan, and closes `survivor`. After a crash, `settleRecovery` leaves either the old or the new data.
+ * Carries out a plan, and closes `survivor`. After a crash, the next start has either the old or the new data.
  * @throws {StorageError | RequestError}
  */
 export async function recover(ports: StorageBootPorts, survivor: Survivor, plan: RecoveryPlan): Promise<void> {

@@ -19,8 +19,9 @@ interface Salvaged {
 }
 
 /**
- * Like `openSurvivor`, but it stops before an entry that cannot be applied, and drops what is damaged. Records are
- * dropped after the replay if possible, because later entries depend on the revisions of earlier ones.
+ * Opens a stopped node's state, replays its log until an entry cannot be applied, and drops damaged records. They are
+ * dropped after the replay if possible, because skipping their writes would shift the revisions that later entries
+ * depend on.
  * @throws {StorageError | RequestError}
  */
 export async function salvageSurvivor(

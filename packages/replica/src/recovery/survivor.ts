@@ -11,7 +11,7 @@ import { type Losses, noLosses } from './losses.ts';
 interface SurvivorOptions {
   /** Accepts a joining node that has not received a state yet. */
   readonly allowsEmpty?: boolean;
-  /** The first entry that is not applied. */
+  /** The log replay stops before this entry. */
   readonly until?: LogIndex | undefined;
 }
 

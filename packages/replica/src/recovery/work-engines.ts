@@ -48,7 +48,7 @@ export class WorkEngines {
     return this.#keep(engine, path);
   }
 
-  /** Closes and removes all engines, or all but one. */
+  /** Closes all engines other than `except`, and deletes the temporary ones. */
   async release(except?: Engine): Promise<void> {
     const { disk } = this.#ports;
     for (const [engine, path] of this.#opened) {
@@ -59,7 +59,6 @@ export class WorkEngines {
     }
   }
 
-  /** Releases all engines, and removes the whole work directory. */
   async close(): Promise<void> {
     await this.release();
     await this.#ports.disk.remove(this.#root);
