@@ -8,7 +8,7 @@ export interface Environment {
   /** Returns a number in [0, 1). */
   readonly random: () => number;
   readonly randomBytes: (count: number) => Uint8Array;
-  /** Runs `run` at the end of this turn of the event loop: after the ready events, and before output is flushed. */
+  /** Runs `run` at the end of this turn of the event loop: after I/O callbacks, and before network output is flushed. */
   readonly soon: (run: () => void) => void;
   readonly report: Logger;
   readonly meters: Meters;

@@ -38,7 +38,10 @@ function nameOf(key: Buffer): string {
   return (isSign ? undefined : textAt(key, 0, key.length)) ?? BYTES_SIGN + key.toString('latin1');
 }
 
-/** NaN for a native client's ID that starts with `DATABASE_SIGN` but names no database. */
+/**
+ * The database of an ID. NaN if it starts with `DATABASE_SIGN` but names no database, which only non-Redis clients can
+ * cause.
+ */
 export function databaseOf(id: string): number {
   if (!id.startsWith(DATABASE_SIGN)) return 0;
   const database = Number.parseInt(id.slice(1, 3), 10);

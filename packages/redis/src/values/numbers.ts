@@ -4,8 +4,8 @@ import { encodeText } from './text-value.ts';
 const [UINT64, INT64] = [0xcf, 0xd3];
 
 /**
- * Encodes the result of an increment as text. But if `before` is a native client's number or bigint, the result keeps
- * that type. A whole number that a double cannot hold exactly then becomes a bigint.
+ * Encodes the result of an increment as text. But if a non-Redis client stored the old value as a number or bigint, the
+ * result keeps that type. A whole number that a double cannot hold exactly then becomes a bigint.
  */
 export function encodeSum(sum: Buffer, before: Uint8Array | undefined): Uint8Array {
   const token = before?.[0] ?? 0xc0;

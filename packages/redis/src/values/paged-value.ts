@@ -10,7 +10,7 @@ const ORDERED_MEMBERS_MAX = 1_024;
 /** A collection that is stored in pages, with the changes to log for it. */
 export class PagedValue {
   readonly collection: Collection;
-  /** The ID that the collection was read from, or null if it is new. */
+  /** The ID of the key that the collection was read from, or null if it is new. */
   readonly source: string | null;
   readonly changes: MemberChange[] = [];
 

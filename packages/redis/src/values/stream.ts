@@ -1,4 +1,4 @@
-/** A stream on top of its sorted rows, whose layout is in `stream-rows.ts` of the protocol package. */
+/** A Redis stream, stored as sorted rows. Their layout is in `stream-rows.ts` of the protocol package. */
 import {
   type Collection,
   type CollectionMember,
@@ -33,7 +33,7 @@ export interface StreamKey {
   readonly onRead: (sizeBytes: number) => void;
 }
 
-/** Enforces the limits of one command. */
+/** Limits how much work one command may do. */
 interface Work {
   visit(row: Uint8Array): unknown;
   step(sizeBytes?: number): void;
@@ -157,7 +157,7 @@ export class Stream {
     return this.exists ? required(this.section('head').get()) : emptyHead;
   }
 
-  /** @param owner the number of a group or consumer */
+  /** @param owner identifies a group or consumer: see `takeNumber` */
   section<T extends StreamRowType>(type: T, owner?: number): Section<T> {
     return new Section(this.#key, this.#work, type, owner);
   }

@@ -39,7 +39,10 @@ export function typeOf(data: Uint8Array): ValueType {
   return (token >= 0x90 && token <= 0x9f) || token === 0xdc || token === 0xdd ? 'set' : 'string';
 }
 
-/** A value with the exact bytes to store. Renaming or copying it does not decode it, and keeps its native types. */
+/**
+ * A value with the exact bytes to store. Renaming or copying its key does not decode it, and so preserves its
+ * MessagePack types.
+ */
 export class EncodedValue {
   readonly data: Uint8Array;
   /** The cached decoded form. Mutating it leaves `data` outdated, so the caller must then store `decoded` itself. */
@@ -82,8 +85,8 @@ function decodeHash(data: Uint8Array): Hash {
 }
 
 function decodeSet(data: Uint8Array): Members {
-  // Read the members as raw bytes if possible: `decodeStored` would alter text that resembles a native client's
-  // escapes.
+  // Read the members as raw bytes if possible: `decodeStored` would alter text that resembles its escape sequences for
+  // lone surrogates.
   const texts = textsIn(data);
   if (texts !== undefined) return texts;
   const items = decodeStored(data);

@@ -5,7 +5,7 @@ import type { Clock } from '../time/clock.ts';
 
 /** The disk counts as hung once a log write takes this long. */
 const DISK_STALL_MAX_MS = 2_000;
-/** A leadership transfer is abandoned after one election timeout. */
+/** The leader steps down if its transfer takes this long, which is the default election timeout. */
 const TRANSFER_TIMEOUT_MS = 500;
 /** A gap between ticks counts as at most this long, so that a paused process is not mistaken for a hung disk. */
 const TICK_GAP_MAX_MS = 200;
@@ -37,7 +37,6 @@ export class DiskWatchdog {
     this.#tickedAtMs = ports.clock.monotonicMs();
   }
 
-  /** The oldest unfinished write of the log has taken too long. */
   get isHung(): boolean {
     return this.#isHung;
   }

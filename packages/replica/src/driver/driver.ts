@@ -39,7 +39,10 @@ const DURABLE_END_MS = 400;
 export interface DriverWork {
   /** Submits the queued writes and reads to Raft. Called once per turn of the event loop. */
   flush(): void;
-  /** Returns true if the callee handles this follower's proposal instead of Raft. It may call `appendHeld` now or later. */
+  /**
+   * Receives a proposal that a follower forwarded. Returning true keeps it from Raft: the callee may pass it to
+   * `appendHeld`, now or later.
+   */
   holdsForwarded(message: Message): boolean;
   onTick(): void;
   /** Applies committed entries, in order. */
@@ -267,7 +270,7 @@ export class Driver {
     log.recordDurableEnd();
   }
 
-  /** Passes an input to Raft. If Raft throws, as it does on finding lost entries, the whole node must stop. */
+  /** Passes an input to Raft. If Raft throws, as it does when its log lacks committed entries, the whole node must stop. */
   #input(give: (ports: DriverPorts) => void): void {
     if (this.#stopped) return;
     try {

@@ -21,7 +21,7 @@ export interface UncountedReads {
 export interface AccessCounterPorts {
   readonly clock: Clock;
   readonly commands: SystemCommands;
-  /** Creates a client identity for this node, so that its counts are applied exactly once. */
+  /** Creates the client identity by which this node's commands are deduplicated, so that counts are applied exactly once. */
   readonly newIdentity: () => { readonly clientId: Uint8Array; readonly createdMs: number };
   readonly onError: (error: unknown) => void;
   /** The time between flushes. Default: a second. */

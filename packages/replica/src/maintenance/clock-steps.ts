@@ -10,8 +10,8 @@ const pollsMin = new Threshold('replica.clockStepPolls', 6, [1, 3]);
 /**
  * How often an idle leader appends an empty entry after the wall clocks were set back.
  *
- * If the cluster restarts in that state, the time since its last entry may be only the clocks being corrected, so it
- * does not count against TTLs. Without these entries, idle time before the stop would go uncounted too.
+ * If the cluster then restarts, it cannot tell downtime from a correction of the clocks, so the time since its last
+ * entry does not count against TTLs. Without these entries, idle time before the stop would go uncounted too.
  */
 const idleMs = new Threshold('replica.clockIdleMs', 10_000, [500, 2_000]);
 /** A cluster restart is reported if its downtime is this long, or expires this many sessions. */
@@ -26,8 +26,8 @@ interface ClockStepsPorts extends MaintenancePorts {
 }
 
 /**
- * On the leader, replicates a new offset between wall time and log time when most wall clocks jump. Also reports
- * downtime.
+ * On the leader, replicates a new offset between wall time and log time (the cluster's clock for TTLs) when most
+ * members' wall clocks jump. Also reports downtime.
  */
 export class ClockSteps extends PeriodicTask {
   readonly #ports: ClockStepsPorts;
@@ -59,8 +59,8 @@ export class ClockSteps extends PeriodicTask {
 
   protected async run(): Promise<void> {
     const { clusterClock, commands, isLeader, machine } = this.#ports;
-    // Followers must call `awaitsCorrection` too, because it remembers each wall clock jump as a side effect. State
-    // machine version 5 stores only the sum of the jumps.
+    // Followers must call `awaitsCorrection` too, because it remembers each wall clock jump as a side effect. A future
+    // leader needs the individual jumps, and state machine version 5 stores only their sum.
     const awaitsCorrection = clusterClock.awaitsCorrection();
     const wallOffsetMs = this.#steppedWallOffsetMs();
     this.#polls = wallOffsetMs === undefined ? 0 : this.#polls + 1;

@@ -14,14 +14,14 @@ const CANDIDATE_ID_LENGTH = 64;
 export interface EvictorPorts {
   readonly commands: SystemCommands;
   readonly isLeader: () => boolean;
-  /** Log time now. */
+  /** The time on the cluster's shared clock. */
   readonly nowMs: () => number;
 }
 
 /**
  * Evicts sessions for one quota. Finding the oldest sessions takes a scan. If the scan began only once the quota was
- * full, heavy writes would use up the allowed overshoot before it ended. So `search` finds candidates ahead of time,
- * and `evict` takes from them. The two may run concurrently.
+ * full, usage could grow so far during it that writes are refused. So `search` finds candidates ahead of time, and
+ * `evict` takes from them. The two may run concurrently.
  */
 export class QuotaEvictor {
   readonly #machine: SessionMachine;

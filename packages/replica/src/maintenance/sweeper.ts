@@ -13,7 +13,7 @@ const MASS_BATCH_FACTOR = 2.5;
 const MASS_IN_FLIGHT = 2;
 
 export interface SweeperPorts extends MaintenancePorts {
-  /** Log time now. */
+  /** The current log time: the cluster's shared clock, which state machines learn only from applied entries. */
   readonly nowMs: () => number;
   /** Interval of the leader's periodic sweeps; 0 disables them. */
   readonly intervalMs: number;
@@ -28,7 +28,7 @@ interface NextSweep {
   readonly swept: Promise<number>;
 }
 
-/** Removes expired sessions by replicated entries: expiry is an event of the log, never a decision of one node. */
+/** Removes expired sessions through the Raft log, so that no node removes one on its own. */
 export class Sweeper extends PeriodicTask {
   readonly #ports: SweeperPorts;
   #running: Promise<number> | undefined;

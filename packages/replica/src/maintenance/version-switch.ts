@@ -19,8 +19,8 @@ export interface VersionSwitchPorts extends MaintenancePorts {
  * Upgrades the state machine version. Each node registers in the log the newest version that it can run. The leader
  * switches to the newest version that all members can run.
  *
- * With `holdUpgrade`, a node registers the cluster's current version instead. That blocks the switch under a leader of
- * any release, even while the node is down.
+ * With `isHeld` (the `holdUpgrade` setting), a node registers the cluster's current version instead. That blocks the
+ * switch under a leader of any release, even while the node is down.
  */
 export class VersionSwitch extends PeriodicTask {
   readonly #ports: VersionSwitchPorts;

@@ -22,7 +22,7 @@ export class KnownChanges {
   /** The newest membership change applied on this node is at or before this index. */
   #inForce: LogIndex;
   #noted: LogIndex;
-  /** The highest commit index that is durable or being made durable. */
+  /** The value that `#noted` will have once pending disk writes finish. */
   #requested: LogIndex;
   readonly #heard = new Map<NodeId, LogIndex>();
 

@@ -33,7 +33,10 @@ export class LeaderSilence {
     this.#silentTicks = 0;
   }
 
-  /** Returns true once per silence. Do not call it while the leader has announced a stall. */
+  /**
+   * Returns true once per silence, on reaching the limit. Skip the call while the leader has warned that its event loop
+   * will block.
+   */
   tick(term: Term): boolean {
     // In a later term, an election has already begun.
     if (term !== this.#term) return false;

@@ -4,7 +4,10 @@ import type { Clock, Timer } from '../time/clock.ts';
 /** `rejected`: not tried, a third node won, or this node stopped. `timeout`: the old leader remains, or there is none. */
 export type TransferOutcome = 'done' | 'rejected' | 'timeout';
 
-/** Allows two election timeouts. Raft aborts a transfer after one, but the target may still be campaigning, and win. */
+/**
+ * Twice the default election timeout. Raft aborts a transfer after one timeout, but the target may still be
+ * campaigning, and win.
+ */
 const TRANSFER_TIMEOUT_MS = 1_000;
 
 export interface LeadershipTransfersPorts {

@@ -4,7 +4,7 @@ import type { MemberRecord } from '@holdfast/sessions';
 import type { Clock } from '../time/clock.ts';
 import { bestTransferTarget } from './transfer-target.ts';
 
-/** A learner this close to the commit index follows in real time: it may become a voter. */
+/** A learner this close to the commit index has caught up, and may become a voter. */
 const CATCH_UP_ENTRIES = 64;
 /** A change that is neither pending nor in effect after this long was dropped, and is proposed again. */
 const PROPOSE_AGAIN_MS = 250;
@@ -13,7 +13,6 @@ export interface MembershipPorts {
   readonly raft: RawNode;
   readonly clock: Clock;
   readonly conf: () => ConfState;
-  /** Looks up the member table; undefined for an unknown ID. */
   readonly member: (nodeId: NodeId) => Pick<MemberRecord, 'peerId' | 'name'> | undefined;
   readonly isRemoved: (nodeId: NodeId) => boolean;
   /** Whether messages to that peer can be sent now. */
@@ -36,9 +35,10 @@ interface PendingChange {
 /**
  * Changes the membership. New members join as learners, and the leader promotes them once they have caught up.
  *
- * A member that lost its disk returns with the same peer ID but a new Raft ID, since it has forgotten the votes and
- * entries that the old ID acknowledged. The member table maps both to the peer ID, and Raft IDs only increase, so every
- * leader can tell which is obsolete. One joint change (Raft thesis §4.3) promotes the new ID and removes the old one.
+ * A member that lost its disk returns with the same peer ID (its public-key identity) but a new Raft ID, since it has
+ * forgotten the votes and entries that the old ID acknowledged. The member table maps both Raft IDs to the peer ID, and
+ * Raft IDs only increase, so every leader can tell which is obsolete. One joint change (Raft thesis §4.3) promotes the
+ * new ID and removes the old one.
  */
 export class Membership {
   readonly #ports: MembershipPorts;
