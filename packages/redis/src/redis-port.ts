@@ -30,8 +30,9 @@ const HANDSHAKE_TIMEOUT_MS = 10_000;
 const CLOSE_WITHIN_MS = 1_000;
 const POLL_MS = 20;
 /**
- * A drain closes a connection once it has been idle for this many polls. A client that notices the close before it
- * sends reconnects without an error. Closing right after a reply would race with the client's next command.
+ * A drain (`sendClientsAway` with `graceMs`) closes a connection once it has been idle for this many polls. An idle
+ * client can notice the close and reconnect without an error. Closing right after a reply would race with the client's
+ * next command.
  */
 const PAUSE_POLLS = 4;
 /** After this long, a drain also closes busy clients, between pipelines. It is shorter than `MOVING_SECONDS`. */
@@ -52,7 +53,7 @@ export class RedisPort {
   readonly #dispatcher: RunDispatcher;
   readonly #waiters: { readonly pops: PopWaiters; readonly streams: StreamWaiters };
   readonly #connections = new Map<number, RespConnection>();
-  /** The connections that have been sent MOVING. */
+  /** The connections that have been sent MOVING, the push message that asks a client to switch nodes. */
   readonly #moving = new WeakSet<RespConnection>();
   readonly #writer = new ReplyWriter();
   readonly #backend: RedisBackend;
@@ -141,7 +142,7 @@ export class RedisPort {
     await this.#pollUntil(MOVING_SECONDS * 1_000, (elapsedMs) => {
       for (const connection of open()) {
         // A client follows MOVING to a new address only once it has all replies, so end its blocking command with a
-        // null. A client that wants no address is behind a load balancer, and can simply reconnect.
+        // null. A client that asked for MOVING without an address is behind a load balancer, and can simply reconnect.
         if (this.#moving.has(connection) && connection.moving?.wantsAddress) connection.waiter?.unblock(nullList);
         const polls = connection.isAtRest && connection.idleMs >= POLL_MS ? (restingPolls.get(connection) ?? 0) + 1 : 0;
         restingPolls.set(connection, polls);
@@ -222,7 +223,7 @@ export class RedisPort {
       try {
         connection.flush(this.#writer);
       } catch (error) {
-        // A reply may be too large, for example. Its partial output must not reach the next connection.
+        // Encoding can fail, for example on an oversized reply. The partial output must not reach the next connection.
         this.#writer.take();
         connection.destroy();
         this.#backend.report('warn', `disconnected a Redis client: ${problemOf(error)}`, {

@@ -2,7 +2,7 @@
 export interface RedisSettings {
   /** `host:port`; port 0 picks a free one. */
   readonly listen: string;
-  /** `host:port` announced to Redis clients. Required for stopping nodes to redirect their clients to this node. */
+  /** `host:port` announced to Redis clients. Without it, a node that shuts down cannot redirect its clients to this node. */
   readonly advertise?: string | undefined;
   /** PEM file with the TLS certificate and its chain; requires `keyFile`. Default: no TLS. */
   readonly certificateFile?: string | undefined;
@@ -17,7 +17,7 @@ export interface RedisSettings {
   readonly sentinel?: string | undefined;
   /** `host:port` at which clients reach the Sentinel port, if a port mapping changes it. */
   readonly sentinelAdvertise?: string | undefined;
-  /** The master's name in the Sentinel port's listings. Default: `mymaster`. */
+  /** The master's name in SENTINEL MASTERS, ROLE and INFO. Default: `mymaster`. */
   readonly sentinelName?: string | undefined;
   /** Databases with eviction. The leader enforces them, so use the same value on all nodes. Default: no eviction. */
   readonly caches?: readonly CacheSettings[] | undefined;
@@ -27,7 +27,7 @@ export interface RedisSettings {
 export interface CacheSettings {
   /** Database number, 1 to 15. Database 0 is shared with native clients and cannot be a cache. */
   readonly database: number;
-  /** Size limit for keys and values. Above it, the least recently used keys are evicted. */
+  /** Limit on the total size of keys and values. Above it, the least recently used keys are evicted. */
   readonly sizeBytesMax: number;
   /** Keys without an expiry are evicted after being idle this long. Default: never. */
   readonly unusedMsMax?: number;

@@ -2,8 +2,8 @@ import type { MessageId } from '@holdfast/protocol';
 
 const PUBLISHERS_MAX = 4_096;
 /**
- * The publisher name of an extra entry in the offsets that a proxy sends. That entry's `number` is not a message
- * number, but the milliseconds since the proxy subscribed.
+ * When a proxy resumes its subscriptions, it sends the node its `Offsets`, plus an entry with this publisher name. That
+ * entry's `number` is the milliseconds since the proxy subscribed.
  */
 export const SUBSCRIBED_MS = '';
 
@@ -28,7 +28,6 @@ export class Offsets {
     return [...this.#entries].map(([publisher, { number }]) => ({ publisher, number }));
   }
 
-  /** 0 for an unknown publisher. */
   of(publisher: string): number {
     return this.#entries.get(publisher)?.number ?? 0;
   }

@@ -1,6 +1,6 @@
 /**
- * Encodes GET replies back to back into a shared chunk, as the values are read. The replies of a pipeline then form one
- * byte range, which is sent without a copy.
+ * Encodes GET replies back to back into a shared chunk, as the values are read. A pipeline's replies within one chunk
+ * then form one byte range, which can be sent without a copy.
  */
 import { setText } from '@holdfast/protocol';
 

@@ -3,7 +3,7 @@ import { Threshold } from '@holdfast/base';
 import { limits } from '@holdfast/protocol';
 
 export const KEY_BYTES_MAX = 32_768;
-/** Keys in one atomic write. Executing and applying it block the event loop, which must not cause an election. */
+/** The most keys in one atomic write. A larger write could block the event loop long enough to cause an election. */
 export const WRITTEN_KEYS_MAX = 25_000;
 export const writtenKeys = new Threshold('redis.writtenKeys', WRITTEN_KEYS_MAX, [2, 6]);
 /** The collection members that one atomic write may change, to bound its blocking time. Removing a range counts as one. */

@@ -31,7 +31,7 @@ export class Status {
   }
 }
 
-/** An error reply, whose first word is its code. It can be thrown, or returned like any reply, as in an array. */
+/** An error reply, whose first word is its code. It can be thrown, returned, or nested in an array reply. */
 export class ReplyError extends Error {
   override readonly name = 'ReplyError';
 }

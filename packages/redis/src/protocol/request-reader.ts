@@ -39,7 +39,6 @@ export class RequestReader {
   #hasLaterLine = false;
   #arguments: Buffer[] = [];
   #argumentsLeft = 0;
-  /** The size of the last request. */
   requestBytes = 0;
   /** The current argument's length, or -1 before its header. */
   #argumentBytes = -1;

@@ -16,8 +16,8 @@ import { DATABASES_MAX } from '../values/ids.ts';
 const HINT = 'send only what a Redis connection would accept';
 
 /**
- * @param requester has the principal of the native connection
- * @throws {ReplyError} for a command or key that the principal may not use
+ * @param requester carries the identity with which the proxy's connection authenticated
+ * @throws {ReplyError} for a command or key that this identity may not use
  * @throws {RequestError} VALIDATION
  */
 export function checkedUnits(encoded: Uint8Array, requester: Requester): Unit[] {

@@ -22,7 +22,7 @@ const SUBSCRIPTION_BYTES_MAX = 64 * 1_048_576;
 const PAGE_BYTES = 1_048_576;
 const OVERHEAD_BYTES = 512;
 const OFFSET_BYTES = 128;
-/** Limits pattern matching during a backlog replay, which blocks the node. */
+/** Limits pattern matching while `#resume` replays the backlog of recent messages, which blocks the node. */
 const REPLAY_STEPS_MAX = 2 * STEPS_MAX;
 /** Caps the subscriber count that a proxy reports, at a proxy's connection limit. */
 const COUNT_MAX = 10_000;
@@ -40,7 +40,7 @@ interface ProxiedSubscriber extends Subscriber {
 }
 
 /**
- * The subscriptions that a proxy has on one native connection, and the messages that wait for its next request.
+ * The subscriptions that a proxy has on one connection to this node, and the messages that wait for its next request.
  * `Channels` authorizes each message as it does for any subscriber.
  */
 export class MessageStream implements BufferHolder, BacklogReader {
@@ -57,7 +57,7 @@ export class MessageStream implements BufferHolder, BacklogReader {
   #subscriptionBytes = 0;
   #waiting: WaitingMessage[] = [];
   #waitingBytes = 0;
-  /** The number of the first waiting message. */
+  /** The position of the first waiting message in this stream, counted from 0. */
   #first = 0;
   #pages = 0;
   #offsets: Offsets;

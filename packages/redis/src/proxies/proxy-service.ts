@@ -1,4 +1,4 @@
-/** A node's side of the operations of Redis proxies. Everything runs as the principal of the native connection. */
+/** Serves the requests that Redis proxies send to a node. Each runs with the permissions of the proxy's connection. */
 import {
   type HandledQuery,
   localPrincipal,
@@ -153,7 +153,7 @@ export class ProxyService implements ProxyHandler {
     }
   }
 
-  /** Turns EVALSHA into EVAL here on the node, because a proxy, like any Redis client, may not read script texts. */
+  /** Turns EVALSHA into EVAL. A proxy cannot do this, because like any Redis client it may not fetch stored scripts. */
   async #withScripts(units: readonly Unit[]): Promise<Unit[]> {
     const bound: Unit[] = [];
     for (const unit of units) {
@@ -258,7 +258,8 @@ export class ProxyService implements ProxyHandler {
 function executing(principal: Principal, units: readonly Unit[]): ProxiedCommand {
   const input = encodeInput(principal, units);
   const first = units[0]?.calls[0]?.command;
-  // Blocking pops get no `runKind`, so that they never queue as slow writes, just as on the node's own connections.
+  // `WriteScheduler` uses `runKind` to time commands and queue the slow ones. Blocking pops are exempt, as they are for
+  // clients that connect directly.
   const isPop = units[0]?.calls[0]?.blocking !== undefined && units[0]?.watched === undefined;
   const [script, resultBytes] = [scriptOf(units, namesScript), units[0]?.resultBytes];
   const runKind = first === undefined || isPop ? undefined : { name: first.name, script, resultBytes };

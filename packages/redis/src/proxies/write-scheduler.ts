@@ -6,8 +6,8 @@
  * `limits.clientWindow` later writes meanwhile. So the node hands it back, which means refusing it as not executed.
  * Proxies of all releases resend it, and it regains its queue position.
  *
- * Native writes that rewrite large sessions queue too. Their clients would report a refusal instead of resending, so
- * they wait for as long as their timeout allows.
+ * Native writes, which come from Holdfast's own client library, queue too if they rewrite large stored values. That
+ * library would report a refusal instead of resending, so they wait for as long as their timeout allows.
  */
 import { Threshold, type Timer } from '@holdfast/base';
 import type { ProxiedWrite, RequestService } from '@holdfast/frontend';

@@ -1,4 +1,7 @@
-/** Limits the master names kept: unauthenticated clients can add them, and each event is published once per name. */
+/**
+ * Limits the master names kept: unauthenticated clients can add them, and each Sentinel event is published once per
+ * name.
+ */
 const NAMES_MAX = 32;
 
 /** Whether events and INFO can carry the name: they separate their fields with spaces, commas and `=`. */

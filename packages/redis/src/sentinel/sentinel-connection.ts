@@ -76,8 +76,8 @@ export class SentinelConnection implements BufferHolder {
   }
 
   /**
-   * Publishes the events once per master name, because a client ignores events about other names. `+odown` is included
-   * because node-redis subscribes to it instead of `+switch-master`.
+   * Publishes each topology change once per master name, because a client ignores events about other names. `+odown` is
+   * included because node-redis subscribes to it instead of `+switch-master`.
    */
   announce(names: readonly string[], master: string, lost: readonly string[], sentinels: readonly string[]): void {
     const reached = (address: string): string => hostAndPort(address, this.#localHost).join(' ');

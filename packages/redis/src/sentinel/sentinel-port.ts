@@ -24,7 +24,7 @@ export interface SentinelBackend {
   /** The Redis port's certificate. */
   readonly certificate: ServedCertificate | undefined;
   readonly topology: () => Topology;
-  /** The master's name in listings. Default: `mymaster`. */
+  /** The master's name in SENTINEL MASTERS, ROLE and INFO. Default: `mymaster`. */
   readonly listedName?: string | undefined;
   /** The master names that clients have used, shared among the nodes. */
   readonly names?: MasterNames;

@@ -51,7 +51,10 @@ export interface TrackedClient extends Subscriber {
 export interface TrackerPorts {
   readonly clock: Clock;
   readonly table: TrackingTable<ClientTracker>;
-  /** Whether a key read at this revision must be invalidated at once: it may have changed since, or the change feed lags. */
+  /**
+   * Whether a key read at this revision must be invalidated at once: it may have changed since, or this node may be
+   * lagging.
+   */
   readonly isStale: (id: string, revision: number) => boolean;
 }
 
@@ -69,7 +72,10 @@ export class ClientTracker {
   readonly #pending = new Invalidations();
   #wasClientCommand = false;
   #openWrites = 0;
-  /** The revisions of this connection's latest writes, for NOLOOP. A proxy may learn of a change several writes later. */
+  /**
+   * The revisions of this connection's latest writes, for NOLOOP. Several are kept, because in a proxy a write's
+   * invalidation may arrive after the replies to later writes.
+   */
   readonly #ownRevisions = new Set<number>();
   #hold: Timer | undefined;
   #isDue = false;
@@ -119,7 +125,7 @@ export class ClientTracker {
     this.#openWrites += 1;
   }
 
-  /** @param revision the write's revision, if it changed something and no other connection shares that revision */
+  /** @param revision the write's revision, if it changed something and was not merged with other connections' writes */
   onWriteReplied(revision: number | undefined): void {
     this.#openWrites -= 1;
     const own = this.#ownRevisions;
@@ -133,7 +139,7 @@ export class ClientTracker {
     for (const id of ids) {
       if (this.isLost || isStale(id, revision)) this.invalidate(id, {});
       else if (this.options.mode === 'bcast') continue;
-      // Invalidate a very long ID instead of tracking it: V8 hashes it by length alone, which would slow the table.
+      // Invalidate a very long key instead of tracking it: V8 hashes it by length alone, which would slow the table.
       else if (id.length > HASHED_LENGTH_MAX) this.invalidate(id, {});
       else table.add(id, this);
     }

@@ -6,7 +6,6 @@ export class PrefixIndex<Reader> {
     return this.#byLength.size === 0;
   }
 
-  /** Distinct prefixes. */
   get size(): number {
     return [...this.#byLength.values()].reduce((sum, { size }) => sum + size, 0);
   }

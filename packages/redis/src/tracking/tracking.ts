@@ -73,7 +73,7 @@ export class Tracking implements ChangeListener {
 
   onChanges(changes: readonly SessionChange[]): void {
     const { state } = this.#requests;
-    /** FLUSHDB or FLUSHALL invalidates a tracker's whole cache, once per call. These trackers are not yet affected. */
+    /** The trackers whose whole cache has not yet been invalidated by a FLUSHDB or FLUSHALL among these changes. */
     let unflushed: ClientTracker[] | undefined;
     for (const { id, revision } of changes) {
       this.#active?.recent.note(id, revision);
@@ -140,7 +140,6 @@ export class Tracking implements ChangeListener {
     }
   }
 
-  /** Returns the number of matches. */
   #broadcast(id: string, revision: number): number {
     const key = keyOf(databaseOf(id), id);
     if (key === undefined) return 0;

@@ -37,8 +37,8 @@ export interface HashValue extends Keyed<HashEntry> {
   /** Returns whether the field is new. */
   set(field: Buffer, value: Buffer): boolean;
   /**
-   * Stores the result of an increment, and returns it as `get` would. If a native client stored the field as a number,
-   * it stays a number.
+   * Stores the result of an increment, and returns it as `get` would. If a non-Redis client stored the field as a
+   * number, it stays a number.
    */
   setSum(field: Buffer, sum: Buffer): Buffer;
   /** In insertion order, unless the hash is large. */
