@@ -2,7 +2,6 @@ import type { Clock } from '@holdfast/base';
 
 export type TimeSource = Pick<Clock, 'monotonicMs' | 'cpuMs'>;
 
-/** Measures synchronous work, from its construction on. */
 export class LapTimer {
   elapsedMs = 0;
   /** The longest time between two `lap` calls. Time limits discount it, because it may have been a process pause. */

@@ -36,7 +36,7 @@ import type { Outcome, Unit } from './unit.ts';
 /** Limits KEYS, SCAN and the like inside a script or transaction, because all writes of the cluster wait meanwhile. */
 const LISTING_MS_MAX = 1_500;
 const LISTED_KEYS_MAX = 100_000;
-/** The maximum encoded size of an operation, cause or command, excluding IDs, data and labels. */
+/** An upper bound on the encoding overhead of a log entry and of each item in it, beyond keys, values, users and tags. */
 const OVERHEAD_BYTES = 48;
 /** If a write's values reach this size, the leader warns its followers that it may block beyond their election timeout. */
 const STALL_BYTES = 4 * 1_048_576;
@@ -88,7 +88,7 @@ function withoutWaiting(
   context: RunContext,
   isPending: (id: string) => boolean,
 ): Effects | undefined {
-  // CLIENT TRACKING needs the revision of the whole state, which is unknown while writes are pending.
+  // CLIENT TRACKING records which revision of the store was read, and that is unknown while writes are pending.
   if (units.some(({ tracking }) => tracking !== undefined)) return undefined;
   let hasConflict = false;
   for (const { calls } of units)
@@ -161,7 +161,7 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
   return executeRun(units, context, finish, onGrowth);
 }
 
-/** Every effect advances the revision, except deleting absent keys. */
+/** Every operation counts as a change, except deleting absent keys. */
 function changesState(operations: readonly Effect[], { view }: RunContext): boolean {
   return operations.some(
     (effect) => effect.type !== 'delete' || effect.ids.some((id) => view.read(id, false) !== null),
@@ -188,7 +188,7 @@ function grows(operation: Effect, keyspace: Keyspace): boolean {
   }
   if (operation.type !== 'collection' || isStreamDelivery(operation)) return false;
   if (operation.kind === 'stream' && operation.source !== null) {
-    // Even removing stream entries writes rows (the counters), so only the total size shows whether the stream grows.
+    // Even removing entries writes the stream's metadata, so only the total size shows whether the stream grows.
     return (
       (keyspace.valueBytes(operation.store.id) ?? 0) > (view.read(operation.source, false)?.metadata.sizeBytes ?? 0)
     );

@@ -13,7 +13,7 @@ export interface LocalReadPorts {
   readonly readView: <T extends object>(read: (view: StateView) => T) => Promise<T>;
 }
 
-/** Executes read-only commands locally, at least the first. Undefined: only the leader can execute them. */
+/** Executes read-only commands locally, at least the first. Returns undefined if only the leader can execute them. */
 export async function readLocally(
   units: readonly Unit[],
   ports: LocalReadPorts,

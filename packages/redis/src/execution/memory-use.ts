@@ -4,7 +4,10 @@ import { pastByteLimit } from './problems.ts';
 
 /** Limits the values that one command or transaction reads, writes and deletes, which are all in memory at once. */
 export const VALUE_BYTES_MAX = 512 * 1_048_576;
-/** Limits the new data held at once. It exceeds the log's limit, because a script may delete its temporary keys. */
+/**
+ * Limits the data that commands have created and still hold. It is above the maximum size of a log entry, because a
+ * script may delete its temporary keys before they are logged.
+ */
 const NEW_BYTES_MAX = 64 * 1_048_576;
 
 /** The limits that a node's memory budget puts on the values of one command, script or transaction. */
@@ -20,7 +23,7 @@ export type OnGrowth = (sizeBytes: number) => void;
 /** Up to this size, memory limits are not checked, so that a command on a single value always works. */
 const ALWAYS_ALLOWED_BYTES = limits.valueBytesMax + 1_048_576;
 
-/** Bounds the memory of a keyspace. Sizes are approximate. */
+/** Limits the memory that a batch of commands uses while it executes. Sizes are approximate. */
 export class MemoryUse {
   sizeBytes = 0;
   #newBytes = 0;

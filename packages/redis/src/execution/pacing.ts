@@ -1,5 +1,5 @@
 /**
- * Leaves gaps between scripts and commands on large collections. Each has a time limit, but many in one turn of the
+ * Pauses after scripts and after commands on large collections. Each has a time limit, but many in one turn of the
  * event loop would still hold back a leader's heartbeats.
  */
 import type { Clock } from '@holdfast/base';

@@ -139,7 +139,6 @@ export class Pipeline implements Share, RunHistory {
     this.#waitingCost += sign * unit.cost;
   }
 
-  /** Replies with `outcome` to commands that were removed from the queue without being sent. */
   #drop(units: readonly QueuedUnit[], outcome: Outcome): void {
     this.#dispatcher.openUnits -= units.length;
     for (const unit of units) this.#countWaiting(unit, -1);

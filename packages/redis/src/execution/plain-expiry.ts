@@ -1,4 +1,7 @@
-/** A fast path for an unconditional EXPIRE or PEXPIRE, a session store's most frequent write. It is proposed directly. */
+/**
+ * A fast path for an unconditional EXPIRE or PEXPIRE, a session store's most frequent write. It is proposed to Raft as
+ * a `refresh` command, without reading the key first.
+ */
 import type { Requester } from '@holdfast/frontend';
 import { type RefreshCommand, sinceVersion } from '@holdfast/protocol';
 import { plainCall, type Unit } from './unit.ts';

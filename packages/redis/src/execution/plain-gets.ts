@@ -1,4 +1,7 @@
-/** A fast path for GET, the most frequent command. Consecutive GETs read one view of the state, without a `Keyspace`. */
+/**
+ * A fast path for GET, the most frequent command. Consecutive GETs read one view of the state, bypassing the general
+ * command executor.
+ */
 import { LARGE_READ_BYTES, type Requester } from '@holdfast/frontend';
 import {
   type Failure,
@@ -74,7 +77,7 @@ export class LocalGets implements ViewQuery, ReplyTarget {
   }
 }
 
-/** Makes the request metrics count a single GET of a missing key as NOT_FOUND, like a native read. */
+/** Makes the request metrics count a single GET of a missing key as NOT_FOUND, as for Holdfast's native protocol. */
 function failureIn(response: object): Failure | undefined {
   const outcomes = response as Outcome[];
   return outcomes.length === 1 && outcomes[0] === absent ? notFound : undefined;

@@ -1,4 +1,4 @@
-/** Unconditional SET, the most frequent write: it depends on no state, and needs no `Keyspace`. */
+/** A fast path for unconditional SET, the most frequent write. It reads no state, so it is proposed to Raft directly. */
 import { type SessionEffect, storeCommand } from '@holdfast/protocol';
 import { encodeText } from '../values/text-value.ts';
 import { plainCall, type Unit } from './unit.ts';

@@ -1,4 +1,4 @@
-/** Turns a keyspace's changes into state machine operations. */
+/** Turns the changes that Redis commands made to keys into state machine operations. */
 import {
   type CollectionKind,
   collectionEffect,
@@ -20,11 +20,10 @@ import type { Key } from './key.ts';
 import { pastByteLimit, pastMemberLimit } from './problems.ts';
 
 export interface Plan extends Omit<Effects, 'output'> {
-  /** Deletions of the sessions that `operations` recreate. They are applied first. */
+  /** Deletions of the keys that `operations` recreate. They are applied first. */
   readonly endings: readonly Effect[];
 }
 
-/** Encodes the values of one plan. */
 class ValueWriter {
   readonly #pageBytes: number;
   #changedMembers = 0;
@@ -93,7 +92,7 @@ export function planOf(keys: IdMap<Key>, view: StateView, pageBytes: number): Pl
   for (const [id, key] of keys) {
     const { loaded, cause } = key;
     if (cause !== undefined) causes.push({ id, cause });
-    // During a restore, log the deletion even of a missing key, because the backup may contain it.
+    // While a backup is being restored, log the deletion even of a missing key, or the restore could bring it back.
     const hasEnded = key.isMissed || (key.isEnded && (loaded !== null || view.leader?.recordsMisses === true));
     if (hasEnded && key.isPresent === true) endings.push({ type: 'delete', ids: [id] });
     operations.push(...operationsOn(id, key, view, writer));

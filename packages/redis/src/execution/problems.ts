@@ -31,7 +31,7 @@ export class HandedBack extends Overloaded {}
 /** The cluster did not take the request in time, and nothing was written. */
 export class Unavailable extends ReplyError {}
 
-/** Libraries react to LOADING by resending the whole pipeline. */
+/** Redis client libraries react to LOADING by resending the whole pipeline. */
 export function isLoading(reply: Reply): reply is ReplyError {
   return reply instanceof ReplyError && reply.message.startsWith('LOADING ');
 }
@@ -82,7 +82,7 @@ export function replyOrError(run: () => Reply): Reply {
   }
 }
 
-/** The write was applied, but its reply is gone. */
+/** Whether the write was applied, but the cluster no longer has its reply. */
 export function isResultDropped(error: unknown): boolean {
   return isRequestError(error) && error.code === 'RESULT_DROPPED';
 }

@@ -1,4 +1,4 @@
-/** The in-process requests of the Redis listener, as promises. */
+/** Promise wrappers for the reads and writes that the Redis listener sends to its own process's request service. */
 import type { Requester } from '@holdfast/frontend';
 import type { Effects, StateView } from '@holdfast/protocol';
 import { isResultDropped } from './problems.ts';

@@ -50,7 +50,7 @@ export class RunDispatcher {
   readonly #cluster: ClusterAccess;
   readonly #readPorts: ReadPorts;
   readonly #soon: (run: () => void) => void;
-  /** The batches for the leader from this event loop iteration, grouped by token and first key. */
+  /** The batches for the leader from this event loop iteration, grouped by access token and first key. */
   readonly #groups = new TransientMap<string, Run[]>();
 
   constructor(
@@ -193,8 +193,8 @@ function firstUnits(runs: readonly Run[]): { units: Unit[]; requestBytes: number
 }
 
 /**
- * Returns the outcomes of the commands that the leader executed, normally at least one. If the leader refused the
- * result as too large, returns none, and raises `Unit.resultBytes` to the result's size.
+ * Returns the outcomes of the commands that the leader executed, normally at least one. If a busy leader discarded the
+ * result as larger than expected, returns none, and sets `Unit.resultBytes` to its size for the retry.
  */
 export async function executeOnLeader(
   cluster: ClusterAccess,
@@ -223,8 +223,8 @@ export async function executeOnLeader(
     if (isResultDropped(error)) throw new OutcomeUnknown();
     if (!isRequestError(error)) throw error;
     const call = units[0] && soleCall(units[0]);
-    // Retry a refused DEL as a native delete. A full queue reserves capacity for native deletes, and they are split
-    // automatically if they are too large.
+    // Retry a refused DEL as the state machine's own `delete` operation. The write queue reserves capacity for those,
+    // and they are split automatically if they are too large.
     const isRefused = error.code === 'OVERLOADED' || (error.code === 'TOO_LARGE' && units.length === 1);
     if (isRefused && call?.command.inParts === deleteMany) {
       return [{ reply: await deleteMany(call) }];

@@ -43,9 +43,9 @@ export interface RunContext {
 }
 
 /**
- * Executes a prefix of `units` (commands, scripts or transactions), at least one. A keyspace cannot undo a single unit.
- * So after an abort or an oversized result, the keyspace is discarded, and fewer units are executed on a fresh one. A
- * unit that fails even alone gets the error as its reply, and writes nothing.
+ * Executes a prefix of `units`, at least one. A `Keyspace` buffers their writes, and cannot undo a single unit. So
+ * after an abort or an oversized result, it is discarded, and fewer units are executed on a fresh one. A unit that
+ * fails even alone gets the error as its reply, and writes nothing.
  * @param finish builds the result, and throws if it exceeds a limit
  * @throws {StallNoticePending | AdmissionNeeded} on the leader only
  * @throws {StallNoticeNeeded} in a local read only
@@ -133,7 +133,8 @@ function executeUnit({ calls, watched }: Unit, keyspace: Keyspace, clock: Clock)
       throw new StallNoticeNeeded(LOCAL_STALL_MS);
     }
     if (elapsedMs > limitMs) {
-      // If the CPU time is within the limit, the host is merely busy, so warn the followers and extend the limit.
+      // If the CPU time is within the limit, the host is merely busy, so ask the followers to delay elections, and
+      // extend the limit.
       const capMs = watch.cpuMs() <= limitMs && requestStall(view) ? tickMs * STALL_TICKS_MAX : limitMs;
       if (elapsedMs > capMs) {
         throw new Abort(`ERR the transaction ran longer than ${capMs} ms, and nothing was written: split it`);

@@ -50,7 +50,6 @@ export function isScript({ command: { name } }: Call): boolean {
   return name === 'eval' || name === 'eval_ro';
 }
 
-/** Whether the call still names its script by the SHA-1. */
 export function isScriptBySha({ command: { name } }: Call): boolean {
   return name === 'evalsha' || name === 'evalsha_ro';
 }

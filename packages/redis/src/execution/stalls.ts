@@ -13,8 +13,8 @@ const BULK_VALUES_FACTOR = 8;
 /** A conservative decoding speed, even for a busy node. */
 const DECODED_BYTES_PER_MS = 1_024;
 /**
- * The stall that a node announces before a long local read. It covers the read's time limit, one last command, and the
- * reply.
+ * Before a long local read, a node warns its clients that it may block for this long. It allows for the read's time
+ * limit, one command that overruns it, and the reply.
  */
 export const LOCAL_STALL_MS = 3_000;
 

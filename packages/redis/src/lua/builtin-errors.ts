@@ -1,6 +1,6 @@
 /**
- * Part of the prelude. Some library functions that are C in Redis are Lua here. Their errors must still name the function
- * and the script's line, and not a line of the prelude.
+ * Part of the prelude, the Lua setup code that runs before any script. Some library functions that are C in Redis are
+ * Lua here. Their errors must still name the function and the script's line, and not a line of the prelude.
  */
 export const BUILTIN_ERRORS = `
 local function where(level) return (select(2, native_pcall(error, '', level + 2))) end

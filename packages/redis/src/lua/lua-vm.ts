@@ -1,6 +1,6 @@
 /**
- * One instance of the Lua VM. The library's JavaScript wrapper is not used: it loads asynchronously, grants file
- * system calls, and cannot interrupt or reset the VM.
+ * One instance of the Lua VM from `lua-redis-wasm`. That library's JavaScript wrapper is not used: it loads
+ * asynchronously, grants file system calls, and cannot interrupt or reset the VM.
  *
  * Memory: static data, the C stack, then the heap up to the program break.
  */
@@ -183,7 +183,7 @@ export class LuaVm {
         return 0;
       },
       emscripten_resize_heap: outOfMemory,
-      // Lua's errors are setjmp and longjmp, which Emscripten leaves to JavaScript exceptions.
+      // Lua's errors use setjmp and longjmp, which Emscripten implements with JavaScript exceptions.
       _emscripten_throw_longjmp: () => {
         this.#host?.interrupt();
         throw longjmp;

@@ -170,7 +170,7 @@ function struct.unpack(layout, data, start)
 end
 `;
 
-/** One integer conversion of `printf`. */
+/** Formats a 64-bit integer as C's `printf` does. */
 export function formatInteger([text, flags = '', width, precision = '', conversion = 'd']: readonly string[]): string {
   const isSigned = 'di'.includes(conversion);
   const number = Math.trunc(Number(text));

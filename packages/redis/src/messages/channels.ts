@@ -21,7 +21,7 @@ export interface Publication {
 }
 
 export interface Subscriber {
-  /** Checked for every message: it can change after subscribing. */
+  /** The subscriber's identity and permissions. They are checked for every message, because they can change. */
   readonly principal: Principal | undefined;
   /** If this object represents subscribers at a proxy, how many there are. Proxies get keyspace events separately. */
   readonly proxied?: number;
@@ -34,7 +34,7 @@ export interface Subscriber {
 export const subscriptionKinds = ['shard', 'named', 'patterns'] as const;
 export type SubscriptionKind = (typeof subscriptionKinds)[number];
 
-/** The subscribers of one channel or pattern that have the same scope. */
+/** The subscribers of one channel or pattern whose access is limited to the same database and key prefix, if any. */
 export interface SubscriberGroup extends Pick<Principal, 'scope'> {
   readonly count: number;
 }
@@ -59,7 +59,7 @@ class Audience {
   }
 }
 
-/** In a proxy, selects the subscribers of one token. */
+/** In a proxy, selects the subscribers that authenticated with one token. */
 export type PrincipalFilter = (principal: Principal) => boolean;
 const everyone: PrincipalFilter = () => true;
 
@@ -85,7 +85,7 @@ class Subscriptions {
     return this.#names.get(subscriber) ?? noNames;
   }
 
-  /** @throws {ReplyError} if these subscriptions would exceed the subscriber's limits */
+  /** @throws {ReplyError} */
   checkCapacity(subscriber: Subscriber, names: readonly string[]): void {
     const own = this.of(subscriber);
     const all = [...own, ...names.filter((name) => !own.has(name))];

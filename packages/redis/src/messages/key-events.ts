@@ -1,4 +1,7 @@
-/** Turns cluster events into keyspace notifications. All subscribers share one watch, which ends with the last of them. */
+/**
+ * Turns key changes into keyspace notifications. All subscribers share one watch (a stream of the cluster's changes),
+ * which ends when the last one leaves.
+ */
 
 import type { Logger } from '@holdfast/base';
 import type { ClientApi, WatchEvent } from '@holdfast/client';
@@ -45,8 +48,8 @@ export function eventFlagsIn(text: string): string {
 
 export class KeyEvents {
   /**
-   * Unlike in Redis, notifications are on by default. The flags apply to one node only, and an application that sets
-   * them on one node may later subscribe on another.
+   * Unlike in Redis, notifications are on by default, because the flags apply to one node only, and an application that
+   * sets them on one node may later subscribe on another.
    */
   flags = 'AKE';
   readonly #channels: Channels;
