@@ -25,7 +25,7 @@ export interface ApplierPorts {
   readonly applyConfChange: (change: ConfChange) => ConfState;
   readonly onApplied: (applied: Applied, timeMs: number, entryBytes: number) => void;
   readonly onConfChange: (conf: ConfState) => void;
-  /** Moves restored sessions into the live state. Runs between the entry that commits a restore and the next entry. */
+  /** Moves a backup's uploaded sessions into the live state, between the entry that commits the restore and the next. */
   readonly finishRestore: (isStopped: () => boolean) => Promise<void>;
   readonly onRestored: () => void;
   /** An entry cannot be applied: the node must stop, since skipping it would make it differ from its peers. */
@@ -68,7 +68,7 @@ export class Applier {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** Call at startup and after installing a snapshot, to finish any restore that the last applied entry began. */
+  /** Call at startup and after installing a snapshot, to finish a restore that the last applied entry committed. */
   resume(): void {
     if (!this.#running) this.#slice();
   }

@@ -47,7 +47,7 @@ export class Backups {
   /** The number of backups that are opening or closing. They pin engine data too, so they count toward `openMax`. */
   #changing = 0;
   #isStopped = false;
-  /** Public because it also serves the incremental backups of other members. */
+  /** Reads log entries for incremental backups. Public because other members fetch entries from it too. */
   readonly appliedLog: AppliedLog;
 
   constructor(ports: BackupsPorts) {
@@ -124,7 +124,7 @@ export class Backups {
     return { position: { index, term }, info, chunks, release: () => Promise.resolve() };
   }
 
-  /** @throws {RequestError} VALIDATION for a backup that is not open here, or a chunk outside the window */
+  /** @throws {RequestError} VALIDATION if the backup is not open here, or the chunk is too old or too far ahead */
   async read(backupId: string, number: number): Promise<Answers['backup-read']> {
     const backup = this.#open.get(backupId);
     if (backup === undefined) throw refused('this backup is not in progress on this node', 'backup-not-open');

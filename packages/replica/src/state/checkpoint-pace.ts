@@ -19,8 +19,8 @@ const CHECKPOINT_BYTES_MIN = 8 * MEBIBYTE;
  */
 const REPLAY_WEIGHT = 0.5;
 /**
- * Unwritten access statistics count this many times their size toward the checkpoint trigger, because they cannot reuse
- * the memory that changed sessions have freed.
+ * Sessions' unwritten read counts weigh this many times their size toward the checkpoint trigger, because they need
+ * memory of their own: they cannot reuse what earlier session changes have freed.
  */
 const ACCESS_WEIGHT = 4;
 /** The fixed cost of replaying a command, expressed in log bytes. */

@@ -35,7 +35,7 @@ export function settleConversion(ports: StorageBootPorts, options: EngineOptions
 }
 
 /**
- * Copies an engine in the row layout of version 0.1.0 into a new one, which is durable and closed afterwards. The source
+ * Copies an engine in the row layout of version 0.1.0 into a new one, then checkpoints and closes the copy. The source
  * is only read. After a failure, nothing is left of the target.
  */
 export async function convertEngine(
@@ -54,8 +54,8 @@ export async function convertEngine(
     try {
       const machine = await SessionMachine.install(target, chunks, options, await readEventRows(source));
       await machine.close();
-      // `checkpoint` returns false if the engine is not durable. That is acceptable, because the engine can be rebuilt
-      // from the unchanged snapshot files and log.
+      // `checkpoint` returns false if the engine cannot guarantee durability. That is acceptable, because the engine
+      // can be rebuilt from the unchanged snapshot files and log.
       await target.checkpoint();
     } finally {
       await target.close();

@@ -21,7 +21,7 @@ export interface DiskSpacePorts {
   readonly watched: DiskSpaceOptions | undefined;
   readonly clock: Clock;
   readonly log: Pick<Log, 'noSpace' | 'makeSpare'>;
-  /** The space that accepted writes will still need outside the log. */
+  /** The disk space needed to flush the applied changes to the storage engine. */
   readonly owedBytes: () => number;
   readonly report: Logger;
   /** Called after every poll that finds the disk low, but not full. */

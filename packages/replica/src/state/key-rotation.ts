@@ -14,7 +14,10 @@ import type { StateKeeper } from './state-keeper.ts';
 
 /** The first delay between checkpoints, which are repeated with backoff until no log file with an old key remains. */
 const RETRY_AFTER_MS = 500;
-/** Caps the backoff. Retries continue while there is no quorum, and each checkpoint may write the whole state. */
+/**
+ * Caps the backoff. The cap is high because retries can last as long as a loss of quorum, and each checkpoint may write
+ * the whole state.
+ */
 const RETRY_AFTER_MS_MAX = 60_000;
 
 export interface KeyRotationPorts {

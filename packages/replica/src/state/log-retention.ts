@@ -5,8 +5,8 @@ import type { Log } from '@holdfast/storage';
 import type { Clock } from '../time/clock.ts';
 
 /**
- * Compaction is due once the log exceeds `DUE_FACTOR * logKeepBytes`. If the last attempt was at least `LATER_MS` ago,
- * the lower `DUE_FACTOR_LATER` applies instead.
+ * Compaction is due once the log exceeds `DUE_FACTOR * logKeepBytes`, plus whatever the last attempt left above
+ * `logKeepBytes`. If that attempt was at least `LATER_MS` ago, the lower `DUE_FACTOR_LATER` applies instead.
  */
 const DUE_FACTOR = 5;
 const DUE_FACTOR_LATER = 1.25;

@@ -22,7 +22,6 @@ export interface StateListener {
   onConfChange(): void;
   /** A snapshot from another member has replaced the state machine. */
   onReplaced(machine: SessionMachine): void;
-  /** Called after each poll of the free disk space. */
   onDiskPoll(): void;
 }
 

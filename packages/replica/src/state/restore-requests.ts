@@ -23,7 +23,7 @@ export interface RestoreRequestsPorts {
   readonly nowMs: () => number;
 }
 
-/** Validates the commands of a restore with `ProposalCheck`, and then proposes them. */
+/** Validates the commands that upload and commit a backup being restored, and then proposes them. */
 export class RestoreRequests {
   readonly #ports: RestoreRequestsPorts;
 
@@ -77,8 +77,8 @@ export class RestoreRequests {
   }
 
   /**
-   * Finishes checking the uploaded sessions against recent deletions, in case the client has not. A restore cannot be
-   * committed until this check is complete.
+   * Proposes `restore-copy` until all uploaded sessions are checked against recent deletions, which the restore must
+   * not undo. The client may have left this check unfinished, and the commit requires it.
    */
   async #finishRecheck(restoreId: string, deadlineMs: number): Promise<void> {
     const { proposals, machine, nowMs } = this.#ports;

@@ -10,7 +10,6 @@ export interface SessionCachePorts {
   readonly clock: Clock;
   readonly memory: MemoryPressure | undefined;
   readonly machine: () => SessionMachine;
-  /** Whether the state machine may be used now. */
   readonly isReady: () => boolean;
   /** Starts writing the changes to the engine, if that is possible. */
   readonly checkpoint: () => void;

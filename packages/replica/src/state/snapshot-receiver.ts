@@ -14,7 +14,6 @@ export interface SnapshotWanted {
   readonly signal: AbortSignal;
 }
 
-/** A snapshot that is being received. */
 export interface IncomingSnapshot {
   readonly meta: SnapshotMeta;
   /** Throws if the transfer cannot be completed. */

@@ -10,7 +10,7 @@ import { LogRetention, type LogRetentionPorts } from './log-retention.ts';
 const TICK_MS = 500;
 /** Without disk space for a checkpoint, changes accumulate in memory up to this size. */
 const DIRTY_BYTES_MAX = 512 * 1_048_576;
-/** Disk space needed per changed byte: changes are written with their events, and compaction needs as much again. */
+/** Disk space needed per changed byte. It allows for the change events stored with the data, and for compaction. */
 const ENGINE_WRITE_FACTOR = 2;
 /** Extra disk space for the engine's own log. */
 const ENGINE_LOG_BYTES = 8 * 1_048_576;
@@ -18,7 +18,6 @@ const ENGINE_LOG_BYTES = 8 * 1_048_576;
 export interface StateKeeperPorts extends CheckpointPacePorts, LogRetentionPorts {
   readonly engine: Engine;
   readonly snapshotFiles: SnapshotFiles;
-  /** Whether the disk has that much free space. */
   readonly hasSpaceFor: (sizeBytes: number) => boolean;
   /** Whether writes are being refused for lack of disk space. */
   readonly isDiskLow: () => boolean;
@@ -29,12 +28,13 @@ export interface StateKeeperPorts extends CheckpointPacePorts, LogRetentionPorts
 }
 
 /**
- * An engine that is not durable must write a snapshot file to checkpoint: `routine` skips that as too expensive, and
- * `required` does it. `forced` does it too, and also discards log entries that backups and followers still need.
+ * If the engine is not durable, a checkpoint needs a snapshot file. `routine` skips the file as too expensive, and
+ * `required` writes it. `forced` writes it too and, with any engine, discards log entries that backups and followers
+ * still need.
  */
 type Urgency = 'routine' | 'required' | 'forced';
 
-/** Writes checkpoints in the background, and compacts the log and the stored blocks after them. */
+/** Writes checkpoints in the background, and then compacts the log and the engine's blocks of sessions. */
 export class StateKeeper {
   readonly #ports: StateKeeperPorts;
   readonly #pace: CheckpointPace;

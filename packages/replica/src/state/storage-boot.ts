@@ -79,8 +79,8 @@ async function refuseUsedLog(ports: StorageBootPorts, record: NodeRecord, base: 
 
 /**
  * Opens all storage. An engine that is damaged, or older than the start of the log, is rebuilt from the newest snapshot
- * file that matches the log, or from another member. The old engine is removed only after that. An engine that is ahead
- * of the log is kept, and shows that the log has lost entries (`LOG_SHORT`).
+ * file that matches the log, or from another member. The old engine is removed only after that. If the engine is ahead
+ * of the log, the log has lost entries: this throws `LOG_SHORT` and keeps the engine.
  * @throws {StorageError}
  * @throws {RequestError} CORRUPT if neither this disk nor another member can provide the state
  */
@@ -324,7 +324,6 @@ function isStored({ backend }: EngineOptions): boolean {
   return backend !== 'memory';
 }
 
-/** Whether the error means that stored data is corrupt. */
 export function isDamage(error: unknown): error is StorageError | RequestError {
   if (error instanceof RequestError) return error.code === 'CORRUPT';
   return error instanceof StorageError && (error.code === 'ENGINE_DAMAGED' || error.code === 'SNAPSHOT_DAMAGED');

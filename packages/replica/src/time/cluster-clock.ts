@@ -62,7 +62,7 @@ export class ClusterClock {
   #unreportedStart: ClusterStart | undefined;
   #delayedSinceMs: number | undefined;
   #sleptMs: number;
-  /** A recent suspension of the machine, and the value of `#offsetMs` if that sleep was real. */
+  /** A recent suspension of the host. `offsetMs` is the value that `#offsetMs` regains if wall clocks confirm it. */
   #sleep: { readonly offsetMs: number; readonly endedAtMs: number } | undefined;
   readonly #peerClocks = new Map<number, PeerWallClock>();
 

@@ -4,9 +4,9 @@ import type { Clock } from './clock.ts';
 const STEP_MS_MIN = 2;
 
 /**
- * Times read leases. The monotonic clock may miss a short suspension of the host, and the wall clock can be set. Where
- * the two disagree about an interval, a leader counts the longer one and a follower the shorter one. A clock error is
- * therefore safe: it can only end the leader's lease early, or make a follower refuse votes for longer.
+ * The clock for read leases. The monotonic clock may miss a short suspension of the host, and the wall clock can be
+ * set. Where the two disagree about an interval, a leader counts the longer one and a follower the shorter one. A clock
+ * error is therefore safe: it can only end the leader's lease early, or make a follower refuse votes for longer.
  */
 export class LeaseClock {
   readonly #clock: Omit<Clock, 'after'>;
@@ -32,7 +32,7 @@ export class LeaseClock {
     return this.#followerMs;
   }
 
-  /** Includes even an unconfirmed suspension of the machine, so that any sign of one ends a lease. */
+  /** Includes host suspensions that only the system uptime shows, so that any sign of one counts against a lease. */
   #readMonotonicMs(): number {
     return this.#clock.monotonicMs() + (this.#clock.unconfirmedSleepMs?.() ?? 0);
   }

@@ -20,7 +20,7 @@ const readOperations: readonly number[] = [operationCodes['set-wall-offset'], op
  */
 export class RecordedSteps {
   readonly #machine: () => SessionMachine;
-  /** The latest log time in the state or the log when this node started. */
+  /** The latest log time (the leader's timestamp on entries) in the state or the log when this node started. */
   #stoppedAtMs: number;
   /** The index of the last `set-wall-offset` entry in the log when this node started. */
   #loggedIndex: LogIndex = 0;

@@ -83,7 +83,8 @@ export function alignReplies<Reply>(
   logged: readonly BatchCommand[],
 ): readonly (Reply | undefined)[] {
   if (batch.omitted.length === 0) return replies;
-  // Ignore the commands that the leader has added to an `execute` batch. They are the only ones without an identity.
+  // When the leader executes a batch of Redis requests, it may append commands. Ignore them: only they lack an
+  // identity.
   const isExecution = batch.commands[0]?.operationCode === operationCodes.execute;
   const proposed = isExecution ? logged.filter(({ identity }) => identity !== undefined) : logged;
   const absent = new Set(batch.omitted.slice(0, batch.commands.length - proposed.length));
@@ -101,7 +102,10 @@ export function awaitedCommands(batch: Batch): readonly BatchCommand[] {
   return commands.filter((_, position) => waiters[position] !== undefined);
 }
 
-/** The failure of a write that its client abandoned. Unlike `lateFailure`, it does not mark the replica unavailable. */
+/**
+ * The failure of a write that its client abandoned. It avoids the codes of `lateFailure`, which make this node forward
+ * requests to a peer.
+ */
 function withdrawnFailure(batch: Batch): Failure {
   return batch.proposedAtMs === undefined
     ? { code: 'UNREACHABLE', addresses: [], problem: 'the write waited too long for a leader; nothing was written' }

@@ -11,7 +11,10 @@ const WRITES_PER_SECOND_MIN = 500;
 /** The window of the moving averages: a sample's weight is its duration divided by this, up to 1. */
 const WINDOW_MS = 150;
 
-/** Tells whether holding batches back saves scarce CPU time, from moving averages of utilization and of the write rate. */
+/**
+ * Tells whether the node is busy enough to delay writes so that they form larger batches, which save CPU time. Uses
+ * moving averages of event loop utilization and of the write rate.
+ */
 export class EventLoopLoad {
   readonly #clock: Clock;
   #sampledAtMs: number;

@@ -90,8 +90,8 @@ export class ExecutionRound {
 
   /**
    * @param pending makes the round pipelined; it must be up to date, and know the keys of all unapplied entries
-   * @param awaitedBytes the size of the results that earlier rounds produced while requests were waiting. It counts
-   *   toward `backlogBytes` even if those results have been applied since.
+   * @param awaitedBytes the size of earlier rounds' results since the leader's request queue was last empty. It counts
+   *   toward `backlogBytes` even if those results have been applied.
    */
   constructor(ports: RoundPorts, pending?: PendingWrites, awaitedBytes = 0) {
     const { raft, clock, clusterClock } = ports;
@@ -202,7 +202,10 @@ export class ExecutionRound {
     return encodeBatch(header, [...replaced, ...flushes, ...this.#countFirstReads(freeBytes)], this.#machine.version);
   }
 
-  /** A request's `flush` commands. They go last in the batch, as the proposer matches replies to requests by position. */
+  /**
+   * The commands that record a request's FLUSHDB or FLUSHALL. They follow all requests in the batch, as the proposer
+   * matches replies to requests by position.
+   */
   #flushesOf({ flushes = [] }: Effects): BatchCommand[] {
     if (this.#machine.version < sinceVersion.mergeRule) return [];
     return flushes.map((flush) => ({
@@ -241,7 +244,8 @@ export class ExecutionRound {
     try {
       this.#overlay.apply(this.#lastEffects);
     } catch (error) {
-      // An exclusive round can ignore a refusal: the overlay is unchanged, and applying will refuse the effects too.
+      // An exclusive round can ignore effects that the overlay rejects: the overlay is unchanged, and the state machine
+      // will reject them too.
       const isRefusal = isRequestError(error) && ['VALIDATION', 'TOO_LARGE', 'QUOTA_EXCEEDED'].includes(error.code);
       if (!isRefusal || this.#pipelined !== undefined) throw error;
     }
