@@ -19,14 +19,14 @@ export const OLDEST_PEER_VERSION = 3;
 export const PREVIOUS_VERSION = 6;
 
 export interface MachineVersions {
-  /** The oldest and the newest version that this machine can run as. */
+  /** The oldest and the newest state machine version that this node supports. */
   readonly min: number;
   readonly max: number;
   /** The first version that can run a command. */
   readonly ofCommand: (operationCode: number, body: Uint8Array) => number;
   /**
-   * Disables `withLegacyText`. Needed to replay the log of an older release that ran with msgpackr's native addon, and
-   * so decoded all strings exactly.
+   * Disables `withLegacyText`, which reproduces the byte order mark bug of versions 1 to 3. Needed to replay the log of
+   * an older release that ran with msgpackr's native addon, which did not have that bug.
    */
   readonly hasExactText?: boolean;
 }

@@ -1,6 +1,7 @@
 /**
- * The offset of the members' wall clocks from log time. A backward clock step is remembered for a day: an operator may
- * correct it while all nodes are stopped, and that forward jump would otherwise be mistaken for downtime.
+ * The offset of the members' wall clocks from log time, the clock that timestamps log entries. A backward clock step is
+ * remembered for a day: an operator may correct it while all nodes are stopped, and that forward jump would otherwise
+ * be mistaken for downtime.
  */
 import { Threshold } from '@holdfast/base';
 import { sinceVersion } from '@holdfast/protocol';
@@ -16,9 +17,9 @@ export interface StepBack {
 }
 
 export interface WallOffset {
-  /** The members' wall clock time minus log time. 0, and not encoded, before version 5. */
+  /** The members' wall clock time minus log time. Before state machine version 5, it is 0 and is not stored. */
   wallOffsetMs: number;
-  /** The last backward clock step. Null, and not encoded, before version 6. */
+  /** The last backward clock step. Before state machine version 6, it is null and is not stored. */
   stepBack: StepBack | null;
 }
 

@@ -60,7 +60,6 @@ export class Cluster {
     return [...installed, ...this.proxies].map((machine) => machine.describe());
   }
 
-  /** Ends every process, so that nothing of this run goes on. */
   stop(): void {
     for (const machine of this.machines) {
       machine.incarnation?.end();

@@ -15,9 +15,9 @@ export class Hardware {
   readonly clock: MachineClock;
   /** Newest version of the state machine that its program can run. */
   version: number;
-  /** The fraction of memory that the gauge reports as used. */
+  /** The simulated memory usage, as a fraction of the node's memory limit. */
   memoryShare = NORMAL_MEMORY_SHARE;
-  /** Most of `memoryShare` is free memory that the allocator has not returned. */
+  /** If true, most of `memoryShare` is freed memory that the allocator has not returned to the system. */
   retainsMemory = false;
   readonly #dns: Map<string, string>;
 
@@ -35,7 +35,7 @@ export class Hardware {
     return this.#dns.get(this.name) ?? '';
   }
 
-  /** Takes effect at the next start. */
+  /** DNS changes immediately, but the node listens on the new address only after a restart. */
   set ip(ip: string) {
     this.#dns.set(this.name, ip);
   }

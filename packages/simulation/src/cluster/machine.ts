@@ -32,7 +32,6 @@ export class Machine extends Hardware {
   service: (() => StartArguments) | undefined;
   /** For tests: overrides the settings of later starts. */
   config: Partial<NodeConfig> = {};
-  /** For tests: gets what the node logs. */
   onLog: Logger | undefined;
   /** For tests: changes the platform of later starts. */
   adapt = (platform: Platform): Platform => platform;
@@ -320,7 +319,10 @@ export class Machine extends Hardware {
     });
   }
 
-  /** Fails the run unless a fault caused the damage. Otherwise the node would rebuild its engine and hide the bug. */
+  /**
+   * Fails the run unless a fault caused the damage. Without this check, the node would rebuild its storage engine and
+   * hide the bug.
+   */
   #engineIsDamaged(problem: string): void {
     if (!this.#isEngineDamaged) this.#world.fail(new Violation('checkpoints are intact', `${this.who}: ${problem}`));
   }

@@ -67,7 +67,7 @@ export class Operator {
   /** Sets a machine up to run a node, and starts it. */
   install(machine: Machine): void {
     machine.service = () => this.#argumentsFor(machine);
-    // A joining node runs the newest version of any machine.
+    // Give the node the newest state machine version that is installed on any machine.
     machine.version = Math.max(...this.#cluster.machines.map(({ version }) => version));
     machine.start();
   }

@@ -14,7 +14,6 @@ import { type Hardware, NORMAL_MEMORY_SHARE } from './hardware.ts';
 import type { Incarnation } from './incarnation.ts';
 
 export const DATA_DIRECTORY = '/data';
-/** The root secret of every simulated cluster. */
 export const rootSecret: Uint8Array = Buffer.from('the root secret of a simulated cluster');
 
 /** Callbacks chained to this promise run after the current event's inputs. Cheaper than `queueMicrotask`. */
@@ -40,7 +39,10 @@ export interface ProcessHooks extends Pick<Instruments, 'onMember' | 'raftTap'> 
   readonly onRedisPort?: (port: RedisPort) => void;
 }
 
-/** The seed's `--stale-read-grace`: zero, or shorter or longer than the partitions of the `tokens` workload. */
+/**
+ * How much longer than for other requests a node without a quorum accepts access tokens for stale reads. Depending on
+ * the seed, this is zero, shorter than the `tokens` workload's network partitions, or longer than them.
+ */
 export function staleReadGraceMsOf({ profile, seed }: Pick<World, 'profile' | 'seed'>): number {
   return profile.workload === 'tokens' ? ([0, 60_000, 1_000][seed % 3] ?? 0) : 0;
 }
@@ -55,7 +57,8 @@ export function configOf({ profile, seed }: World, hardware: Hardware): Omit<Nod
     shards: SHARDS,
     // `storagePorts` replaces this backend if the seed uses the simulated engine.
     backend: 'memory',
-    // Only `restores` retains log for backups, because its incremental backups need all entries since the last one.
+    // Only the `restores` workload retains log for backups: an incremental backup needs all entries since the previous
+    // backup.
     backupLogBytesMax: profile.workload === 'restores' ? 32 * profile.logSegmentBytes : 0,
     cleanupIntervalMs: profile.cleanupIntervalMs,
     snapshotBytesPerSecond: profile.snapshotBytesPerSecond,
@@ -141,7 +144,6 @@ export function soonOf({ profile, random }: World, incarnation: Incarnation): Pl
   };
 }
 
-/** The gauges of a process that starts now. */
 export function gaugesOf(clock: Clock): Platform['process']['gauges'] {
   const startedAtMs = clock.wallMs();
   return () => ({

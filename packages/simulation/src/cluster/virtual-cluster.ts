@@ -63,7 +63,7 @@ export class VirtualCluster extends Cluster {
     return cluster;
   }
 
-  /** Runs until exactly the wanted machines are members, and all serve and have applied every entry. */
+  /** Runs until the members are exactly `operator.wanted`, and all serve and have applied every entry. */
   settle(): Promise<void> {
     return this.until(() => this.operator.isSettled && this.hasConverged, 'the cluster settles');
   }

@@ -28,11 +28,11 @@ export class DiskHealth {
   failsNextSync = false;
   /** An operation has failed since the current process started. */
   hasRefused = false;
-  /** Called before each write of the engine. */
+  /** Called before each write by the storage engine. */
   onEngineWrite: (() => void) | undefined;
   /** Called when an fsync begins. */
   onSync = (): void => {};
-  /** Called in the event in which an operation takes effect. */
+  /** Called at the moment when a disk operation takes effect, after any delay. */
   onStep: ((operation: DiskOperation, path: string) => void) | undefined;
   /** The path of each slow sync that is running, and its process. */
   readonly #slowSyncs = new Map<string, Incarnation>();

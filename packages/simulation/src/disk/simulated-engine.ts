@@ -12,7 +12,7 @@ import type { Counts } from '../world/counts.ts';
 import type { Random } from '../world/random.ts';
 import { type Change, decodeJournal, encodeBatch } from './journal.ts';
 
-/** The engine keys under which the table store keeps its blocks and its checkpoint root. */
+/** The keys of a state machine checkpoint: the prefix of its data blocks, and the key of its root record. */
 const BLOCK_PREFIX = '\xff\xfe\x20';
 const ROOT_KEY = '\xff\xff\x10';
 
@@ -87,7 +87,7 @@ export class SimulatedEngine implements Engine {
     });
   }
 
-  /** Simulates a corrupt block by deleting it. To offline repair, a block with a bad checksum looks missing too. */
+  /** Simulates a corrupt block by deleting it. The offline repair command treats corrupt and missing blocks alike. */
   async loseBlock(random: Random): Promise<void> {
     const keys = [...this.#values.keys()].filter((key) => key.startsWith(BLOCK_PREFIX));
     if (keys.length === 0) return;

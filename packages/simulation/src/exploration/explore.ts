@@ -13,7 +13,7 @@ export interface Exploration {
   /** The number of distinct messages sent. */
   readonly messages: number;
   readonly transitions: number;
-  /** Events from the start to the farthest state. */
+  /** The number of events from the initial state to the farthest one. */
   readonly depth: number;
   /** Every state within the scope was reached. */
   readonly isComplete: boolean;

@@ -32,7 +32,7 @@ export class Histories {
     return this.#interning.at(id);
   }
 
-  /** Records a read request. Reads are numbered from 1. */
+  /** Records a read request. The nth read must use n as its ReadIndex `context`. */
   withRead(history: History): History {
     return this.#of({ ...history, readFloors: [...history.readFloors, history.committed.index] });
   }

@@ -31,8 +31,8 @@ interface Draft {
 }
 
 /**
- * Runs the real core of one node through one event. A node does the same whenever it is in the same state, so each
- * step is computed once, however many states of the whole cluster it occurs in.
+ * Runs one node's real Raft core through one event. The result depends only on the node's state and the event, so it is
+ * computed once and reused across cluster states.
  */
 export class LocalSteps {
   readonly messages = new Interning<NetworkMessage>();
@@ -51,7 +51,6 @@ export class LocalSteps {
     return this.#emptyLog;
   }
 
-  /** A node that was just started for the first time. */
   start(node: NodeId): LocalState {
     const draft = this.#draft(node, new StableLog(this.#conf));
     this.#drain(draft);

@@ -18,7 +18,10 @@ export interface Scope {
   readonly heartbeats: number;
   /** Linearizable reads, asked of any node. */
   readonly reads: number;
-  /** Enables `preVote`, `checkQuorum`, `askerConfirmsRead` and `forgetLeader`, as in production. False: basic Raft. */
+  /**
+   * Enables the Raft extensions used in production: PreVote, CheckQuorum, ForgetLeader, and counting the voter that
+   * requests a read toward the ReadIndex quorum.
+   */
   readonly product: boolean;
   /** Appends carry one entry each, so that a follower may hold any prefix of the leader's log. */
   readonly paged: boolean;

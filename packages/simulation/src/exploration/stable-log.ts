@@ -4,8 +4,8 @@ import type { ConfState, Entry, LogIndex, LogView, Message, NodeId, SnapshotMeta
 export const base = { index: 1, term: 1 } as const;
 
 /**
- * One node's disk contents, immutable. The commit index is omitted: Raft does not require it to be stored, and
- * relearning it after a restart is the worst case.
+ * One node's disk contents, immutable. The commit index is omitted: Raft does not require it to be stored, and losing
+ * it at every restart is the stricter test.
  */
 export class StableLog implements LogView {
   readonly durableTerm: Term;

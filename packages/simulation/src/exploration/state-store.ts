@@ -27,7 +27,7 @@ class NumberList {
   }
 }
 
-/** States at one distance from the start, each a row of numbers. */
+/** One level of the breadth-first search. Each state is encoded as a row of numbers. */
 export class Level {
   readonly #numbers = new NumberList();
   readonly #ends = new NumberList();
@@ -57,7 +57,6 @@ export class Origins {
     this.#events.push(event);
   }
 
-  /** The events from the start to a state. */
   eventsTo(state: number): number[] {
     const events: number[] = [];
     for (let at = state; at !== 0; at = this.#parents.at(at)) events.push(this.#events.at(at));

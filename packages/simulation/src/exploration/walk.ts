@@ -7,7 +7,7 @@ import { Worlds } from './world.ts';
 export interface Walks {
   readonly walks: number;
   readonly transitions: number;
-  /** Events of the longest walk. */
+  /** The number of events in the longest walk. */
   readonly depth: number;
   readonly violation: Violation | undefined;
 }
@@ -15,7 +15,10 @@ export interface Walks {
 /** A random walk stops after this many events, because it is probably in a cycle. */
 const EVENTS_MAX = 10_000;
 
-/** Takes checked random walks, each until no event is possible. For scopes too large to search exhaustively. */
+/**
+ * Takes random walks through the cluster's states and checks the invariants. Each walk continues until no event is
+ * possible. For scopes too large to search exhaustively.
+ */
 export function walk(scope: Scope, walks: number, random: Random): Walks {
   const worlds = new Worlds(scope);
   let transitions = 0;

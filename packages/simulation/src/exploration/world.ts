@@ -49,7 +49,6 @@ export class Worlds {
     return { locals, network: [], history: this.#histories.start(this.#steps.emptyLog), used: 0 };
   }
 
-  /** The events that are possible in this state. */
   events({ locals, network, used }: World): Event[] {
     const events: Event[] = [];
     const scope = this.#scope;
