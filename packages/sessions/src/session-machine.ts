@@ -63,7 +63,6 @@ export class SessionMachine {
   readonly #lister: Lister;
   readonly #due: DueFinder;
   readonly #clients: ClientTable;
-  /** The state machine versions that this code supports. */
   readonly versions: MachineVersions;
   readonly #flusher: Flusher;
   readonly restores: Restores;
@@ -119,7 +118,7 @@ export class SessionMachine {
   /**
    * Replaces the engine's contents by a snapshot, and closes its previous machine. A failure leaves the engine empty.
    * @param chunks the output of another machine's `snapshotChunks`
-   * @param eventRows the stored event log of a data directory that is being converted
+   * @param eventRows the event log to keep when converting to another storage backend or format
    * @throws {RequestError} CORRUPT when totals or hashes do not match, UPGRADE_REQUIRED
    */
   static async install(
@@ -205,7 +204,7 @@ export class SessionMachine {
     return infoOf(this.#state);
   }
 
-  /** The indices after which backups need the log, ascending. */
+  /** Log indices, ascending. For each, a backup has asked to retain all later entries. */
   get heldIndices(): readonly LogIndex[] {
     return heldIndices(this.#state.holds, this.#state.logTimeMs);
   }
@@ -246,7 +245,8 @@ export class SessionMachine {
    * Applies one committed entry. Entries come in order, each once; an empty payload only advances the applied index.
    * @throws {RequestError} UPGRADE_REQUIRED for a version or command this code does not know, CORRUPT for a damaged
    *   batch. The entry is not applied then, and the node must stop.
-   * @param revisionMax skips the entry's remaining commands at this revision. No further entry may then be applied.
+   * @param revisionMax once the state reaches this revision, the entry's remaining commands are skipped. No further
+   *   entry may then be applied.
    */
   apply(entry: LogEntry, revisionMax = Number.POSITIVE_INFINITY, filter?: CommandFilter): Applied {
     return this.#applier.apply(entry, revisionMax, filter);
@@ -336,7 +336,7 @@ export class SessionMachine {
     return this.#runner.markAt(index);
   }
 
-  /** The next IDs of sessions that expire at or before `nowMs`. Empty only if there are none. See `DueFinder`. */
+  /** IDs of sessions that expire at or before `nowMs`, continuing the previous call's scan. Empty only if there are none. */
   async dueIds(nowMs: number, limit: number): Promise<string[]> {
     this.#refuseScans();
     return this.#due.find(nowMs, limit);
@@ -374,7 +374,7 @@ export class SessionMachine {
   /**
    * Streams the whole state at one applied index from a frozen view, while applying continues. Always call `release`,
    * even if the chunks were not read to the end.
-   * @param options.withoutMembers for a backup: omits the members, backup holds and tokens
+   * @param options.withoutMembers for a backup: omits the members, tokens and requests to retain the log
    * @throws {StorageError} `ENGINE_DAMAGED`, as may the chunks; it is also reported to the engine
    */
   async snapshotChunks(options: SnapshotOptions = {}): Promise<StateSnapshot> {
@@ -398,7 +398,7 @@ export class SessionMachine {
     }
   }
 
-  /** Waits for the running write. After that, nothing is written or scanned. */
+  /** Waits for the running flush or compaction. After that, nothing is written or scanned. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#flusher.close();

@@ -5,7 +5,10 @@ import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
 import type { BlockOptions } from '@holdfast/tables';
 import type { MachineVersions } from './versions.ts';
 
-/** A stored session. It is immutable: a change creates a new record. Times are log time, in ms since 1970. */
+/**
+ * A stored session. It is immutable: a change creates a new record. Times are log time (the timestamps of log entries),
+ * in ms since 1970.
+ */
 export interface SessionRecord {
   readonly id: string;
   readonly shard: number;

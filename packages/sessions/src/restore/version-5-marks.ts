@@ -1,7 +1,9 @@
 /**
- * The predecessor of `MissedDeletions`, before state machine version 6. It uses tombstones to record deletions of
- * absent sessions, and which backups are unsafe to restore. Old logs must replay unchanged, so it has no size limit,
- * and treats a scope of database 0 as all databases. After an upgrade, `MergeRule` still reads its unexpired deletions.
+ * Before state machine version 6, records deletions of absent sessions, so that restoring a backup does not bring those
+ * sessions back. It also records which backups are unsafe to restore. Both are stored as tombstones, and restores still
+ * honor the unexpired deletions after an upgrade.
+ * Two flaws remain, because old logs must replay unchanged: the records have no size limit, and a revocation by a token
+ * limited to Redis database 0 is recorded for all databases.
  */
 import {
   type BackupPosition,
@@ -15,7 +17,7 @@ import type { MachineState } from '../machine-state.ts';
 import { isOpen } from './restore-state.ts';
 import { RESERVED_PREFIX, type Tombstone, type Tombstones, tombstoneRetention } from './tombstones.ts';
 
-/** The deletion of a user's sessions whose IDs have a prefix. */
+/** The deletion of a user's sessions whose IDs start with `prefix`. */
 export interface Revocation {
   readonly user: string;
   readonly prefix: string;
@@ -112,7 +114,8 @@ export class Version5Marks {
     misses[this.isSalvageRecent ? 'salvageRevision' : 'unrecordedRevision'] = revision;
     misses.idleSinceMs = Number.isFinite(deletedAt) && !isOpen(restore) ? deletedAt : null;
     misses.registeredIndex = appliedIndex + 1;
-    // Recheck all uploaded sessions, because version 5 revoked only those that fit into their user's index.
+    // Recheck the sessions uploaded for the current restore against the revocations. Version 5 revoked only those
+    // listed in the per-user session index, which has a size limit.
     if (restore?.generation && restore.chunks > 0) misses.recheckFrom = new Uint8Array(0);
   }
 

@@ -1,4 +1,4 @@
-/** Rebuilds the directory of a segment of sessions from its blocks, in which each record states its own length. */
+/** Rebuilds a segment's lost directory (its row index) from its blocks, in which each session record states its length. */
 import {
   type Block,
   Directory,

@@ -5,8 +5,9 @@ import { withoutFieldRevisions } from '../restore/restore-source.ts';
 import type { SessionRecord } from '../types.ts';
 
 /**
- * Strips a session item's field revisions if a name's length overflowed, or if the item is too large for a snapshot.
- * The data is kept, and every field then counts as changed at the record's revision.
+ * An encoded session lists the revisions at which the fields of its data last changed. Strips that list if a field name
+ * overflowed its 16-bit length, or if the item is too large for a snapshot. The data is kept, and every field then
+ * counts as changed at the record's revision.
  */
 export function withSoundFields(item: Uint8Array, decode: (item: Uint8Array) => SessionRecord | undefined): Uint8Array {
   const head = 6 + viewOf(item).getUint16(0);

@@ -41,7 +41,6 @@ export class LossyReplay {
   readonly skippedWrites: LoggedWrite[] = [];
   /** The mode of a committed restore that the replay skipped. If it skipped several, `replace` takes precedence. */
   lostRestore: 'merge' | 'replace' | undefined;
-  /** The modes of the restores that have begun, by ID. */
   readonly openRestores = new Map<string, 'merge' | 'replace'>();
   readonly #salvage: Salvage;
   readonly #userIndexes: UserIndexes;
@@ -62,7 +61,7 @@ export class LossyReplay {
   #doubtfulRound: number | undefined;
   /** Whether the latest `effects` command with writes was applied. */
   #areEffectsInStep = true;
-  /** An upper bound on the size of a lost or outdated session. */
+  /** An upper bound on the size of a lost or doubtful session. */
   #sessionBytesMax: number;
   /** Upper bounds on the quota usage and work that the skipped writes would have added. */
   readonly #uncounted = { sessions: 0, sizeBytes: 0, workBytes: 0 };
@@ -222,7 +221,7 @@ export class LossyReplay {
     );
   }
 
-  /** Whether the write may originally have been deferred by the entry's work budget, or refused by a quota. */
+  /** Whether the write may originally have been refused by a quota, or by the limit on work per log entry. */
   #mayHitLimit({ operationCode, body }: BatchCommand, ids: readonly string[], workBytes: number): boolean {
     const uncounted = this.#uncounted;
     if (entryWorkBytes.isReachedBy(2 * workBytes + uncounted.workBytes)) return true;
@@ -244,8 +243,8 @@ export class LossyReplay {
       if (userIndex.untracked > 0) this.#droppedUsers.add(user);
     }
     this.#doubt(logged, command, [...doubted]);
-    // The skipped write's reply has no size bound, and may have caused later writes in this entry to be deferred. Count
-    // its work as infinite, so that those are skipped too.
+    // The skipped write's reply has no size bound, so it may have used up this entry's work limit and caused later
+    // writes to be refused. Count its work as infinite, so that those are skipped too.
     if (cachedBytesMaxOf(command) === undefined) this.#uncounted.workBytes = Number.POSITIVE_INFINITY;
     if (command.type === 'effects') {
       this.#doubtfulRound = command.dependencies?.round;
@@ -254,7 +253,7 @@ export class LossyReplay {
     this.skippedWrites.push({ ...loggedWrite(this.machine.appliedIndex + 1, command), ids: [...doubted] });
   }
 
-  /** Drops the effects on lost or outdated keys. The rest stay valid, because the leader computed them before the damage. */
+  /** Drops the effects on lost or doubtful keys. The rest stay valid, because the leader computed them before the damage. */
   #withoutDoubts(logged: BatchCommand, command: EffectsCommand): EffectsCommand {
     const { machine } = this;
     const doubted = new Set(namedIds(command).filter((id) => this.#isDoubtful(id)));

@@ -51,7 +51,7 @@ export interface Salvage {
   readonly tombstones: number;
   /** The number of lost records of clients, events, restores and read counts. */
   readonly systemRecords: number;
-  /** The clients whose deduplication records are readable. See `Checkpoint.survivingClients`. */
+  /** The clients whose deduplication records are readable. Undefined if no client table is damaged. */
   readonly survivingClients?: ReadonlySet<string> | undefined;
   /** An unfinished restore, which is dropped. */
   readonly restore: RestoreState | undefined;

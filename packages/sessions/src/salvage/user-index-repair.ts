@@ -47,7 +47,6 @@ export class UserIndexRepair {
     this.#count(user, -ids.length - untracked, -hashSum).hasUntracked = untracked > 0;
   }
 
-  /** @returns whether any index is broken */
   findBroken(): boolean {
     for (const [user, { count, hashSum, hasUntracked }] of this.#balances) {
       if (count !== 0 || (hashSum !== 0 && !hasUntracked))

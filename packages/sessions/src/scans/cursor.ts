@@ -1,4 +1,4 @@
-/** A list cursor is a checksum and the ID of the last item (see `positionOf` for long IDs). */
+/** A list cursor is a checksum and the ID of the page's last item. Callers abbreviate long IDs. */
 import { invalid, type ListFilter } from '@holdfast/protocol';
 import { finish, murmur3 } from '@holdfast/tables';
 import { textOf, utf8, utf8Copy } from '../bytes.ts';
@@ -12,10 +12,7 @@ export function encodeCursor(id: string, filter: ListFilter, secret: string): st
   return checkOf(id, filter, secret) + Buffer.from(utf8Copy(id)).toString('hex');
 }
 
-/**
- * The id in a cursor.
- * @throws {RequestError} VALIDATION
- */
+/** @throws {RequestError} VALIDATION */
 export function decodeCursor(cursor: string, filter: ListFilter, secret: string): string {
   const id = idOf(cursor);
   if (id !== undefined && cursor.slice(0, 16) === checkOf(id, filter, secret)) return id;

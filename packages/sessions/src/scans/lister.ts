@@ -29,7 +29,7 @@ export type ListPage = Omit<RequestOf<'list'>, 'type'>;
 
 /** The size of an item in a page, without its strings and data. */
 const ITEM_BYTES = 100;
-/** Scans end at this key, because internal records, such as collection pages, sort after all sessions of their shard. */
+/** Scans end at this key to skip internal records, such as pages of Redis collections, which sort last in each shard. */
 const firstHiddenKey = Uint8Array.of(HIDDEN_ID_BYTE);
 /** A lookup that reads a block counts as much work as scanning this many records. */
 const LOOKUP_COST = 16;
@@ -122,8 +122,8 @@ function scan({ sessions, accesses }: Views, { filter, nowMs, ...paging }: Query
   const to = from.length === 0 || from[0] === HIDDEN_ID_BYTE ? firstHiddenKey : prefixEnd(from);
   const label = filter.user ?? filter.tag;
   const labelHash = label === undefined ? undefined : hashId(label);
-  // Read counts are normally scanned alongside the sessions. With a user or tag filter, few sessions match, so looking
-  // up each count is cheaper, unless the filter needs access times.
+  // The `accesses` table (read counts and access times) is normally scanned alongside the sessions. With a user or tag
+  // filter, few sessions match, so a lookup for each is cheaper, unless the filter needs access times.
   const join = label === undefined || filtersByAccess(filter) ? accesses : undefined;
   const lookedUp = join === undefined ? readsFrom(accesses, pacer) : undefined;
   return sessions.scan({ ...paging, partition: filter.shard, from, to, labelHash, join }, pacer, (row, access) => {

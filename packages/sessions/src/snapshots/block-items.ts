@@ -8,7 +8,10 @@ import type { CheckpointView, TableStore } from '../engine/table-store.ts';
 import type { SnapshotItemWriter } from './snapshot-item-writer.ts';
 import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 
-/** A `run` item names its table by an index into this list. The system table is omitted: its events are not replicated. */
+/**
+ * A `run` item names its table by an index into this list. The system table is omitted, because it includes the node's
+ * local event log.
+ */
 const blockTables = [
   'sessions',
   'userIndexes',

@@ -21,8 +21,8 @@ interface RecoveredState {
 const sessionKinds: readonly number[] = [itemKinds.session, itemKinds.userIndex, itemKinds.access];
 
 /**
- * Applies `recovered` to a snapshot, drops its backup holds and restarts its quota counts. Cached replies and tokens
- * are kept, so a retried write is still applied once and tokens stay valid.
+ * Applies `recovered` to a snapshot, drops backups' requests to retain the log, and recounts quota usage. Cached
+ * replies and tokens are kept, so a retried write is still applied once and tokens stay valid.
  * @throws {RequestError} CORRUPT
  */
 export function recoveredSnapshot(

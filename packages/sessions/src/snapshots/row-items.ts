@@ -21,7 +21,7 @@ const integer: Header = { short: 0, shortMax: 127, long: [0xcc, 0xcd, 0xce] };
 const array: Header = { short: 0x90, shortMax: 15, long: [undefined, 0xdc, 0xdd] };
 const text: Header = { short: 0xa0, shortMax: 31, long: [0xd9, 0xda, 0xdb] };
 
-/** u16 ID length, u32 value length, ID, value, and the data if the value does not contain it. */
+/** u16 ID length, u32 value length, ID, the row's value, and `overflow` (session data too large for the row). */
 export function writeSessionItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }: Row, overflow?: Uint8Array): void {
   out.uint16(valueAt - keyAt);
   out.uint32(end - valueAt - RECORD_HEAD_AT);
@@ -30,7 +30,7 @@ export function writeSessionItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }
   if (overflow !== undefined) out.append(overflow);
 }
 
-/** u16 user length, user, and `[untracked, [ID, ...]]` in MessagePack. */
+/** u16 user length, user, and `[number of unlisted sessions, [session ID, ...]]` in MessagePack. */
 export function writeUserIndexItem(out: ByteBuffer, { bytes, view, keyAt, valueAt, end }: Row): void {
   out.uint16(valueAt - keyAt);
   out.append(bytes, keyAt, valueAt);
@@ -145,7 +145,6 @@ export class ItemLoader {
     return this.#insert(table, row);
   }
 
-  /** Loads an item written by `writeFixedItem`. */
   fixed(table: Table, item: Uint8Array, valueBytes: number, what: string): void {
     this.#begin(item, what);
     const value = this.#take(valueBytes);
@@ -156,7 +155,6 @@ export class ItemLoader {
     this.#insert(table, row);
   }
 
-  /** Loads an item written by `writeRowItem`. */
   row(table: Table, item: Uint8Array, what: string): void {
     const keyBytes = this.#begin(item, what).getUint16(this.#take(2));
     const key = this.#take(keyBytes);

@@ -48,7 +48,6 @@ export interface Item {
   readonly parts: readonly Uint8Array[];
 }
 
-/** Packs items into chunks of up to 256 KiB. */
 export async function* toChunks(slices: AsyncIterable<readonly Item[]>): AsyncGenerator<Uint8Array> {
   let chunk = new Uint8Array(CHUNK_BYTES_MAX);
   let used = 0;
@@ -127,7 +126,6 @@ export function decodeSessionItem(item: Uint8Array, shards: number, hashBytes: H
   return decodeSessionAt({ bytes: item, view: viewOf(item) }, 0, item.length, shards, hashBytes);
 }
 
-/** Like `decodeSessionItem`, for one of many items in a buffer. */
 export function decodeSessionAt(
   source: ViewedBytes,
   start: number,

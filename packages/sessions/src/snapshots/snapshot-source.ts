@@ -48,7 +48,7 @@ export interface ReadingPorts {
 /** Streams a checkpoint. The last chunk is produced only if the rows match the counters and hashes. */
 export function takeSnapshot(view: CheckpointView, ports: ReadingPorts, options: SnapshotOptions): StateSnapshot {
   const state = decodeState(view.state, ports.versions);
-  // A restore may have committed between the request for a snapshot and this checkpoint.
+  // A restore may have committed since the snapshot was requested, leaving this checkpoint only partly restored.
   if (isMoving(state.restore)) {
     view.close();
     throw new RequestError({ code: 'NOT_READY', problem: 'a restore is being applied' });

@@ -19,7 +19,7 @@ interface AuditedGeneration {
   readonly audit: StateAudit;
 }
 
-/** The live sessions and, during a non-blocking restore, the staged ones, each with a new audit. */
+/** The live sessions and, if a restore is staging sessions in separate tables, those too, each with a new audit. */
 export function generationsOf({ counters, restore }: MachineState): AuditedGeneration[] {
   const live: AuditedGeneration = {
     sessions: 'sessions',
@@ -47,7 +47,7 @@ class StateAudit {
   #sessionsOfUsers = 0;
   #indexed = 0;
 
-  /** @param hasWholeCollections false while a restore is still adding pages */
+  /** @param hasWholeCollections false while a restore may have written only part of a Redis collection */
   constructor(expected: ShardCounters, hasWholeCollections: boolean) {
     this.#expected = expected;
     this.#found = new ShardCounters(expected.shards);

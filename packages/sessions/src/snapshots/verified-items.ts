@@ -43,7 +43,6 @@ export async function* verifiedItems(...parameters: Parameters<typeof verifiedBa
   for await (const items of verifiedBatches(...parameters)) yield* items;
 }
 
-/** Reports undecodable bytes as damage. */
 function decoded<T>(decode: () => T): T {
   try {
     return decode();
