@@ -118,8 +118,9 @@ export class EntryApplier {
     let run = (): Reply => runner.run(command, index);
     if ('type' in command && budget.defers(command, identity)) {
       if (command.type !== 'effects' || command.revision === null) return refused(deferral);
-      // Effects were computed from an earlier state, and would be stale if deferred. Reply `retry`, so that the request
-      // is executed again under a new ID. Cache that reply, or a duplicate with the old ID could still be applied.
+      // The leader computed these writes from an earlier state, so they would be stale if deferred. Reply `retry`, so
+      // that the request is executed again under a new ID. Cache that reply, or a duplicate with the old ID could still
+      // be applied.
       run = retryExecution;
     }
     return identity === undefined ? run() : clients.once(identity, context.times.timeMs, run);

@@ -11,7 +11,7 @@ export function hashId(id: string): number {
     const { view, length } = utf8OfId(id);
     return hashIdAt(view, 0, length);
   }
-  // As `murmur3`, without a copy: most ids are ASCII.
+  // Most IDs are ASCII, so compute MurmurHash3 directly from the string, without encoding it.
   let hash = 0;
   let word = 0;
   let bits = 0;

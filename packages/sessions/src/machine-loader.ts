@@ -24,7 +24,7 @@ export interface Loaded {
 }
 
 export interface LoaderOptions extends SessionMachineOptions {
-  /** Called once a checkpoint's tables are loaded. `LossyReplay` uses it to reach the index of each user's sessions. */
+  /** Called once a checkpoint's tables are loaded, so that damage recovery can read the index of each user's sessions. */
   readonly onLoaded?: (store: TableStore) => void;
 }
 

@@ -32,8 +32,8 @@ export interface MachineState extends WallOffset {
   /** Incremented by every command that changes a session. */
   revision: number;
   /**
-   * `expiredTotal` counts the expired sessions that were removed. `expiredAtCleanup` is its value at the last `expire`
-   * command with `endsCleanup`.
+   * `expiredTotal` counts the expired sessions that sweeps removed. `expiredAtCleanup` is its value after the last
+   * client-requested sweep.
    */
   expiredTotal: number;
   expiredAtCleanup: number;
@@ -54,8 +54,8 @@ export interface MachineState extends WallOffset {
   /** Always empty before version 4. Not encoded if it is empty and `lastRound` is null. */
   quotas: QuotaTable;
   /**
-   * The leader's last pipelined batch of Redis commands, and how many of its `effects` commands were applied. Until
-   * there is such a batch, this is null and not encoded.
+   * The leader's last pipelined batch of Redis requests, and how many of its logged results were applied. Until there
+   * is such a batch, this is null and not encoded.
    */
   lastRound: { readonly round: number; readonly applied: number } | null;
 }

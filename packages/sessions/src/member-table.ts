@@ -38,7 +38,7 @@ export class MemberTable {
     return this.#members.get(nodeId);
   }
 
-  /** The IDs of former members, which are refused forever. */
+  /** The IDs of former members. No node may use them again. */
   removedIds(): readonly NodeId[] {
     return this.#removedIds;
   }

@@ -16,7 +16,6 @@ export class PackReader {
   #view: DataView | undefined;
   #at = 0;
 
-  /** Positions the reader at a value. */
   open(bytes: Uint8Array, at: number): void {
     if (bytes !== this.#bytes) {
       this.#bytes = bytes;

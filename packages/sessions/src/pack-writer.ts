@@ -1,6 +1,6 @@
 /**
- * A minimal MessagePack encoder that appends to a reusable buffer, so it allocates nothing per value. Both
- * `decodeArray` and `PackReader` can read its output.
+ * A minimal MessagePack encoder that appends to a reusable buffer, so it allocates nothing per value. Both `PackReader`
+ * and the general codec (`encodeArray`, `decodeArray`) can read its output.
  */
 import { ByteBuffer, invariant } from '@holdfast/base';
 import { setText } from '@holdfast/protocol';

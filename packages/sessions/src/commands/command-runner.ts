@@ -75,7 +75,7 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'scoped-write': runScoped,
   'scoped-delete': runScoped,
   effects: runEffects,
-  // The leader replaces this command by its effects before it reaches the log.
+  // The leader executes these Redis commands and logs only the resulting writes, as an `effects` command.
   execute: retryExecution,
   // These never reach the log either: the node that receives them from a proxy replaces them.
   'redis-write': retryExecution,
@@ -99,7 +99,10 @@ function runCommand(context: Context, command: Exclude<Command, RequestOf<'mark'
   return (runs[command.type] as Run<CommandType>)(context, command);
 }
 
-/** If a quota applies, buffers the write in a `Draft`, so that a refusal also cancels any removals that the write made. */
+/**
+ * If a quota applies, buffers the write in a `Draft`, so that exceeding the quota also cancels its side effects, such
+ * as removing a user's oldest session.
+ */
 function withinQuotas<C extends { readonly id: string; readonly newId?: string }>(
   run: (context: Context, command: C) => Reply,
 ): (context: Context, command: C) => Reply {

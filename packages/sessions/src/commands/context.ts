@@ -22,10 +22,13 @@ import type { WorkMeter } from './work-meter.ts';
 export interface Context {
   readonly versions: MachineVersions;
   readonly state: MachineState;
-  /** Direct access to the stored records, for counting reads. Other writes go through `changes`. */
+  /** Used directly only to update sessions' read counts. All other writes go through `changes`. */
   readonly records: RecordStore;
   readonly changes: SessionChanges;
-  /** Bypasses any `Draft` in `changes`. Only for eviction, and atomic writes that charge their work up front. */
+  /**
+   * Writes directly, even if `changes` buffers a transaction. Only for eviction, and for atomic writes that count their
+   * cost in `work` beforehand.
+   */
   readonly applied: Pick<AppliedChanges, 'applyStep' | 'chargeMove' | 'evict'>;
   readonly work: WorkMeter;
   readonly pages: PageStore;
@@ -39,7 +42,10 @@ export interface Context {
   readonly contents: Contents;
   readonly times: EntryTimes;
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;
-  /** Set when the leader executes ahead of the log: the quota usage of earlier effects that are not applied yet. */
+  /**
+   * Set while the leader executes Redis commands before logging their writes: the quota usage of earlier, unapplied
+   * writes.
+   */
   readonly pendingCharge?: QuotaCharge;
   /** Set for a command that must remove all its sessions, even beyond `limits.endedBytesPerCommandMax`. */
   readonly isAtomic?: boolean;

@@ -19,7 +19,7 @@ export class Draft implements SessionChanges {
   readonly #steps: Step[] = [];
   /** The latest buffered change of each session, by ID. */
   readonly #lastSteps = new Map<string, Step>();
-  /** The size of the data that replaced versions retain for their delete or expire events. */
+  /** The bytes of intermediate versions' data that are kept for watchers, who receive it in delete or expire events. */
   #endedBytes = 0;
 
   constructor(context: Context) {
@@ -83,7 +83,8 @@ export class Draft implements SessionChanges {
     if (last?.after === undefined) return;
     const { after: replaced } = last;
     last.isReplaced = true;
-    // Drop the data of a large replaced version to save memory. A collection's data stays, for freeing its pages.
+    // Drop the data of a large replaced version to save memory. A collection's data stays, because it locates the pages
+    // to free.
     if (!hasOverflowRow(replaced) || replaced.collectionBytes > 0) return;
     const isEnded = step.after === undefined || !isLive(replaced, this.#context.times.timeMs);
     if (isEnded && !eventDataBytes.isExceededBy(this.#endedBytes + replaced.sizeBytes)) {

@@ -47,8 +47,9 @@ export function runEffects(context: Context, command: RequestOf<'effects'>): Rep
 }
 
 /**
- * Whether all earlier effects of the leader's execution round were applied, and the keys that this request read are
- * unchanged. A changed key means that the leader overlooked a pending write, and must execute the request again.
+ * Whether all earlier effects of the round (a series of requests that the leader executed in order) were applied, and
+ * the keys that this request read are unchanged. A changed key means that the leader overlooked a pending write, and
+ * must execute the request again.
  */
 function holds({ state, changes, times, recent }: Context, { round, position, reads }: EffectsDependencies): boolean {
   if (position > 0 && (state.lastRound?.round !== round || state.lastRound.applied !== position)) return false;
@@ -116,6 +117,7 @@ export function applyEffects(context: Context, operations: readonly Effect[]): v
       if (reply?.ok !== true) throw new Error('the head of a collection was not stored');
     }
   }
-  // Write pages last: the delete event for a renamed collection's old key must read the unchanged pages.
+  // Write the collections' pages last: a rename sends watchers the old key's contents, which must be read from the
+  // unchanged pages.
   for (const { pager } of drafts) pager.commit(context.pages.write);
 }

@@ -1,4 +1,4 @@
-/** Log time as the commands of an entry see it. */
+/** The clock that commands use: the highest timestamp of any log entry so far. */
 export interface EntryTimes {
   timeMs: number;
 }

@@ -155,7 +155,7 @@ function withFields(
   if (changed.size === 0) return after;
   after.data = spliceFields(fields.data, fields.spans, changed, limitsAt(state.version).valueBytesMax);
   after.sizeBytes = after.data.length;
-  // A hash that was stored as a tree becomes one value again.
+  // If the session was a Redis hash stored in pages, it is now a single value.
   after.collectionBytes = 0;
   after.dataHash = hashBytes(after.data, 0) >>> 0;
   after.revision = state.revision + 1;

@@ -39,7 +39,8 @@ export function runTake({ changes, pages, times, work }: Context, { id }: Reques
   if (record === undefined || !isLive(record, times.timeMs)) return notFound(id);
   const sizeBytes = logicalBytes(record);
   if (sizeBytes > limits.takeBytesMax) throw tooLarge('the data to take', sizeBytes, limits.takeBytesMax);
-  // Charge for encoding a stream here. Other collections are charged when their delete event encodes their data.
+  // Charge the work of encoding a stream here. `changes.remove` charges for other collections, which it encodes for
+  // watchers.
   if (isStream(record)) work.charge(PARSE_BYTES * memberCountOf(record, pages.read));
   const answer: Session = { id, data: copyOf(requireNativeData(record, pages.read)), metadata: metadataOf(record) };
   changes.remove(record);

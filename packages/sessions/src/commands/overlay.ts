@@ -11,8 +11,8 @@ import { applyEffects, checkEffects } from './effects-command.ts';
 import type { SessionChanges } from './session-changes.ts';
 
 /**
- * A view of the applied state plus uncommitted effects. It leaves the state unchanged, and is valid until the next
- * apply.
+ * A view of the applied state plus uncommitted effects (the writes of Redis commands). It leaves the state unchanged,
+ * and is valid until the next log entry is applied.
  */
 export class Overlay implements SessionChanges {
   /** The state's revision once the effects so far are applied. */

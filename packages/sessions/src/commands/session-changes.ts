@@ -117,7 +117,7 @@ export class AppliedChanges implements SessionChanges {
     return this.#put(before, after, isTouch, false);
   }
 
-  /** Applies one buffered change of a transaction. `Draft` has already charged it to the work budget. */
+  /** Applies one buffered change of a transaction. Its work was charged when it was buffered. */
   applyStep({ before, after, isTouch, isReplaced }: Step): void {
     if (after !== undefined) this.#put(before, after, isTouch, isReplaced);
     else if (before !== undefined) this.remove(before);
@@ -161,7 +161,10 @@ export class AppliedChanges implements SessionChanges {
     this.evict(before);
   }
 
-  /** Removes a session without a tombstone: eviction is not a logout, and mass eviction would pile up tombstones. */
+  /**
+   * Removes a session without a tombstone, so a restore may bring it back. Eviction is not a logout, and mass eviction
+   * would pile up tombstones.
+   */
   evict(before: SessionRecord): void {
     const { state, times } = this.#ports;
     this.#hasChanged = true;
@@ -207,7 +210,7 @@ export class AppliedChanges implements SessionChanges {
     // Events omit a stream's contents: streams are slow to assemble, and are not used to store login sessions.
     if (isStream(record)) return null;
     const data = nativeData(record, this.#ports.pages.read);
-    // A transaction's draft may have dropped the data.
+    // A transaction may have dropped an intermediate version's data to save memory.
     if (data?.length !== sizeBytes) return null;
     this.#eventBytes += sizeBytes;
     this.#assembledBytes += collectionBytes;

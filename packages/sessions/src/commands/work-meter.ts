@@ -17,7 +17,6 @@ export const PARSE_BYTES = 64;
 /** Editing a user's session index that is already loaded costs `index size / USER_INDEX_EDIT_DIVISOR`. */
 const USER_INDEX_EDIT_DIVISOR = 8;
 
-/** The charge for writing a record. */
 export function writtenBytesOf({ id, sizeBytes, fields }: SessionRecord): number {
   let total = id.length + sizeBytes;
   for (const { field } of fields) total += field.length;

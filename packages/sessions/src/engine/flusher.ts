@@ -26,7 +26,10 @@ export class Flusher {
   #flushedProgress: string;
   #last: Promise<unknown> = Promise.resolve();
   #jobs = 0;
-  /** The number of queued urgent jobs. While there are any, a running compaction step ends early. */
+  /**
+   * The number of queued jobs that checkpoint without compacting. While there are any, a running compaction step ends
+   * early.
+   */
   #urgentJobs = 0;
   #failure: { readonly error: unknown } | undefined;
   #isClosed = false;

@@ -9,7 +9,7 @@ const kinds = {
   eventHeads: 21,
   staged: 22,
 } as const;
-/** Touches are stored separately from other events. */
+/** Touch events, which change only a session's timestamps, are stored separately. */
 export const eventKinds = { change: kinds.change, touch: kinds.touch } as const;
 
 interface KeyRange {

@@ -30,7 +30,7 @@ const COMPACTION_FACTOR = 2;
 /** Multiplies the compaction budget of the tombstone table, which needs more merges to keep its lookups fast. */
 const TOMBSTONE_WEIGHT = 3;
 
-/** In the order of the root record. `system` holds clients, events and the chunks of a restore. */
+/** In the order in which checkpoints list them. `system` holds clients, events and the chunks of a restore. */
 const tableNames = [
   'sessions',
   'userIndexes',
@@ -105,8 +105,8 @@ export class TableStore {
       tombstones: [tombstoneFormat, 0],
       system: [plain, 0],
       spilledClients: [spilledClientFormat, 0],
-      // Read counts may take half of the session cache's memory, because their misses cost more: one node serves a
-      // read, but every node updates its count.
+      // The cache of sessions' read counts may take half of the session cache's memory. Its misses cost more, because
+      // one node serves a read, but every node counts it.
       accesses: [{ partitions: shards }, 1 / 2],
       misses: [plain, 0],
     };

@@ -26,8 +26,8 @@ export interface EventPageBounds {
 }
 
 /**
- * A bounded history of session changes, written during apply. Installing a snapshot resets it, so the state hashes
- * exclude it. An event's revision and order are the same on every node.
+ * A bounded history of session changes, written during apply. Installing a snapshot resets it, so the hashes that
+ * compare replicas exclude it. An event's revision and order are the same on every node.
  */
 export class EventLog {
   readonly #changes: EventRing;
@@ -116,7 +116,6 @@ export class EventLog {
   }
 }
 
-/** The position of the first event of the next revision. */
 function cursorAfterRevision(revision: number): EventCursor {
   return { revision: revision + 1, order: 0 };
 }

@@ -29,7 +29,6 @@ export class EventPage {
   #dataBytes = 0;
   #isClosed = false;
 
-  /** @param capacityBytes the expected size of the page */
   constructor(key: Uint8Array, capacityBytes: number) {
     this.key = key;
     this.#events = new PackWriter(capacityBytes);
@@ -81,7 +80,7 @@ export class EventPage {
     return matches(this.#at(position));
   }
 
-  /** The engine's value for the first `count` events. */
+  /** Encodes the first `count` events for storage. */
   valueOf(count: number): Uint8Array {
     const value = this.#events.bytes.slice(0, this.#starts[count]);
     value[0] = 0xdc;

@@ -117,7 +117,7 @@ export class EventRing {
     })();
   }
 
-  /** Drops all events. The next one must be at or after `keptFrom`. */
+  /** Drops all events. Later events must be at or after `keptFrom`. */
   restart(keptFrom: EventCursor): void {
     for (const page of this.#pages) if (page.written !== undefined) this.#emptied.push(page.key);
     this.#pages = [];

@@ -4,8 +4,9 @@ import { hashId } from '../hash.ts';
 import type { SessionRecord } from '../types.ts';
 
 /**
- * Removals and causes are each kept in two maps, a current and a previous one. When the current map reaches this size
- * (twice the event log's length), it becomes the previous map, and the older entries are forgotten.
+ * Removals and causes of changes (a rename or flush) are each kept in two maps, a current and a previous one. When the
+ * current map reaches this size (twice the event log's length), it becomes the previous map, and the older entries are
+ * forgotten.
  */
 const GENERATION_SIZE = 65_536;
 const removalsMax = new Threshold('sessions.recentRemovals', GENERATION_SIZE, [1, 16]);
@@ -16,7 +17,7 @@ export class RecentChanges {
   journal: SessionChange[] | undefined;
   /** The revision of the last restore that this machine has applied. */
   restoredRevision = 0;
-  /** Counts `effects` commands refused because a session changed after the leader read it. Nonzero indicates a bug. */
+  /** Counts Redis writes refused because a session changed after the leader read it. Nonzero indicates a bug. */
   staleEffects = 0;
   /** The last revisions of removed sessions, by the hashes of their ids. */
   #removed = new Map<number, number>();

@@ -6,7 +6,8 @@ import { isLive } from '../records/session-record.ts';
 import { type Charged, QuotaCharge } from './quota-charge.ts';
 
 /**
- * Computes how effects would change quota usage. A trial run on a `Draft` cannot tell, as it lacks collection pages.
+ * Computes how the writes of Redis commands (effects) would change quota usage. A trial transaction cannot tell,
+ * because transactions do not buffer collection members.
  * @param drafts for each `collection` effect in order, the collection that it would produce
  */
 export function chargeOfEffects(

@@ -14,7 +14,7 @@ import { Quota, quotaBytesOf } from './quota.ts';
 
 /**
  * The quotas of the cluster, oldest first. A key counts towards every quota whose scope contains it. Quotas must not
- * depend on tokens, because a backup omits tokens, yet replaying its log must refuse the same writes.
+ * depend on access tokens, because a backup omits tokens, yet replaying its log must refuse the same writes.
  */
 export class QuotaTable {
   #quotas: readonly Quota[] = [];
