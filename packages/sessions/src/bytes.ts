@@ -67,7 +67,6 @@ export function utf8Length(text: string): number {
   return utf8(text).length;
 }
 
-/** UTF-8 of `text` in a buffer of its own. */
 export function utf8Copy(text: string): Uint8Array {
   const { bytes, length } = utf8(text);
   return bytes.slice(0, length);

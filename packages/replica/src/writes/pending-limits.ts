@@ -14,7 +14,10 @@ const bytesMax = new Threshold('replica.pendingBytes', 8 * 1_048_576, [1_024, 16
 /** Commands above this size have a separate byte budget, so that large and small commands cannot crowd each other out. */
 const smallBytesMax = new Threshold('replica.smallCommandBytes', legacyLimits.commandBytesMax, [512, 2_048]);
 const LARGE_BUDGET_FACTOR = 4;
-/** Deletions may exceed the limits by this share. Administrative and internal commands may exceed them by twice as much. */
+/**
+ * Deletions may exceed the limits by this share. Internal commands, and administrative ones that add no data, may
+ * exceed them by twice as much.
+ */
 const RESERVE_SHARE = 0.25;
 
 export function isLarge(sizeBytes: number): boolean {
@@ -36,7 +39,6 @@ export class PendingLimits {
     return this.#sizeBytes.small + this.#sizeBytes.large;
   }
 
-  /** Undefined if the command fits within the limits. */
   refusal(command: BatchCommand): Failure | undefined {
     if (this.#fits(command, 1) || this.#fits(command, 1 + RESERVE_SHARE * reservesOf(command))) return undefined;
     return {

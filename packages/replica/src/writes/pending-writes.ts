@@ -4,7 +4,7 @@ import type { LogIndex, RawNode } from '@holdfast/raft';
 
 /**
  * An entry above this size is not decoded to find its keys, so all Redis commands on the leader wait until it is
- * applied. That bounds both the decoding time and the size of the effects in flight.
+ * applied. That bounds both the decoding time and the size of the unapplied Redis writes.
  */
 const trackedEntryBytes = new Threshold('replica.trackedEntryBytes', 262_144, [256, 4_096]);
 
@@ -77,7 +77,7 @@ export class PendingWrites {
     return this.#barrierIndex <= appliedIndex;
   }
 
-  /** The index of the last unapplied entry that may change the session; 0 if there is none. */
+  /** The index of the last unapplied entry that may change the key `id`; 0 if there is none. */
   lastIndexOf(id: string): LogIndex {
     return this.#lastIndexByKey.get(keyOf(id)) ?? 0;
   }

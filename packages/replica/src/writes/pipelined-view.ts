@@ -13,11 +13,14 @@ import type { Overlay } from '@holdfast/sessions';
 import type { MachineView } from '../reads/machine-view.ts';
 import type { PendingWrites } from './pending-writes.ts';
 
-/** Limits the read set, which every replica must check. A request that exceeds it is rerun on a fully applied log. */
+/**
+ * Limits a request's read set, which every replica checks for changes before applying the request's writes. A request
+ * that exceeds the limit is rerun on a fully applied log.
+ */
 const readSetBytes = new Threshold('replica.readSetBytes', 32_768, [64, 512]);
 const READ_OVERHEAD_BYTES = 64;
 
-/** A special `awaitedIndex`: the request needs an exclusive round, which starts once the whole log is applied. */
+/** A special `awaitedIndex`: the request must wait, with other proposals held back, until the whole log is applied. */
 export const WHOLE_LOG = Number.POSITIVE_INFINITY;
 
 /** The state as requests see it while earlier entries are unapplied. It records what they read, and finds conflicts. */
@@ -77,8 +80,8 @@ export class PipelinedView implements StateView {
   read(id: string, withData: boolean): ViewedSession | null {
     const { changed } = this.#overlay;
     this.#isPending(id);
-    // A read is counted under the session's `createdRevision`. That revision is not final until the session's creation
-    // is applied, so the request must wait.
+    // Reading data raises the session's access count, which identifies the session by its `createdRevision`. That
+    // revision is not final until the session's creation is applied, so the request must wait.
     if (withData && (changed.get(id)?.createdRevision ?? 0) > this.#appliedRevision) this.#await(WHOLE_LOG);
     const found = this.#view.read(id, withData);
     if (changed.has(id) || this.#reads.has(id)) return found;

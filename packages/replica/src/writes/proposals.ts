@@ -148,7 +148,7 @@ export class Proposals {
     for (const { command, waiter, version } of this.#postponed.splice(0)) this.#enqueue(command, waiter, version);
   }
 
-  /** Proposes an empty entry. Applying it moves the state's log time past every earlier reading of the cluster clock. */
+  /** Proposes an empty entry. Applying it advances the state machine's time to at least the leader's clock at this call. */
   submitTime(timeoutMs: number, applied: () => void, failed: (failure: Failure) => void): void {
     if (this.#isClosed) {
       failed(stopping);
@@ -200,7 +200,7 @@ export class Proposals {
       if (command === undefined) waiter.target.reply(waiter.number, 'store', {});
       else if (reply === undefined)
         waiter.target.fail(waiter.number, { code: 'INTERNAL', problem: 'the state machine returned no reply' });
-      // The cast is safe: callers of system commands ignore the operation.
+      // The cast is safe: only the node's internal commands are not an `Operation`, and their callers ignore it.
       else if (reply.ok) waiter.target.reply(waiter.number, reply.operation as Operation, reply.answer);
       // The batch was proposed more than once, and this copy got a temporary refusal. Such refusals are not cached, so
       // another copy may still succeed. Report the outcome as unknown.
@@ -318,7 +318,10 @@ export class Proposals {
     return outcome;
   }
 
-  /** Returns a batch with space for a command. `execute` requests get separate batches, which the leader rewrites. */
+  /**
+   * Returns a batch with space for a command. `execute` requests (Redis commands) get separate batches, because the
+   * leader replaces them with the writes they produce.
+   */
   #openBatch(sizeBytes: number, isRequest: boolean): Batch {
     const last = this.#queue.findLast(
       ({ commands }) => (commands[0]?.operationCode === operationCodes.execute) === isRequest,

@@ -52,7 +52,7 @@ export class Sequencer {
   readonly #others = new Map<string, HeldBatch>();
   readonly #pending: PendingWrites;
   #heldBytes = 0;
-  /** The total size of the results since `#requests` was last empty. */
+  /** The total size of the log entries produced by executing requests since `#requests` was last empty. */
   #burstBytes = 0;
   #isExecuting = false;
 
@@ -208,7 +208,7 @@ export class Sequencer {
           report('warn', `a batch of Redis commands was dropped: ${problemOf(error)}`);
           this.#release(this.#requests, key);
         } else held.awaitedIndex = WHOLE_LOG;
-        // End the round, because the overlay may hold some effects of the failed batch.
+        // End the round, because its working copy of the state may hold some effects of the failed batch.
         break;
       }
     }

@@ -6,7 +6,7 @@ import type { Clock } from '../time/clock.ts';
 /** A leader that is low on disk space accepts data for this long while it tries to transfer leadership. */
 const TRANSFER_TIMEOUT_MS = 2_000;
 
-/** The state of a node's disk space and memory, which it reports in every frame. */
+/** The state of a node's disk space and memory, which it reports in every frame that it sends to a peer. */
 export interface ResourceStatus {
   readonly disk: DiskState;
   /** The sender is the leader, and refuses writes that add data. */
@@ -29,10 +29,10 @@ export interface StoreGatePorts {
 /**
  * Decides whether writes may add data. They may while a majority of the voters has disk space, including the leader; a
  * leader without space transfers leadership. The leader reports its decision in every frame, so that each node refuses
- * writes before proposing them. Writes in flight still complete, using the disk reserve.
+ * writes before proposing them. Writes in flight still complete, using reserved disk space.
  *
- * Such writes are also refused if even one reachable member is out of memory. That rule is stricter, because a follower
- * with a full disk only falls behind, but one without memory would go on applying entries until it is killed.
+ * Writes that add data are also refused if even one reachable member is out of memory. That rule is stricter, because a
+ * follower with a full disk only falls behind, but one without memory would go on applying entries until it is killed.
  */
 export class StoreGate {
   readonly #ports: StoreGatePorts;
@@ -66,7 +66,6 @@ export class StoreGate {
     if (this.#peerStatus.delete(nodeId)) this.update();
   }
 
-  /** Why this operation is refused now; undefined if it is allowed. */
   refusal(operationCode: number): Failure | undefined {
     const { raft } = this.#ports;
     if (this.#lacksMemory() || this.#withoutMemory.has(raft.lead))

@@ -49,7 +49,6 @@ export class SystemCommands {
   }
 }
 
-/** Whether an applied command has changed the member table. */
 export function changesMembers(reply: Applied['replies'][number]): boolean {
   return reply.ok && (reply.operation === 'allocate-member' || reply.operation === 'update-member');
 }

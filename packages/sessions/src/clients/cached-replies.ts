@@ -4,14 +4,14 @@ import { PackWriter } from '../pack-writer.ts';
 import type { Reply } from '../types.ts';
 import { decodeReply, droppedReply, FAILURE_CODE, largeBytesOf, writeReply } from './reply-codec.ts';
 
-/** A flush shrinks the buffer if `capacity > 2 * used + SPARE_BYTES_MAX`. */
+/** A checkpoint calls `trim`, which shrinks the buffer if `capacity > 2 * used + SPARE_BYTES_MAX`. */
 const SPARE_BYTES_MAX = 1_024;
-/** Between flushes more unused space is allowed, so that a busy client does not allocate for each burst. */
+/** Between checkpoints more unused space is allowed, so that a busy client does not allocate for each burst. */
 const SPARE_BYTES_BETWEEN_FLUSHES = 262_144;
 
 /** When memory is short, replies above this size lose their bodies first. */
 export const largeReplyBytes = new Threshold('sessions.largeReplyBytes', 1_024, [32, 256]);
-/** Shorter reply bodies, such as the `retry` reply to an `effects` command, are never dropped, since that saves little. */
+/** Reply bodies shorter than this are never dropped, since that saves little. */
 const DROPPED_BODY_BYTES_MIN = 16;
 
 const reader = new PackReader();

@@ -247,7 +247,7 @@ export class ClientTable {
     this.#count(client, -1);
   }
 
-  /** Takes a client out of memory and out of the system table. */
+  /** Removes a client from memory. The next checkpoint deletes its stored record. */
   #remove(name: string, client: Client): void {
     this.#keepForWrite(name, client);
     this.#clients.delete(name);

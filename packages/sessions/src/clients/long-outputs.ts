@@ -9,7 +9,7 @@ const OUTPUT_BYTES_MAX = limits.valueBytesMax + 1_048_576;
 const LARGE_SHARE = 1 / 4;
 /** The memory overhead of each cached output. */
 const OVERHEAD_BYTES = 256;
-/** How long an output is cached: longer than any listener or proxy retries a request. */
+/** How long an output is cached: longer than any node or proxy retries a request. */
 const KEPT_MS = 30_000;
 
 interface LongOutput {

@@ -26,7 +26,6 @@ export const droppedReply: Reply = {
 };
 const noBody = new Uint8Array(0);
 
-/** Writes the operation code and the body. */
 export function writeReply(to: PackWriter, reply: Reply): void {
   if (!reply.ok) {
     to.integer(FAILURE_CODE);

@@ -1,4 +1,7 @@
-/** The table of clients that have left memory. A key is a client ID. A value is an f64 expiry, then the client's record. */
+/**
+ * The table of clients' deduplication records that were moved to disk. A key is a client ID. A value is an f64 expiry,
+ * then the record.
+ */
 import type { TableFormat } from '@holdfast/tables';
 
 export const spilledClientFormat: TableFormat = {

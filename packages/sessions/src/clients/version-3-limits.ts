@@ -1,6 +1,6 @@
 /**
- * Up to state machine version 3, a full client table refuses writes. Old logs and mixed clusters depend on these exact
- * decisions and texts.
+ * Up to state machine version 3, a full deduplication table refuses writes. Old logs and mixed-version clusters depend
+ * on these exact decisions and texts.
  */
 import { limits } from '@holdfast/protocol';
 import type { Client, ReplyTotals } from './client-record.ts';

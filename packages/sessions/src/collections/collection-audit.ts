@@ -11,9 +11,9 @@ import { collectionIdOf, isPageId, pageNumberOf } from './record-ids.ts';
 const float = new DataView(new ArrayBuffer(8));
 
 /**
- * Checks that every page has exactly one reference, with the right first key, count and size. Each reference and each
- * page is hashed, and the two sums of hashes must be equal. Records can therefore come in any order, and the audit uses
- * constant memory.
+ * Checks that every B+tree page is referenced exactly once, with the right first key, count and size. Each reference
+ * and each page is hashed, and the two sums of hashes must be equal. Records can therefore come in any order, and the
+ * audit uses constant memory.
  */
 export class CollectionAudit {
   /** The first decoding error, if any. Errors are expected, because records may come from an unverified backup. */

@@ -1,6 +1,6 @@
 /**
- * The data of a collection's own record: f64 collection ID, u8 kind, u16 page size, f64 next page number, f64 next
- * insertion number, and three root pages, each after its u16 length. A small collection needs no other record.
+ * The root record of a Redis collection: f64 collection ID, u8 kind, u16 page size, f64 next page number, f64 next
+ * insertion number, and three B+tree root pages, each after its u16 length. A small collection needs no other record.
  */
 
 import { viewOf } from '@holdfast/base';

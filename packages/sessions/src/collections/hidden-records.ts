@@ -8,7 +8,7 @@ import type { ReadPage, WritePage } from './pager.ts';
 
 type Counters = Pick<MachineState, 'counters' | 'collections'>;
 
-/** Stores the B+tree pages of collections: in the applied state, or in the leader's `Overlay` of uncommitted effects. */
+/** Stores the B+tree pages of collections: in the applied state, or among the leader's uncommitted changes. */
 export interface PageStore {
   readonly read: ReadPage;
   readonly write: WritePage;
@@ -16,7 +16,10 @@ export interface PageStore {
   readonly counters: { nextId: number };
 }
 
-/** Stores collections' pages and cleanup jobs. Changes affect state hashes, but cause no event, tombstone or revision. */
+/**
+ * Stores collections' pages and the jobs that free them. Changes affect the state hashes that replicas compare, but
+ * cause no watch event, tombstone or new revision.
+ */
 export class HiddenRecords implements PageStore {
   readonly #state: Counters;
   readonly #records: RecordStore;

@@ -1,7 +1,7 @@
 /**
- * A collection as native clients see it: a hash is a map, a set or list is an array, and a sorted set is an array of
- * [member, score] pairs. A hash or set gives the same value as if it were stored in one record. A stream is an
- * array of [ID, fields and values] pairs, without its consumer groups.
+ * A Redis collection as non-Redis clients see it: a hash is a map, a set or list is an array, and a sorted set is an
+ * array of [member, score] pairs. A hash or set is in insertion order, as if it were stored in one record. A stream is
+ * an array of [ID, fields and values] pairs, without its consumer groups.
  */
 
 import { copyBytes, viewOf } from '@holdfast/base';
@@ -122,8 +122,8 @@ function reordered(data: Uint8Array, starts: Uint32Array, order: Uint32Array): U
 }
 
 /**
- * Returns the indices of `numbers` (integers below `bound`), ordered by value. It uses a radix sort, because a
- * comparison sort would slow the deletion of a set, whose event lists its members.
+ * Returns the indices of `numbers` (integers below `bound`), ordered by value. It uses a radix sort for speed, because
+ * even deleting a set encodes all its members, to report them to watchers.
  */
 function sortedIndices(numbers: Float64Array, bound: number): Uint32Array {
   let order: Uint32Array = new Uint32Array(numbers.length).map((_, index) => index);

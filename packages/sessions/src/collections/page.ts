@@ -118,7 +118,6 @@ export class Page {
     throw new Error('a branch has fewer entries than its parent counts');
   }
 
-  /** Compares a name that is stored in this leaf with another. */
   compareName(at: number, name: Uint8Array): number {
     const { buffer } = this;
     const start = at + this.#headerBytes;

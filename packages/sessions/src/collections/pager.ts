@@ -44,7 +44,7 @@ export class Pager {
     if (number < this.#firstNewPage) this.#freed.push(number);
   }
 
-  /** A name or value. Valid until the next call of any method. */
+  /** Returns the name or value of the leaf entry at offset `at`. The bytes are valid until the next call of any method. */
   content(page: Page, at: number, part: Part): Uint8Array {
     const overflow = page.overflowOf(at, part);
     if (overflow === undefined) {

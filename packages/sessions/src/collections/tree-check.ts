@@ -67,8 +67,8 @@ export class TreeCheck {
 }
 
 /**
- * Detects garbled field revisions. State machine versions 1 to 3 produce them when they touch a session that has
- * recorded a field name of 64 KiB or more.
+ * Detects garbled field revisions, which record when each field of a session last changed. State machine versions 1 to
+ * 3 garble them when they touch a session that has recorded a field name of 64 KiB or more.
  */
 function fieldsProblemOf(row: Row): string | undefined {
   const { fields, fieldsHash } = recordOf(row, '');

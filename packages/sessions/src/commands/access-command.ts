@@ -1,4 +1,4 @@
-/** Applies batches of read counts. They are too frequent to be ordinary changes, so they cause no events. */
+/** Applies batches of per-session read counts. They are too frequent to be ordinary changes, so watchers get no events. */
 import { type AccessCommand, type AccessRow, type AccessRows, limits, sinceVersion } from '@holdfast/protocol';
 import { hashIdAt } from '@holdfast/tables';
 import type { AccessTable } from '../records/access-table.ts';
@@ -10,7 +10,8 @@ import { LOOKUP_BYTES } from './work-meter.ts';
 
 export function runAccess(context: Context, { accesses }: AccessCommand): Reply {
   const { state, records } = context;
-  // During a merge restore, count reads in the sessions themselves, because its commit discards the access table.
+  // While a backup is being merged in, count reads in the sessions themselves, because committing that restore discards
+  // the separate table of read counts.
   const isMerging = state.restore?.mode === 'merge' && state.restore.generation !== null;
   const table = state.version >= sinceVersion.accessTable && !isMerging ? records.accesses : undefined;
   const counted = table === undefined ? countInSessions(context, accesses) : countInTable(context, table, accesses);
@@ -19,8 +20,8 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
 }
 
 /**
- * Counts reads without loading sessions. Whether a node notices that a session is gone then depends on its cache. The
- * result and the charged work must be the same on all nodes, so they include every row, even a skipped one.
+ * Counts reads without loading sessions. Whether a node notices that a session is gone, and skips its row, then depends
+ * on its cache. The result and the charged work must be the same on all nodes, so they include every row.
  */
 function countInTable({ state, records, work }: Context, table: AccessTable, accesses: AccessRows): number {
   work.charge(LOOKUP_BYTES * accesses.length);

@@ -72,7 +72,7 @@ export function reserveCollectionIds({ pages }: Context, operations: readonly Ef
 }
 
 export function runReclaim({ state, reclaimer }: Context, { pages }: RequestOf<'reclaim'>): Reply {
-  // Reclaiming changes the state hashes, and each revision must identify exactly one state.
+  // Freeing collections' unused pages changes the replicated state, and each revision must identify exactly one state.
   if (reclaimer.hasJobs) state.revision += 1;
   reclaimer.step(pages);
   return done('reclaim', { isDone: !reclaimer.hasJobs });
