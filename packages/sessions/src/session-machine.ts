@@ -118,7 +118,7 @@ export class SessionMachine {
   /**
    * Replaces the engine's contents by a snapshot, and closes its previous machine. A failure leaves the engine empty.
    * @param chunks the output of another machine's `snapshotChunks`
-   * @param eventRows the event log to keep when converting to another storage backend or format
+   * @param eventRows the event log to keep when converting an engine from the storage format of release 0.1.0
    * @throws {RequestError} CORRUPT when totals or hashes do not match, UPGRADE_REQUIRED
    */
   static async install(
