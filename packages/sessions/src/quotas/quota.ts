@@ -11,7 +11,6 @@ import {
 } from '@holdfast/protocol';
 import type { SessionHead } from '../records/record-codec.ts';
 
-/** A net change of usage. */
 export interface UsageChange {
   sessions: number;
   sizeBytes: number;
@@ -94,7 +93,8 @@ export class Quota implements QuotaUsage {
   /**
    * Refuses only growth, so sessions in a scope above its quota can still be rewritten or deleted.
    * @param pending changes that will be applied first
-   * @param isDelivery the write delivers stream entries, and gets 10% extra so that a full queue can be drained
+   * @param isDelivery the write delivers stream entries to a consumer group. It may exceed the limit by 10%, so that a
+   *   full queue can be drained.
    */
   refusalOf(change: UsageChange, pending: QuotaUsage | undefined, isDelivery: boolean): Failure | undefined {
     const { sessionsMax, sizeBytesMax } = this.limits;

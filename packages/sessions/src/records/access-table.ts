@@ -25,7 +25,6 @@ export function readsIn(view: DataView, valueAt: number, createdRevision: number
   };
 }
 
-/** Given an access row and a session row with the same ID, whether both have the same `createdRevision`. */
 export function isAccessOf(access: Row, { view, valueAt }: Row): boolean {
   return access.view.getFloat64(access.valueAt + at.createdRevision) === createdRevisionAt(view, valueAt);
 }

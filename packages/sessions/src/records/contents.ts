@@ -9,7 +9,7 @@ interface Generation {
   readonly userIndexes: UserIndexes;
 }
 
-/** The sessions that are served, and those that a restore is staging. Switching takes constant time. */
+/** The sessions that are served, and those that a restore is staging. Making the staged ones live takes constant time. */
 export class Contents {
   readonly live: Generation;
   readonly staged: Generation;

@@ -1,8 +1,9 @@
 /**
- * The field revisions in a record's head: for each field u16 length, name and f64 revision.
+ * A session's encoded metadata (its head) records the revisions at which fields of its data last changed: for each
+ * field u16 length, name and f64 revision.
  *
  * State machine versions 1 to 3 also record names of 64 KiB and more, with only the low 16 bits of their length. Such
- * records remain in directories, snapshots and backups, so the readers here work out the true lengths.
+ * records remain on disk and in snapshots and backups, so the readers here work out the true lengths.
  */
 
 import { viewOf } from '@holdfast/base';
@@ -16,7 +17,6 @@ export const FIELD_NAME_BYTES_MAX = 0xffff;
 const LENGTH_BYTES = 2;
 const REVISION_BYTES = 8;
 
-/** Where the field revisions of one record are. */
 export interface FieldRange {
   readonly from: number;
   readonly to: number;

@@ -10,10 +10,13 @@ import { hasOverflowRow } from './record-codec.ts';
 import type { RecordStore } from './record-store.ts';
 import { StoredRecord } from './stored-record.ts';
 
-/** Larger rows, and rows whose data is stored separately, bypass the cache. Only field revisions make a row this large. */
+/**
+ * Larger rows, and rows whose data is stored separately, bypass the cache. A row gets this large only by listing the
+ * revisions of its data's fields.
+ */
 const CACHED_ROW_BYTES_MAX = 4_096;
 
-/** A large session that is only in the engine. Data that is stored apart is read on demand. */
+/** A large session that is on disk but not cached. If its data has a separate row, that is read on demand. */
 class ColdRecord extends StoredRecord {
   readonly head: Row;
   readonly #read: (record: ColdRecord) => Uint8Array;

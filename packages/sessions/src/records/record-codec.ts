@@ -13,7 +13,10 @@ import type { FieldRevision, SessionRecord } from '../types.ts';
 
 export const RECORD_FORMAT = 1;
 export const headFlags = { expires: 1, ttl: 2, user: 4, apart: 8, lifetime: 16, collection: 32 } as const;
-/** The offsets of the fixed fields in a record's head. User, tags and field revisions follow, in this order. */
+/**
+ * The offsets of the fixed fields in a record's head, the part before its data. User, tags and field revisions follow,
+ * in this order.
+ */
 export const headAt = {
   flags: 1,
   tags: 2,

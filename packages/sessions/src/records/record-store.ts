@@ -8,7 +8,7 @@ import type { AccessTable } from './access-table.ts';
 import { hasOverflowRow, headAt, headBytesOf, type ViewedBytes, writeHead } from './record-codec.ts';
 import { RECORD_HEAD_AT, StoredRecord, writePreface } from './stored-record.ts';
 
-/** How many sessions to prefetch together. More would leave the processor's L1 cache before they are used. */
+/** How many sessions to prefetch together. In a larger group, some would be evicted from the L1 cache before use. */
 export const GROUP_LENGTH = 24;
 
 interface CacheUse {
@@ -32,7 +32,10 @@ export class RecordStore {
     this.#state = state;
   }
 
-  /** Whether field revisions are decoded as in versions 1 to 3. Pass it to every `StoredRecord` that a command sees. */
+  /**
+   * Whether per-field revisions are decoded as in state machine versions 1 to 3. Pass it to every `StoredRecord` that a
+   * command sees.
+   */
   get hasLegacyFields(): boolean {
     return this.#state.version < sinceVersion.boundedFields;
   }
@@ -58,7 +61,7 @@ export class RecordStore {
     this.table.entries.freeMemory();
   }
 
-  /** The session as applied, even if it has expired. Valid until the next `freeMemory`. */
+  /** Returns the session even if it has expired. The record is valid until the next `freeMemory`. */
   get(id: string, idHash: number): StoredRecord | undefined {
     const { bytes, view, length } = utf8OfId(id);
     const address = this.table.find(idHash, bytes, view, 0, length);

@@ -2,7 +2,7 @@ import type { SessionMetadata } from '@holdfast/protocol';
 import type { SessionRecord } from '../types.ts';
 import type { SessionHead } from './record-codec.ts';
 
-/** Expired sessions count as absent for every condition, whether or not they were swept. */
+/** Commands treat an expired session as absent, even if it has not been removed yet. */
 export function isLive(record: SessionRecord, timeMs: number): boolean {
   return record.expiresAt === null || record.expiresAt > timeMs;
 }
@@ -46,7 +46,6 @@ export function metadataOf(record: SessionHead): Writable<SessionMetadata> {
   };
 }
 
-/** A copy of the session with new times and revision. */
 export function withTimes(
   record: SessionRecord,
   lastAccessedAt: number,

@@ -99,7 +99,7 @@ export class ShardCounters {
     };
   }
 
-  /** The hashes of all shards in one word. */
+  /** Combines all shards' hashes into 32 bits. */
   digest(): number {
     let hash = 0;
     for (let shard = 0; shard < this.shards; shard++) {

@@ -1,4 +1,7 @@
-/** A row of the session table. Its value is: u32 hash of labels, u32 hash of fields, u32 head length, head, data. */
+/**
+ * A row of the session table. Its value is: u32 hash of user and tags, u32 hash of field revisions, u32 head length,
+ * head, data.
+ */
 import type { Address, Row } from '@holdfast/tables';
 import { textOf } from '../bytes.ts';
 import type { FieldRevision, SessionReads, SessionRecord } from '../types.ts';
@@ -13,7 +16,10 @@ const noFields: readonly FieldRevision[] = [];
 /** Looks up how often and when a session was read since its row was written. */
 export type ReadsOf = (record: StoredRecord) => SessionReads | undefined;
 
-/** Reads a session's fields directly from its row. A cached row's memory may be reused after the next `freeMemory`. */
+/**
+ * Reads a session's fields directly from its row. A cached row's memory may be reused after the next cache eviction
+ * (`RecordStore.freeMemory`).
+ */
 export class StoredRecord implements SessionRecord {
   readonly id: string;
   readonly idHash: number;
@@ -57,7 +63,7 @@ export class StoredRecord implements SessionRecord {
     return this;
   }
 
-  /** Loads and caches the access statistics since the last write. Call it before the access table changes. */
+  /** Caches the result of `readsOf`. Call it before the read counts that `readsOf` looks up change. */
   laterReads(): SessionReads | undefined {
     if (this.#readsOf !== undefined) this.#laterReads = this.#readsOf(this);
     this.#readsOf = undefined;
@@ -191,7 +197,6 @@ export function recordOf({ bytes, view, hash, partition, address, valueAt }: Row
   return new StoredRecord(id, hash, partition, address, { bytes, view }, valueAt);
 }
 
-/** Writes the two hashes and the head length with which a row's value begins. */
 export function writePreface(
   { view }: ViewedBytes,
   start: number,

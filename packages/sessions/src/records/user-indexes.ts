@@ -1,6 +1,6 @@
 /**
- * An index of each user's sessions, for decisions during apply. It is edited in place, without being decoded. Its value
- * is a u32 count of untracked sessions, a u16 count of IDs, and each ID as a u16 length and UTF-8.
+ * An index of each user's sessions, for applying per-user limits and deletions. It is edited in place, without being
+ * decoded. Its value is a u32 count of untracked sessions, a u16 count of IDs, and each ID as a u16 length and UTF-8.
  */
 
 import { copyBytes, invariant } from '@holdfast/base';

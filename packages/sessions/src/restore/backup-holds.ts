@@ -1,6 +1,6 @@
 /**
- * A hold makes every node retain the log that the next incremental backup needs, as far as its own limits allow. Holds
- * expire by log time, so all nodes agree on them.
+ * A hold makes every node retain the log that the next incremental backup needs, within the node's retention limits.
+ * Holds expire by the timestamps of log entries (log time), so all nodes agree on them.
  */
 import { Threshold } from '@holdfast/base';
 import { limits, parts } from '@holdfast/protocol';

@@ -1,6 +1,7 @@
 /**
- * Checks collections that come from outside the cluster. Unlike `CollectionAudit`, it follows every reference, so it
- * names the broken collections and finds pages that are shared or misplaced.
+ * Checks Redis collections, stored as trees of pages, that come from outside the cluster. Unlike the checksum in
+ * `CollectionAudit`, it follows every page reference, so it names the broken collections and finds pages that are
+ * shared or misplaced.
  */
 import { Threshold } from '@holdfast/base';
 import { problemOf } from '@holdfast/protocol';
@@ -135,7 +136,6 @@ export class CollectionCheck {
   }
 }
 
-/** The record's collection ID, or NaN if that is invalid. */
 function idOf(record: CollectionRecord): number {
   try {
     const id = collectionIdOf(record);

@@ -1,4 +1,7 @@
-/** The replicated counters of `MissedDeletions`, which records deletions of absent sessions. Encoded from version 6. */
+/**
+ * The replicated counters of `MissedDeletions`, which records deletions of absent sessions so that a restore cannot
+ * undo them. Stored from state machine version 6.
+ */
 import { parts } from '@holdfast/protocol';
 
 export interface MissState {

@@ -37,7 +37,7 @@ const flushKey = keyOf(Uint8Array.of(0xfd));
 
 /** Which sessions a recorded deletion covers: only those within `scope` whose IDs begin with `prefix`. */
 export interface Reach {
-  /** Null for a caller without a scope. */
+  /** The keys that the deleting client may access. Null if unrestricted. */
   readonly scope: Scope | null;
   readonly prefix: string;
   /** Whether a login with a limit of one session caused the deletion. The session that logged in is then spared. */

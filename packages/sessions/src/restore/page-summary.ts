@@ -44,7 +44,10 @@ export interface HeadSummary extends Pick<Head, 'kind' | 'nextPage'> {
   readonly index: PageSummary;
 }
 
-/** Validates a page or root record. Undefined for a cleanup job that holds only a live collection's key. */
+/**
+ * Validates a page or root record. Returns undefined for the record of a job that frees a live collection's unused
+ * pages, since it only names the collection.
+ */
 export function summarize(record: CollectionRecord): PageSummary | HeadSummary | undefined {
   const { id, data, collectionBytes } = record;
   if (isPageId(id)) {

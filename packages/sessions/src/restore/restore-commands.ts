@@ -1,6 +1,7 @@
 /**
- * Staging and committing a restore. A non-blocking restore applies its chunks to a `StagedGeneration`. A blocking one
- * stores them, and `finishRestore` applies them after the commit.
+ * Staging and committing a restore. A non-blocking restore applies its chunks to a second set of sessions
+ * (`StagedGeneration`), which the commit swaps in. A blocking one stores the chunks, and `finishRestore` applies them
+ * after the commit.
  */
 import { Threshold } from '@holdfast/base';
 import {

@@ -28,7 +28,7 @@ export interface RestoreChunk {
 }
 
 /**
- * Converts a snapshot to chunks. It is verified only at the end, so do not commit the restore until the iteration ends.
+ * The snapshot is verified only at its end, so do not commit the restore until the iteration ends.
  * @param chunkBytes the size limit, which only a chunk with a single record can exceed
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED
  */

@@ -32,7 +32,7 @@ export class RestoreStaging {
     return this.#dirty.get(number) ?? this.#writing.get(number) ?? this.#stored(number);
   }
 
-  /** Bypasses the cache: each chunk is read once. */
+  /** Bypasses the cache, because chunks are rarely reread. */
   #stored(number: number): Uint8Array | undefined {
     const view = this.#system.openView();
     try {

@@ -35,7 +35,7 @@ export interface RestoreState {
   skippedDeleted: number;
   /** The revision of restored sessions. A blocking restore has 0 until its commit. */
   revision: number;
-  /** Null if the restore began before version 3. */
+  /** Null if the restore began before state machine version 3. */
   readonly collections: {
     /** The start of the ID range reserved for the backup's collections. */
     readonly firstId: number;
@@ -55,7 +55,7 @@ export function isOpen(restore: RestoreState | null): boolean {
   return restore?.phase === 'staging' || restore?.phase === 'committed';
 }
 
-/** Whether `RestoreStaging` holds the restore's chunks. */
+/** Whether this is an unfinished blocking restore, whose chunks are therefore still stored. */
 export function isStaged(restore: RestoreState | null): restore is RestoreState {
   return restore !== null && restore.phase !== 'done' && restore.generation === null;
 }

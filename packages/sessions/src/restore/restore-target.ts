@@ -16,7 +16,10 @@ interface RestoreTargetPorts extends Pick<RestorePorts, 'hashBytes'> {
   readonly userIndexes: UserIndexes;
 }
 
-/** Writes a backup's records to the live sessions or to a `StagedGeneration`, without emitting events. */
+/**
+ * Writes a backup's records to the live sessions, or to the staged generation that will replace them, without notifying
+ * watchers.
+ */
 export class RestoreTarget {
   readonly #ports: RestoreTargetPorts;
   /** Loads data lazily, because one chunk can match thousands of existing sessions. */
@@ -55,7 +58,7 @@ export class RestoreTarget {
     if (before !== undefined) this.#freePages(before);
     const { revision } = restore;
     const { fieldsRevision, fields, fieldsHash } = allChanged(revision);
-    // Several times faster than `Object.assign`.
+    // Separate assignments are several times faster than `Object.assign`.
     record.createdRevision = revision;
     record.revision = revision;
     record.fieldsRevision = fieldsRevision;
@@ -83,7 +86,6 @@ export class RestoreTarget {
     this.records.write(before, after);
   }
 
-  /** Whether a tombstone forbids restoring the session with this ID. */
   staysDeleted(session: Pick<SessionRecord, 'id' | 'idHash'>): boolean {
     return this.rule.hasTombstone(session, () => this.records.get(session.id, session.idHash)?.createdAt ?? 0);
   }

@@ -23,7 +23,7 @@ import { Version5Marks } from './version-5-marks.ts';
  */
 export const positionOfOtherCluster: BackupPosition = { revision: 0, index: Number.MAX_SAFE_INTEGER };
 
-/** Creates the records of deleted sessions, which a restore consults so that it does not bring them back. */
+/** Creates the stores that remember deletions, so that a restore does not undo them. */
 export function deletionRecords(
   store: TableStore,
   state: MachineState,

@@ -35,7 +35,7 @@ export class StagedGeneration {
     this.#target = new RestoreTarget(ports, restore, ports.state.logTimeMs, totals);
   }
 
-  /** Valid during the current entry. Undefined unless a non-blocking restore is in progress. */
+  /** Undefined unless a non-blocking restore is in progress. Use the returned object only within the current log entry. */
   static of(ports: RestorePorts): StagedGeneration | undefined {
     const { restore } = ports.state;
     return restore?.generation ? new StagedGeneration(ports, restore, restore.generation) : undefined;

@@ -5,13 +5,12 @@ import { utf8OfId } from '../bytes.ts';
 import { isLive } from '../records/session-record.ts';
 import type { SessionRecord } from '../types.ts';
 
-/** The record of a session's deletion. */
 export interface Tombstone {
   /** The revision of the deletion. 0 if the tombstone only records that the session's expiry was shortened. */
   readonly revision: number;
   /** The log time at which the tombstone expires. By then, the session should have expired in every backup too. */
   readonly untilMs: number;
-  /** Log time of the deletion. Infinite if it was recorded before version 4. */
+  /** Log time of the deletion. Infinite if it was recorded before state machine version 4. */
   readonly deletedAt: number;
 }
 
@@ -20,12 +19,15 @@ export const tombstoneRetention = new Threshold('sessions.tombstoneKeptMs', 7 * 
 export const TOMBSTONE_KEPT_MS = tombstoneRetention.defaultValue;
 const SALVAGE_RETENTION_MS = 3_650 * 86_400_000;
 /**
- * The value of `deletedAfter` for restoring another cluster's backup. Revisions of two clusters cannot be compared, so
- * times are used: a session stays deleted if `tombstone.deletedAt > session.createdAt`. Before state machine version 4,
- * this value acts as null, and deleted sessions are restored too.
+ * Stands for the revision of another cluster's backup in a restore command (`deletedAfter`). Revisions of two clusters
+ * cannot be compared, so times are used: a session stays deleted if `tombstone.deletedAt > session.createdAt`. Before
+ * state machine version 4, this value restores deleted sessions too.
  */
 export const REVISION_OF_OTHER_CLUSTER = Number.MAX_SAFE_INTEGER;
-/** From version 5, `Version5Marks` stores metadata under this prefix, so sessions with it get no tombstones. */
+/**
+ * From state machine version 5, tombstone keys with this prefix hold restore metadata, so sessions with it get no
+ * tombstones.
+ */
 export const RESERVED_PREFIX = '\0holdfast:';
 /**
  * Expiries are rounded up to a multiple of this before they are compared. Otherwise jitter in a recomputed TTL would
