@@ -28,7 +28,7 @@ export class Random {
     return new Random(this.#seed, name);
   }
 
-  /** A number in [0, 1) with 48 random bits, so that values derived from a single draw do not collide between nodes. */
+  /** A number in [0, 1). It has 48 random bits, so that two simulated nodes are very unlikely to draw the same value. */
   readonly next = (): number => ((this.#word() >>> 0) * 0x10000 + (this.#word() >>> 16)) / 2 ** 48;
 
   /** A whole number, 0 <= n < limit. */
@@ -44,7 +44,6 @@ export class Random {
     return this.next() < probability;
   }
 
-  /** A random element of a non-empty array. */
   pick<T>(items: readonly T[]): T {
     const item = items[this.below(items.length)];
     if (item === undefined) throw new RangeError('nothing to pick from');

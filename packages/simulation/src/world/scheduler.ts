@@ -21,8 +21,8 @@ class Planned implements QueuedEvent, Timer {
 }
 
 /**
- * Runs all events in one deterministic order. Virtual time stands still during an event, unless the event calls
- * `spend`, and then jumps to the next event.
+ * Runs all events in one deterministic order. Virtual time jumps from one event to the next. During an event, it
+ * advances only if the event calls `spend`.
  */
 export class Scheduler {
   #nowMs = 0;

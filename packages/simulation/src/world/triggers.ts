@@ -1,6 +1,9 @@
 import type { Scheduler } from './scheduler.ts';
 
-/** Actions with which the product recovers from a fault. In a `reconnect`, a native client or a proxy changes nodes. */
+/**
+ * Actions with which Holdfast recovers from a fault. In a `reconnect`, a Holdfast client or proxy switches to another
+ * node.
+ */
 export const recoverySteps = ['start', 'election', 'failover', 'snapshot', 'repair', 'reconnect'] as const;
 
 /** Node actions that can trigger a fault. They last only milliseconds, so faults on timers would seldom hit them. */

@@ -25,7 +25,7 @@ export class World {
   readonly network: Network;
   readonly host = new BusyHost(this);
   readonly proxies = new ProxyRoutes(this);
-  /** Replaced after recovery from a lost quorum. */
+  /** Checks the cluster's invariants. Replaced after recovery from a lost quorum. */
   checker = new Checker();
   time = new TimeChecker();
   /** The reference model. Replaced after a recovery that loses data. */
@@ -34,7 +34,10 @@ export class World {
   /** The node that won the latest election. */
   leader: { readonly replica: Replica; readonly term: number; readonly incarnation: Incarnation } | undefined;
   readonly identities = new Identities();
-  /** The incarnation numbers of nodes that run on a copied disk. */
+  /**
+   * Identifies the duplicate processes that were started on a copy of a node's disk, by the IDs that they present to
+   * peers.
+   */
   readonly copyIncarnations = new Set<number>();
   /** One random stream per subsystem, so that an extra draw in one does not change the others. */
   readonly random: Readonly<
@@ -88,7 +91,10 @@ export class World {
     return `10.0.${this.#ips >> 8}.${this.#ips & 0xff}`;
   }
 
-  /** A transport host for a client on the named machine. It lives as long as the process `incarnation`. */
+  /**
+   * Creates a client's network endpoint on the named machine. It lives as long as `incarnation`, the client's simulated
+   * process.
+   */
   clientHost(name = 'client', incarnation = new Incarnation(this.scheduler)): Host {
     const ip = this.unusedIp();
     const endpoint = { name, incarnation };

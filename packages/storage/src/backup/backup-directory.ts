@@ -190,7 +190,6 @@ export async function makeBackupDirectory(disk: Disk, directory: string): Promis
   });
 }
 
-/** Writes the data of one backup part. */
 export class BackupWriter {
   readonly #file: SnapshotWriter;
   readonly #finish: () => Promise<BackupPart>;

@@ -20,7 +20,10 @@ export interface BackupPart {
   readonly clusterId: string;
   /** Identifies the backup. Equal in all its parts. */
   readonly chainId: string;
-  /** Restoring through this part recovers every change up to this revision, as of `logTimeMs`. */
+  /**
+   * Restoring the parts up to and including this one recovers every change up to this revision of the store.
+   * `logTimeMs` is the time of that state, by the clock that timestamps Raft log entries.
+   */
   readonly revision: number;
   readonly logTimeMs: number;
   /** The cluster's wall clock time minus `logTimeMs`. Absent if the difference is 0. */

@@ -122,7 +122,8 @@ export class DataDirectory {
   }
 
   /**
-   * Returns the directory's random ID. The first call stores it, so that an interrupted join retries with the same ID.
+   * Returns the directory's random ID. The first call stores it, so that an interrupted attempt to join a cluster is
+   * retried with the same ID.
    * @throws {StorageError} `DIRECTORY_UNUSABLE`, `NO_SPACE`, `IO`
    */
   async nonce(generate: () => string): Promise<string> {

@@ -44,7 +44,7 @@ const held = new Set<HeldLock>();
  * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `NO_SPACE`
  */
 export async function acquireLock(directory: string): Promise<DirectoryLock> {
-  // LevelDB tracks this process's locks by path, so the path must be canonical.
+  // `lockBySystem` uses LevelDB, which tracks this process's locks by path, so the path must be canonical.
   const path = join(await realpath(directory), LOCK_DIRECTORY);
   const inner = await lockBySystem(join(path, IN_PROCESS));
   if (inner === undefined) throw await lockedError(directory, path);
@@ -101,7 +101,8 @@ class HeldDirectory implements DirectoryLock {
         () => false,
       ));
     await this.release();
-    // Windows cannot rename a directory with open files. Deleting in place is safe there, because locked files survive.
+    // Windows cannot rename a directory with open files. Deleting in place is safe there, because Windows refuses to
+    // delete a file that another process has locked.
     const left = isMine && process.platform === 'win32' ? this.#path : undefined;
     const unused = isAside ? aside : left;
     if (unused !== undefined) await rm(unused, { recursive: true, force: true }).catch(() => {});

@@ -50,8 +50,9 @@ export interface NodeRecord {
   /** Raised at every start. */
   readonly bootCounter: number;
   /**
-   * Releases that refuse peers older than 0.6.0 copy `bootCounter` here at each start. If the two numbers differ, an
-   * older release ran here last. The node then checks its peers' versions before it opens its data.
+   * The `bootCounter` of the last start by a release that refuses peers older than 0.6.0. If it differs from
+   * `bootCounter`, a release without that check ran here last. The node then checks its peers' versions before it opens
+   * its data.
    */
   readonly peersCheckedBoot?: number;
   /** False until the Raft log has been created. After that, a missing log means data loss, and must not be recreated. */
@@ -61,7 +62,10 @@ export interface NodeRecord {
   readonly configurationIndex: number;
   /** Other addresses at which members were found, newest last. Kept because a member may return to one. */
   readonly addresses?: readonly string[];
-  /** The node has run with the root secret. If restarted without the secret, it warns that only local connections work. */
+  /**
+   * Whether the node has ever run with the cluster's root secret, which authenticates remote connections. If restarted
+   * without the secret, it warns that only local connections work.
+   */
   readonly hasToken?: boolean;
   /** The initial members, including this node. Stored here only until the Raft log has been created with them. */
   readonly founders?: readonly InitialMember[];

@@ -2,7 +2,7 @@
  * A node that has lost its data rejoins the cluster under a new ID. `replacement.json` records the progress, so that
  * the replacement resumes after a crash.
  *
- * 1. The problem and the nonce for the join request are recorded. No data has moved.
+ * 1. The cause of the loss is recorded, with a nonce for the join request. No data has moved.
  * 2. The cluster grants a new ID. From here on, the old data is never used.
  * 3. The old data moves to a subdirectory. Nothing is deleted.
  * 4. `node.json` gets the new identity, and `replacement.json` is removed.

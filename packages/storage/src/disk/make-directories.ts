@@ -6,8 +6,8 @@ import { errnoOf } from '../errors.ts';
 const MODE = 0o700;
 
 /**
- * Creates a directory and its missing parents. It avoids Node 20's recursive `mkdir`, which loops forever under a
- * parent such as `/proc`, and reports ENOENT for unwritable locations.
+ * Creates a directory and its missing parents. Node 20's recursive `mkdir` is unsuitable: it loops forever under a
+ * parent such as `/proc`, and misreports unwritable locations as ENOENT.
  * @throws the system's error for the directory that could not be created
  */
 export async function makeDirectories(directory: string): Promise<void> {

@@ -64,7 +64,7 @@ export function beginSync(inode: Inode): { succeed: () => void; fail: () => void
   inode.syncing.push(covered);
   return {
     succeed: () => {
-      // All earlier writes are durable now, including those of earlier syncs still in flight.
+      // This sync also makes durable the writes covered by earlier syncs that are still in flight.
       const earlier = inode.syncing.splice(0, inode.syncing.indexOf(covered) + 1);
       // An earlier sync of these sectors may have failed. They have now been rewritten and synced, so drop the undo
       // data of that failure.
@@ -73,7 +73,7 @@ export function beginSync(inode: Inode): { succeed: () => void; fail: () => void
       else if (inode.undoSize !== undefined) inode.undoSize = Math.min(sizeCovered, inode.size);
     },
     fail: () => {
-      // The kernel now marks these sectors clean, so no later sync writes them ("fsyncgate").
+      // After a failed sync, Linux marks the sectors clean, so no later sync writes them ("fsyncgate").
       if (!inode.syncing.includes(covered)) return;
       inode.syncing = inode.syncing.filter((undo) => undo !== covered);
       inode.undecided.push(covered);

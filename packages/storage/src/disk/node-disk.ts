@@ -11,7 +11,7 @@ import { makeDirectories } from './make-directories.ts';
  * takes 8 µs, compared with 19 µs for `writev`. For large writes (from about 3 × 38 KiB), `writev` is faster.
  */
 const COPY_SIZE_BYTES_MAX = 65_536;
-/** The unit of preallocation, small enough not to delay a concurrent fsync of the log. */
+/** `allocate` writes zeros in chunks of this size, small enough not to delay a concurrent fsync of the Raft log. */
 const zeros = new Uint8Array(1_048_576);
 
 /** The errors with which Windows refuses to open or sync a directory. NTFS journals directory changes anyway. */
@@ -107,7 +107,7 @@ export class NodeDisk implements Disk {
   async syncDirectory(directory: string): Promise<void> {
     const { platform, openDirectory } = this.#system;
     try {
-      // Wait indefinitely for a descriptor, because a failed sync is fatal to the log.
+      // Wait indefinitely for a descriptor, because the Raft log cannot continue after a failed sync.
       const handle = await withDescriptor(() => openDirectory(directory), Number.POSITIVE_INFINITY);
       try {
         await handle.sync();

@@ -23,7 +23,10 @@ export function damageChecks(under: EngineUnderTest): readonly EngineCheck[] {
   ];
 }
 
-/** Creates a closed store with twelve batches, nine of them checkpointed. Undefined if the engine is not persistent. */
+/**
+ * Writes twelve batches to a new store, makes the first nine durable, and closes it. Returns its location, or undefined
+ * if the engine is not persistent.
+ */
 async function filledStore(under: EngineUnderTest): Promise<string | undefined> {
   if (!(await isPermanent(under))) return undefined;
   const location = under.newLocation();
