@@ -2,11 +2,10 @@ import { addHits } from './faults/thresholds.ts';
 import type { SeedReport } from './task.ts';
 import { addCounts, newCounts } from './world/counts.ts';
 
-/** What the seeds of a search have found, reached and cost. */
+/** Totals the violations, coverage and CPU time of many simulation runs. */
 export class SearchSummary {
   seeds = 0;
   violations = 0;
-  /** The failed seeds, by violated invariant. */
   readonly #failedSeeds = new Map<string, number[]>();
   readonly #counts = newCounts();
   readonly #hits: Record<string, number> = {};

@@ -1,4 +1,4 @@
-/** Messages between a search and its worker processes. */
+/** Messages between the process that hands out simulation seeds and its workers. */
 import type { ProfileOptions } from './faults/profile.ts';
 import type { ThresholdNumbers } from './faults/thresholds.ts';
 import type { Counts } from './world/counts.ts';

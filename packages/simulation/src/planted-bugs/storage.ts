@@ -1,7 +1,7 @@
 import type { PlantedBug } from './planted-bug.ts';
 import { aimedAt, longReplays, wrongReplies } from './settings.ts';
 
-/** The log, snapshot files and the engine. */
+/** Bugs in the Raft log, snapshot files and the storage engine. */
 export const storageBugs: readonly PlantedBug[] = [
   {
     name: 'ack before fsync',

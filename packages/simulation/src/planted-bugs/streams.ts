@@ -3,7 +3,6 @@ import type { PlantedBug } from './planted-bug.ts';
 const waiters = 'packages/redis/src/blocking/stream-waiters.ts';
 const options = { workload: 'streams', nodes: 1, faults: [], thresholds: [] } as const;
 
-/** Bugs in streams and their blocking reads. */
 export const streamBugs: readonly PlantedBug[] = [
   {
     name: 'stream readers at different IDs share a reply',

@@ -53,7 +53,7 @@ export async function moveMessages(target: Target): Promise<void> {
       await until(world, () => cluster.leader !== undefined && machines.every(({ serving }) => serving !== undefined));
     }
   };
-  // Allow losses if the backlog limit is lowered, because nodes may then drop messages before a moving proxy gets them.
+  // Nodes keep a backlog of messages for proxies that change nodes. If its limit is lowered, allow losses.
   const hasShortBacklog = 'redis.messageBacklogBytes' in world.profile.thresholds;
   traffic.mayLose = hasShortBacklog;
   await traffic.during(rounds(MOVES, 100, move));

@@ -24,7 +24,7 @@ export class ProxyMachine implements ProxyServer {
   readonly #deathWatch = new Set<() => void>();
   #proxy: RedisProxy | undefined;
 
-  /** @param nodes the addresses of `--node` */
+  /** @param nodes the node addresses that the proxy is configured with */
   constructor(world: World, name: string, nodes: readonly string[], isCompromised = false) {
     this.name = name;
     this.isCompromised = isCompromised;
@@ -41,7 +41,7 @@ export class ProxyMachine implements ProxyServer {
     return this.#proxy?.counters;
   }
 
-  /** @param acceptQueued makes the proxy inherit its listening socket, and opens the connections queued on it */
+  /** @param acceptQueued if given, simulates an inherited listening socket: it is called to open the queued connections */
   start(acceptQueued?: () => void): void {
     if (this.incarnation !== undefined) return;
     const world = this.#world;

@@ -51,7 +51,6 @@ export class ProxyRoutes {
     return random.proxies.pick(fitting.length > 1 ? fitting.filter((machine) => machine !== avoided) : fitting);
   }
 
-  /** Notes the operations that proxies send to a node. */
   watch(requests: RequestService): void {
     if (this.#world.profile.proxies === 0) return;
     const submitEncoded = requests.submitEncoded.bind(requests);

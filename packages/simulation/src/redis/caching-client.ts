@@ -14,9 +14,9 @@ const SCRIPT = "return redis.call('get', ARGV[1])";
 
 export interface CacheEntry {
   readonly value: string | null;
-  /** The model's history position when the reply arrived. */
+  /** The position in the history of committed writes when the reply arrived. */
   readonly position: Position;
-  /** When a linearizable read that began later returned another value. */
+  /** When the entry was found to be stale, by a linearizable read that began after it was cached. */
   staleAtMs?: number;
 }
 

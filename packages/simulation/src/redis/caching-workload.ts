@@ -107,7 +107,6 @@ export class CachingWorkload implements Scenario {
       }
       await Promise.all(sent);
       if (random.chance(0.9)) return;
-      // The client leaves, or stays connected and never reads again.
       if (random.chance(0.5) && this.#clients.delete(client)) client.leave();
       client = undefined;
     });

@@ -15,7 +15,10 @@ const WRITERS = 2;
 const KEYSPACE = '__keyspace@0__:';
 /** The deadline for notifications, counted after the faults have ended. */
 const NOTIFIED_WITHIN_MS = 20_000;
-/** How long proxies are cut off. Their polls for changes time out in this time, but their cached tokens stay valid. */
+/**
+ * How long proxies are cut off: enough for their polls of the nodes to time out, but not for their cached
+ * authentications to expire.
+ */
 const OUTAGE_MS = 8_000;
 const INVARIANT = 'notifications match changes';
 

@@ -35,7 +35,6 @@ export class ReconnectingClient {
     return { reply };
   }
 
-  /** Repeats a read until it is answered. */
   async read(...command: readonly string[]): Promise<Resp> {
     for (; ; await this.#target.sleep(100)) {
       const outcome = await this.send(command);

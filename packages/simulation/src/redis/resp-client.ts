@@ -17,7 +17,6 @@ export class RespClient {
   isBroken = false;
   hasEnded = false;
   readonly #end: () => void;
-  /** Gets the push messages of RESP3. */
   onPush: ((message: readonly Resp[]) => void) | undefined;
   readonly #write: (text: string) => void;
   readonly #waiting: ((reply: Resp) => void)[] = [];

@@ -7,7 +7,7 @@ import type { World } from '../world/world.ts';
 import type { RespClient } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
 
-/** All clients send at the start of a period, so that even a few commands produce many races. */
+/** Time is divided into periods. Clients mostly send at the start of one, so that even a few commands produce many races. */
 const PERIOD_MS_MIN = 400;
 /** The most periods in a run with several workloads. Periods are lengthened to fit, which bounds the run's cost. */
 const SHARED_PERIODS = 8;

@@ -21,7 +21,8 @@ type Delivery = readonly Entry[] | undefined;
 
 /**
  * Adds stream entries for blocked readers and consumer groups. Each round uses a new stream, so that no later entry can
- * hide a missed wake-up. Deliveries are checked without the model, which shares the product's command code.
+ * hide a missed wake-up. Deliveries are checked here, because the simulation's reference model shares the product's
+ * command code.
  */
 export class StreamWorkload implements Scenario {
   readonly #world: World;

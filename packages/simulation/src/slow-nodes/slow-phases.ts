@@ -24,7 +24,7 @@ const HAND_OVERS_MAX = 3;
 const HAND_OVER_WINDOW_MS = 300_000;
 /** Requests per second while latency is checked, and otherwise. The second rate is low to save CPU time. */
 const rates = { checked: 16, unchecked: 4 };
-/** After this time, the nodes have forgotten a member's earlier, lower latency. */
+/** Once a member's latency has been high for this long, the nodes treat that latency as normal. */
 const SETTLED_MS = 70_000;
 const POLL_MS = 100;
 

@@ -1,4 +1,4 @@
-/** State other than sessions, which is written before the first fault and must outlast every phase of a run. */
+/** Tokens and a quota, which are written once the cluster has formed and must outlast every later phase of a run. */
 import { formatToken, type Request, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
 import { Violation } from '../invariants/violation.ts';

@@ -43,7 +43,7 @@ export class ClientProcess {
   readonly #incarnation: Incarnation;
   readonly #host: Host;
   #openCalls = 0;
-  /** The client's node after its last successful call. */
+  /** The node that the client was using when its last successful call ended. */
   #node: string | undefined;
 
   /** @param isPinned simulates a firewall that blocks all members but the client's first */
@@ -117,7 +117,10 @@ export class ClientProcess {
     this.#node = node;
   }
 
-  /** Cuts the process off. Its pending calls still time out, so the model learns which requests may have been sent. */
+  /**
+   * Cuts the process off the network. Pending calls still time out, so their callers learn which requests may have been
+   * sent.
+   */
   crash(): void {
     this.#incarnation.end();
     this.#world.network.leave(this.#incarnation, true);

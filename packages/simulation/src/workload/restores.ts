@@ -16,7 +16,7 @@ import type { Scenario } from './scenario.ts';
 const DIRECTORY = '/backup';
 /** The chance of a FLUSHALL or FLUSHDB before each request or file read of a backup or restore. */
 const FLUSH_CHANCE = 0.015;
-/** The chance that a user is logged out of one database while a restore reads its backup. */
+/** The chance that a user's sessions in one database are deleted while a restore reads its backup. */
 const LOGOUT_CHANCE = 0.5;
 const CHAINS_KEPT = 3;
 const PAUSE_MS_MAX = 150;
@@ -74,7 +74,7 @@ export class RestoreWorkload implements Scenario {
       this.#world.counts[name as 'restoredSessions'] += count;
   }
 
-  /** @param chain undefined: takes a full backup into a new directory */
+  /** @param chain the directory to add an incremental backup to, or undefined for a new full backup */
   async #backUp(chain: BackupDirectory | undefined): Promise<void> {
     const { model, counts } = this.#world;
     const random = this.#random;

@@ -3,6 +3,6 @@ export interface Scenario {
   /** Resolves after `stop`. */
   run(): Promise<void>;
   stop(): void;
-  /** Called once the cluster is healthy. @throws {Violation} */
+  /** Runs the final checks, once the cluster is healthy. @throws {Violation} */
   readAll(): Promise<void>;
 }

@@ -165,8 +165,8 @@ export class TokenWorkload implements Scenario {
   }
 
   /**
-   * Cuts a node off from its peers, but not from clients, until it must have stopped trusting its token table. Another
-   * fault may reopen the links earlier.
+   * Cuts a node off from its peers, but not from clients, for longer than `LAGGING_MS`. Another fault may reopen the
+   * links earlier.
    */
   #cutOff({ name }: Machine): void {
     if (this.#isCutOff || this.#isOver) return;
@@ -274,7 +274,7 @@ export class TokenWorkload implements Scenario {
     await Promise.all(Array.from({ length: this.#random.pick([0, 1, WRONG_PASSWORDS_MAX]) }, attempt));
   }
 
-  /** @param knownSinceMs since when the node has known that the token has ended */
+  /** @param knownSinceMs when the node learned of the token's expiry or revocation */
   #checkServed(
     token: Token,
     machine: Machine,

@@ -107,7 +107,7 @@ export class WorkloadClient {
   #call<R extends Request>(request: R, requestId?: string): Promise<Outcome<Answers[R['type']]>> {
     const { counts, random } = this.#world;
     counts[requestId === undefined ? 'operations' : 'repeatedRequests'] += 1;
-    // Restart less often with drains, so that a client lives long enough to be redirected.
+    // Restart less often if nodes get drained, so that a client lives long enough to be redirected.
     const restartChance = RESTART_CHANCE / (this.#world.profile.faults.has('drain') ? 10 : 1);
     if (this.#machines.length > 1 && this.#process?.isIdle && random.clients.chance(restartChance)) this.close();
     this.#process ??= new ClientProcess(this.#world, this.#machines);

@@ -83,7 +83,10 @@ export class Workload {
     throw new Violation('a new client can write', `the idle cluster answers ${JSON.stringify(client.lastFailure)}`);
   }
 
-  /** Runs every workload's final checks, and then checks expiry sweeps and orphan pages on `machine`. */
+  /**
+   * Runs every workload's final checks, and then checks that `machine` frees the storage of expired sessions and
+   * deleted collections.
+   */
   async readAll(machine: Machine): Promise<void> {
     for (const scenario of this.#scenarios) await scenario.readAll();
     this.#world.model.closeAccounts();

@@ -1,14 +1,14 @@
 /** Coverage counters, which show that a run reached the code that it is meant to test. */
 export function newCounts() {
   return {
-    /** Requests of all clients. Retries do not count. */
+    /** Requests of all clients, except retries under the same request ID. */
     operations: 0,
     /** Native client processes started. */
     clients: 0,
     /** Connections of native clients after their first. */
     clientReconnections: 0,
     clientMoves: 0,
-    /** Callers that gave up in the middle of a burst, and those of them that never returned. */
+    /** Bursts of requests that a client abandoned midway, and clients that then stopped for good. */
     abandonedBursts: 0,
     departedCallers: 0,
     /** Idle periods that were long enough to expire the clients' deduplication state. */
@@ -35,7 +35,7 @@ export function newCounts() {
     tokenRefusals: 0,
     /** Requests with a long-revoked token that failed because the node was unavailable. */
     tokensUnverified: 0,
-    /** Stale reads that only `--stale-read-grace` has allowed. */
+    /** Stale reads with a revoked token that only `--stale-read-grace` allowed. */
     readsInGrace: 0,
     faults: 0,
     /** Faults that were timed to interrupt the recovery from another fault. */
@@ -91,7 +91,6 @@ export function newCounts() {
     acknowledged: 0,
     refusedWrites: 0,
     redisAcknowledged: 0,
-    /** Invalidations of client-side caches. */
     invalidations: 0,
     auditedCacheEntries: 0,
     reads: 0,
@@ -119,7 +118,7 @@ export function newCounts() {
     /** Trial starts from a copy of a disk after a simulated power cut. */
     checkedRestarts: 0,
     startsFromCheckpoint: 0,
-    /** Starts that found a half-written checkpoint: new blocks without their root record. */
+    /** Node starts that found a half-written checkpoint of the storage engine. */
     interruptedCheckpoints: 0,
     blocksWritten: 0,
     blocksRead: 0,
