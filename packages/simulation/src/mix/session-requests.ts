@@ -70,7 +70,7 @@ function guard(inputs: Inputs): Guard {
 function branch(inputs: Inputs): TxnOperation[] {
   const all = Object.keys(txnShapes) as TxnOperation['type'][];
   const types = inputs.random.pick([all, all, [inputs.random.pick(all)], ['store', 'delete'] as const]);
-  // Occasionally test the limit on work per entry: each increment rewrites its whole session.
+  // Occasionally test the limit on work per log entry: each increment rewrites its whole session.
   if (inputs.random.chance(0.02)) return Array(limits.txnOperationsMax).fill(sessionRequests.increment(inputs));
   return inputs.some(0, 3, () => sessionRequests[inputs.random.pick(types)](inputs));
 }

@@ -17,7 +17,10 @@ export interface Shape {
   /** The fraction of callers with their own token. `pinnedShare` is the fraction that stay with one node. */
   readonly scopedShare: number;
   readonly pinnedShare: number;
-  /** In each wave, a caller waits up to `spreadMs`, and then sends up to `rounds` bursts of up to `burstMax` requests. */
+  /**
+   * The load comes in waves, with pauses between them. In each wave, a caller waits up to `spreadMs`, and then sends up
+   * to `rounds` bursts of up to `burstMax` requests.
+   */
   readonly spreadMs: number;
   readonly rounds: number;
   readonly burstMax: number;

@@ -1,7 +1,10 @@
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { decodeStored, legacyLimits } from '@holdfast/protocol';
 
-/** Whether `actual` has all that `expected` has. Session data is compared as values, because encodings may differ. */
+/**
+ * Whether `actual` matches `expected`, ignoring extra properties. Session data is compared after decoding, because
+ * equal values may have different encodings.
+ */
 export function matches(expected: unknown, actual: unknown): boolean {
   if (typeof expected !== 'object' || expected === null || typeof actual !== 'object' || actual === null)
     return expected === actual;

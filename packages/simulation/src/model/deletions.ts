@@ -7,7 +7,7 @@ import type { Unit } from './redis-units.ts';
 
 export type Deletion =
   | { readonly id: string }
-  /** A deletion by user, or a flush if `user` is absent. */
+  /** Deletes a user's sessions, or everyone's (FLUSHDB, FLUSHALL) if `user` is absent. */
   | { readonly user?: string; readonly prefix: string; readonly scope: Scope | undefined };
 
 export function covers(deletion: Deletion, id: string, session: Session): boolean {
@@ -16,7 +16,7 @@ export function covers(deletion: Deletion, id: string, session: Session): boolea
   return user === session.user && id.startsWith(prefix) && isWithin(scope, id);
 }
 
-/** The deletions that this response acknowledges. An undefined response means NOT_FOUND. */
+/** The deletions that `result` acknowledges. `result` is undefined if the request failed with NOT_FOUND. */
 export function acknowledgedBy(request: Request, result: object | undefined, scope: Scope | undefined): Deletion[] {
   if (request.type === 'take') return [{ id: request.id }];
   if (result === undefined || ('left' in result && result.left !== 0)) return [];
@@ -26,7 +26,6 @@ export function acknowledgedBy(request: Request, result: object | undefined, sco
   return branch.flatMap((part) => acknowledgedBy(part, {}, scope));
 }
 
-/** The deletions that this Redis reply acknowledges. */
 export function acknowledgedByReply(unit: Unit, reply: Resp): Deletion[] {
   const replies = unit.isTransaction ? reply : [reply];
   if (!Array.isArray(replies)) return [];
@@ -47,7 +46,10 @@ function flushBy({ principal, database }: Unit, name: string): Deletion[] {
   return [{ prefix: '', scope: principal.scope ?? (name === 'flushdb' ? { db: database, prefix: '' } : undefined) }];
 }
 
-/** The deletions of all of a user's sessions that a command may cause, including a login with a limit of one session. */
+/**
+ * The deletions of all of a user's sessions that a command may cause. A write with a per-user limit of one session
+ * counts too, if it drops the user's other sessions.
+ */
 export function possiblyByUser(command: ClientCommand | RefreshCommand, scope: Scope | undefined): Deletion[] {
   if (command.type === 'txn')
     return [...command.thenDo, ...command.elseDo].flatMap((part) => possiblyByUser(part, scope));

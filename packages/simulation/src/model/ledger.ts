@@ -97,7 +97,7 @@ export class Account {
       throw new Violation('no late write', `${this.#describe()} has written after a later request of its client`);
   }
 
-  /** Permits one more execution, because a node may send an identical request by itself. */
+  /** Permits one more write. A node that continues a partial deletion may send a request identical to a client's. */
   allowOneMore(): void {
     this.#calls += 1;
   }
@@ -109,7 +109,7 @@ export class Account {
   }
 }
 
-/** Reports the input of each `execute` request that reaches a replica. */
+/** Calls `note` with the encoded Redis commands of each `execute` request that reaches a replica. */
 export function watchExecutions(
   { requests }: Replica,
   note: (identity: RequestIdentity, input: Uint8Array) => void,
@@ -122,7 +122,7 @@ export function watchExecutions(
   };
 }
 
-/** A key that identifies equal requests. The scope matters only for commands that affect a user's sessions. */
+/** A key that identifies equal requests. The token's scope matters only for commands that select sessions by user. */
 export function nameOfCommand(command: Command, scope?: Scope): string {
   const body = encodeCommandBody(command);
   const isScoped = scope !== undefined && affectedUsers(command as never).length > 0;

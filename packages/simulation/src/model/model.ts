@@ -63,7 +63,7 @@ export class Model {
   /** Each token's rights at creation, by name. They override any rights that a request claims. */
   readonly tokens = new Map<string, Principal>();
   readonly #accounts = new Map<string, Account>();
-  /** The inputs of `execute` requests, by request ID. The log has only their effects. */
+  /** The encoded Redis commands of each request, by request ID. The log has only their effects. */
   readonly #inputs = new Map<string, Uint8Array>();
   readonly #applied = new Set<string>();
   readonly #hasExactConflicts: boolean;
@@ -96,7 +96,6 @@ export class Model {
     if (machine !== undefined) this.#completeRestore(isDone, (id) => machine.get(id)?.revision);
   }
 
-  /** The position of the last matching point. */
   positionAt(fits: (point: Point) => boolean): Position {
     return (this.history && this.points.findLast(fits)?.position) ?? 0;
   }
@@ -110,7 +109,10 @@ export class Model {
     return account;
   }
 
-  /** Stops matching writes to calls, so that a request of the final checks is not mistaken for a client's duplicate. */
+  /**
+   * Stops matching writes to calls. The simulator's own requests at the end of a run could otherwise be mistaken for
+   * duplicates of a client's.
+   */
   closeAccounts(): void {
     this.#accounts.clear();
   }
@@ -228,7 +230,7 @@ export class Model {
       if (!reply.ok) write = new Write(this.#history.at(), step.revision);
     }
     if (!matches(expected, reply)) {
-      // Accept refusals from before the command runs, such as for a client ID with a future timestamp.
+      // Accept refusals that precede execution, such as when the timestamp embedded in a client ID is in the future.
       if (!reply.ok && reply.failure.code === 'VALIDATION' && /client|version/.test(show(reply.failure))) return;
       throw new Violation(
         'replies match the model',
@@ -342,7 +344,10 @@ export class Model {
   }
 }
 
-/** Checks roles and scopes independently, because the model's commands share the product's checks. @throws {Violation} */
+/**
+ * Checks the token's role and scope. The model runs the product's own command code, so comparing replies would miss a
+ * bug in its access checks. @throws {Violation}
+ */
 export function checkRights({ keys, written }: PlainKeyspace, { principal, commands }: Unit): void {
   const foreign = principal.scope && [...keys.keys()].find((id) => !isWithin(principal.scope, id));
   const id = foreign ?? (principal.role === 'read' ? written[0] : undefined);

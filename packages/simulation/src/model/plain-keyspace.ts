@@ -1,4 +1,7 @@
-/** The keyspace on which the model runs Redis commands. It has no pages, caches, limits, watches or effects. */
+/**
+ * A simple in-memory keyspace on which the reference model runs Redis commands, without the product's paged storage,
+ * caches, limits or WATCH.
+ */
 import { type CollectionMember, limits, STREAM_ROW_OVERHEAD_BYTES } from '@holdfast/protocol';
 import {
   encodeSum,
@@ -66,7 +69,7 @@ export class PlainKeyspace {
     return 0;
   }
 
-  /** Does nothing, because `RestoreOracle` learns of flushes from the clients. */
+  /** Does nothing, because the simulated clients report their FLUSHDB and FLUSHALL calls to the model themselves. */
   noteFlush(): void {}
 
   expiresAt(id: string): number | null {
@@ -195,7 +198,6 @@ function valueOfSession({ data, tree }: Session): Value {
   return { type, content: type === 'string' ? data : decodeValue(data) } as Value;
 }
 
-/** A canonical string for comparing keys. */
 export function describeKey(key: Key | undefined, nowMs: number): string {
   if (key === undefined) return 'nothing';
   const { value, user, endsAt } = key;
@@ -254,8 +256,8 @@ class PlainList<Item> {
 }
 
 /**
- * A stream's rows, sorted by name alone. The product also sorts them by score. If it computes a wrong score, its order
- * differs from the model's, which reveals the bug.
+ * A stream's rows (entries and metadata), sorted by name. The product sorts them first by a score that it derives from
+ * the name. The model ignores scores, so that a wrong one shows up as a different order.
  */
 class PlainRows extends PlainList<CollectionMember> {
   /** This size decides how much approximate trimming (`~`) removes. */

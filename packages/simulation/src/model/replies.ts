@@ -92,7 +92,7 @@ function expectedRead(request: Request, state: State): Expected {
     return { ok: true, answer: { metadata, ...((request.ttlMs ?? ttlMs) !== ttlMs && { isDue: true }) } };
   if (request.type !== 'read-members') return { ok: true, answer: { id, data, metadata } };
   const page = tree?.kind === 'list' ? tree.members.slice(request.offset, request.offset + request.limit) : [];
-  // Compare items only for small lists, because a size limit may shorten the page.
+  // Compare items only for small lists, because a size limit may truncate the response.
   const items = page.length > 0 && data.length < 100_000 && { items: page.map(({ value }) => ({ value })) };
   return { ok: true, answer: { revision, ...(tree && { kind: tree.kind, size: tree.members.length }), ...items } };
 }
@@ -197,7 +197,10 @@ export function checkListing(
   throw unexplained({ count: filter, scope }, found, typeof found === 'number' ? { least, most } : 'each once', window);
 }
 
-/** Between two cursors, a watch reports the changes of the model, each once and in order. @throws {Violation} */
+/**
+ * Checks that a `watch` response lists the model's events between its two cursors, each once and in order. @throws
+ * {Violation}
+ */
 export function checkEvents(
   model: Model,
   { from, filter }: Pick<RequestOf<'watch'>, 'from' | 'filter'>,

@@ -15,7 +15,10 @@ import { show } from './compare.ts';
 import { covers, type Deletion } from './deletions.ts';
 import { type History, isLive, type Position, type Session } from './history.ts';
 
-/** Before version 6, a key younger than this with no user or TTL may leave no tombstone if EXPIRE deletes it. */
+/**
+ * Before state machine version 6, a key younger than this with no user or TTL may leave no tombstone if EXPIRE deletes
+ * it.
+ */
 const CREATION_MS = 1_000;
 
 /** One run of the restore command. */

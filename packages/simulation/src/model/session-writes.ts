@@ -54,7 +54,7 @@ export class Write {
     this.#scope = scope;
   }
 
-  /** Undefined for a command that is not about sessions. */
+  /** Returns undefined for a command that does not write sessions. */
   run(command: ClientCommand | RefreshCommand): Expected | undefined {
     try {
       const result = this.#run(command);

@@ -39,7 +39,7 @@ export function findSites(source: string): readonly MutationSite[] {
   return sites;
 }
 
-/** Where `this.#log.term` or `items[at]` before an assignment begins. */
+/** Finds the start of an assignment's target, such as `items[at]`. `end` is the offset of the `=`. */
 function startOfTarget(masked: string, end: number): number {
   let at = masked.slice(0, end).trimEnd().length;
   for (;;) {
@@ -62,7 +62,7 @@ function isStatement(masked: string, from: number): boolean {
   return !isClass && !isPattern;
 }
 
-/** The bracket or brace that is open at `end`; -1 at the top of the source. */
+/** The offset of the innermost bracket that is open at `end`, or -1 if none is. */
 function openingOf(masked: string, end: number): number {
   let depth = 0;
   for (let at = end - 1; at >= 0; at -= 1) {

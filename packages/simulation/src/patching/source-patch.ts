@@ -5,7 +5,7 @@
 
 /** One change. Applied as plain text; `find` must occur exactly once, else loading the file fails. */
 export interface SourcePatch {
-  /** From the root of the repository, as `packages/raft/src/election.ts`. */
+  /** A path relative to the repository root. */
   readonly file: string;
   readonly find: string;
   readonly replace: string;

@@ -3,7 +3,6 @@ import { aimedAt, only, snapshotsOfRows, wrongReplies } from './settings.ts';
 
 const waiters = 'packages/redis/src/blocking/waiters.ts';
 
-/** Bugs in blocking pops. */
 export const blockingPopBugs: readonly PlantedBug[] = [
   {
     name: 'blocking pop times out in flight',
@@ -20,7 +19,7 @@ export const blockingPopBugs: readonly PlantedBug[] = [
     source: 'Jepsen: an indefinite error must not be reported as a definite one',
     breaks: 'a pop without a response in time fails with LOADING, although it may have taken an element',
     patches: [{ file: waiters, find: ': waiters, error, false);', replace: ': waiters, error, true);' }],
-    // The disk hangs as a write arrives, for longer than its timeout.
+    // Hangs the disk as a write arrives, until after the request has timed out.
     setting: [
       only(`commands: named(/^(blpop|rpush) /), forms: ['command'], keys: 2, burstMax: 2`),
       { file: 'packages/simulation/src/faults/nemesis.ts', find: 'nemesis.pick(profile.triggers)', replace: "'write'" },

@@ -3,7 +3,6 @@ import type { PlantedBug } from './planted-bug.ts';
 const foundBy = ['caches are invalidated'];
 const feed = 'packages/redis/src/messages/change-feed.ts';
 
-/** Bugs in client-side caching. */
 export const cachingBugs: readonly PlantedBug[] = [
   {
     name: 'invalidation overtakes the stale reply',

@@ -85,7 +85,8 @@ export const edgeBugs: readonly PlantedBug[] = [
         replace: 'const short = original;',
       },
     ],
-    // Inputs and the limit are scaled down together: a seed with inputs of 8 MiB takes ten times as long.
+    // Scales down both the inputs and the restore chunk limit, because a seed with 8 MiB inputs takes ten times as
+    // long.
     setting: [
       {
         file: 'packages/protocol/src/limits/limits.ts',

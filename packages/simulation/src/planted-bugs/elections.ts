@@ -1,7 +1,6 @@
 import type { PlantedBug } from './planted-bug.ts';
 import { aimedAt } from './settings.ts';
 
-/** Elections, terms and votes. */
 export const electionBugs: readonly PlantedBug[] = [
   {
     name: 'vote not persisted',

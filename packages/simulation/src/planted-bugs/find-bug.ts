@@ -33,7 +33,7 @@ interface Search {
   readonly cpuSeconds: number;
 }
 
-/** Serializes the seeds that run in this process, because thresholds are global. */
+/** Serializes the seeds that run in this process, because each overrides the product's limits in global variables. */
 let lastCheck = Promise.resolve(true);
 const checks = new Map<string, Promise<boolean>>();
 

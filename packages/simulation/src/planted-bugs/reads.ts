@@ -1,7 +1,6 @@
 import type { PlantedBug } from './planted-bug.ts';
 import { aimedAt, wrongReplies } from './settings.ts';
 
-/** Linearizable reads. */
 export const readBugs: readonly PlantedBug[] = [
   {
     name: 'ReadIndex without quorum',

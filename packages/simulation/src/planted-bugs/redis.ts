@@ -17,7 +17,6 @@ const noRevisionCheck = {
   replace: 'revision === Number.MAX_SAFE_INTEGER',
 };
 
-/** Bugs in the execution of Redis commands. */
 export const redisBugs: readonly PlantedBug[] = [
   {
     name: 'Redis read overtakes a write',

@@ -41,7 +41,8 @@ export const sessionBugs: readonly PlantedBug[] = [
       },
     ],
     setting: [
-      // Postpone the upgrade: from version 5 on, snapshots are sent as raw blocks, which bypasses the patched code.
+      // Postpone the state machine upgrade: from version 5 on, snapshots are sent as raw storage blocks, which bypasses
+      // the patched code.
       {
         file: 'packages/simulation/src/faults/operation-faults.ts',
         find: 'world.random.nemesis.chance(0.7)',

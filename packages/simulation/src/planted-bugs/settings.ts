@@ -35,7 +35,10 @@ export const longReplays: readonly SourcePatch[] = [
   { file, find: 'hasDiskEngine: random.chance(0.75)', replace: 'hasDiskEngine: false' },
 ];
 
-/** Keeps the log too short to rebuild lost sessions, and repeats the offline repair with a random block lost each time. */
+/**
+ * Repeats the offline repair of a damaged data directory, with a random storage block lost each time. Keeps the Raft
+ * log too short to rebuild the lost sessions.
+ */
 export const manySalvages: readonly SourcePatch[] = [
   { file, find: 'random.pick([4, 4, 8, 32, 256])', replace: '4' },
   { file, find: 'hasDiskEngine: random.chance(0.75)', replace: 'hasDiskEngine: true' },
