@@ -7,7 +7,7 @@ const jumpsMs = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HOU
 /** How long a fault waits for the leader to record a wall clock jump in the log. */
 const STEP_RECORDED_MS = 15_000;
 const wallClockFaults = ['clock-jump', 'crash-after-step', 'skewed-start'] as const;
-/** Faults that can remove voters. Afterwards, too few correct clocks may remain to outvote a wrong one. */
+/** Faults that can remove voters. Afterwards, the voters with correct clocks may no longer be a majority. */
 const shrinkingFaults = ['membership', 'removals', 'stalled-change'] as const;
 
 /** Until this time, no further multi-stage clock fault begins, so that the current one can finish. */
@@ -92,7 +92,10 @@ export const clockFaults = {
     return () => machine.clock.drift(1);
   },
 
-  /** All nodes restart, one by one, with clocks that disagree. Later, NTP steps all clocks while the nodes run. */
+  /**
+   * All nodes crash, and restart at random times with clocks that disagree. Later, NTP steps all clocks while the nodes
+   * run.
+   */
   'skewed-start': ({ world, cluster }) => {
     if (isBusy(world)) return undefined;
     const { scheduler, random, counts } = world;

@@ -26,7 +26,7 @@ export const copyFaults = {
   },
 } satisfies Record<string, Fault>;
 
-/** The real node, on another machine with a copy of a member's disk. */
+/** A duplicate node, which runs the production code on another machine from a copy of a member's disk. */
 class Copy {
   readonly #target: Target;
   readonly #original: Machine;

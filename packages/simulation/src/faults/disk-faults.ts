@@ -47,7 +47,6 @@ export const diskFaults = {
     return () => diskHealth?.unblock();
   },
 
-  /** Crashes a node and flips a bit in one of its files. */
   'bit-flip': (target) => {
     const machine = spare(target);
     if (machine === undefined) return undefined;
@@ -67,7 +66,10 @@ export const diskFaults = {
     return () => machine.start();
   },
 
-  /** Reports storage engine damage, so the node restarts in-process and rebuilds from a snapshot file or a peer. */
+  /**
+   * Makes a node's storage engine report damage, so the node restarts in-process and rebuilds from a snapshot file or a
+   * peer.
+   */
   'engine-damage': (target) => {
     if (target.world.profile.hasDiskEngine) spare(target)?.damageEngine();
     return undefined;

@@ -1,6 +1,7 @@
 /**
  * A focus is a workload with a matching set of faults. Most bugs need such a combination, which independent random
- * draws seldom produce. So each default seed starts from a focus, and adds random workloads, faults and thresholds.
+ * draws seldom produce. So by default each seed starts from a focus, adds random workloads and faults, and lowers
+ * random thresholds (the product's internal limits and intervals).
  */
 import { sinceVersion } from '@holdfast/protocol';
 import { Random } from '../world/random.ts';
@@ -14,7 +15,6 @@ type Size =
   | 'cleanupIntervalMs'
   | `${'block' | 'checkpoint' | 'logSegment' | 'logKeep'}Bytes`
   | 'inputBytesMax';
-/** The `Profile` fields that a focus can override. */
 type Fixed = Partial<Record<Size, number> & Record<'awaitsLeader' | 'hasDiskEngine' | 'leaseReads', boolean>>;
 
 export interface Focus {
@@ -75,7 +75,7 @@ const long = {
 } as const;
 /** Runs long enough for two nodes in turn to be detected as slow, and for their clients to move away. */
 const slow = { nodes: 3, seconds: 20, faults: slowFaultKinds, faultEveryMs: 3_000, fixed: quick(80) } as const;
-/** For `timedFaultKinds`, which run as a separate phase. The ordinary workload is kept minimal. */
+/** For faults that run in a separate phase with their own clients and checks. The ordinary workload is kept minimal. */
 const timed = { workload: 'counters', nodes: 3, seconds: 1, fixed: quick(10) } as const;
 
 const focuses: readonly Focus[] = [
@@ -143,7 +143,7 @@ const focuses: readonly Focus[] = [
   { ...three, ...caching, seconds: 10, faults: ['delay', 'isolation', 'forwarding'], fixed: quick(1) },
   { ...alone, workload: 'boundaries', fixed: { entries: 80, inputBytesMax: 200_000 } },
   { ...busy, workload: 'strings' },
-  // Faults are rare here, because the check in `late-writes/overwrites.ts` is skipped if a fault interrupts it.
+  // Faults are rare here, because any fault skips the check that an abandoned write cannot overwrite a later one.
   { ...proxied, workload: 'late-writes', seconds: 15, faults: [], faultEveryMs: 60_000, fixed: { entries: 1 } },
   { ...timeouts, workload: 'strings' },
   { ...three, workload: 'counters', seconds: 20, faults: ['lag', 'timeout'], faultEveryMs: 4_000 },

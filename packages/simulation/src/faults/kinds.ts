@@ -1,4 +1,4 @@
-/** Only seeds with proxies draw these. */
+/** Faults that are chosen only in runs with Redis proxies. */
 export const proxyFaultKinds = ['proxy-crash', 'proxy-pause', 'proxy-partition'] as const;
 
 /** Faults that slow one machine down for seconds, while other faults continue. */

@@ -30,7 +30,10 @@ const CUT_AGAIN_MS = 50;
 
 interface LostMinority {
   readonly rest: readonly Machine[];
-  /** Ends the fault, because the final checks compare all members. Links stay cut until the network is healed. */
+  /**
+   * Ends the fault, so that the simulation's final checks can compare all members. Links stay cut until the network is
+   * healed.
+   */
   readonly end: () => void;
 }
 

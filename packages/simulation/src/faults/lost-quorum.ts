@@ -18,7 +18,10 @@ const EFFECTS_MAX = 400;
 interface Disaster {
   readonly machine: Machine;
   readonly service: Machine['service'];
-  /** The survivor holds every committed entry, so the history must stay linearizable across the recovery. */
+  /**
+   * Whether the survivor holds every committed entry. If so, the clients' history must stay linearizable across the
+   * recovery.
+   */
   readonly isLossless: boolean;
 }
 
@@ -44,7 +47,8 @@ export function destroyQuorum({ world, cluster, operator }: Target): Disaster | 
   for (const other of cluster.machines) if (other !== machine) other.clear();
   machine.crash();
   machine.diskHealth.heal();
-  // Unset `service`, so that pending restart timers cannot start the node during the offline recovery.
+  // Unset `service`, which a machine needs to start its node, so that pending restart timers do nothing during the
+  // recovery.
   const { service } = machine;
   machine.service = undefined;
   return { machine, service, isLossless };
@@ -104,8 +108,8 @@ async function onCopy<T>(
 
 async function attempt(world: World, { machine, isLossless }: Disaster, incarnation: Incarnation): Promise<void> {
   const offline = offlinePorts(world, machine, incarnation);
-  // If committed entries were lost, do not report the replayed log to the reference model: it may end in entries that a
-  // later leader had overwritten.
+  // `observed` reports applied entries to the simulation's reference model. Skip it if committed entries were lost,
+  // because the survivor's log may end in entries that a later leader had overwritten.
   const ports = isLossless ? observed(world, offline) : offline;
   const { disk, directory } = ports;
   await settleRecovery(disk, directory.path);

@@ -34,15 +34,15 @@ const faults: Readonly<Record<RecurringKind, Fault>> = {
 };
 
 /**
- * Choices for the maximum delay from a trigger to its fault. If the trigger is a write request, the fault then falls
- * during the write itself, its fsync or its replication.
+ * Choices for the maximum delay from a node's action to the fault that it triggers. After a write request, the fault
+ * then falls during the write itself, its fsync or its replication.
  */
 const delaysMs = [0, 0.2, 2, 6];
 const AWAIT_MS = 300;
 const RARITY = 5;
 /**
- * The most faults aimed at each of `recoverySteps`. Each fault starts another recovery, so without a limit the cluster
- * might never serve requests.
+ * The most faults aimed at each kind of recovery action, such as an election. Each fault starts another recovery, so
+ * without a limit the cluster might never serve requests.
  */
 const SECOND_FAULTS_MAX = 2;
 /** Maximum delays from a recovery action, such as an election, to the fault that is meant to interrupt it. */

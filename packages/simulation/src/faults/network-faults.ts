@@ -25,7 +25,6 @@ export const networkFaults = {
     return changeConditions(world, { streamResets: nemesis.pick([0.03, 0.1, 0.3]) });
   },
 
-  /** Splits the machines into two groups that cannot communicate. */
   partition: (target) => {
     const { nemesis } = target.world.random;
     const left = new Set(installed(target).filter(() => nemesis.chance(0.5)));

@@ -80,7 +80,7 @@ export const operationFaults = {
       operator.wanted.delete(machine);
       const nodeId = machine.member?.nodeId ?? 0;
       world.counts.concurrentRemovals += 1;
-      // The operator repeats a removal that fails.
+      // Ignore the result, because the simulated operator retries removing any member that is not in `wanted`.
       void operator.request(leader.machine, { type: 'remove-member', nodeId });
     }
     return () => {

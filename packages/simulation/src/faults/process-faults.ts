@@ -12,8 +12,8 @@ export const processFaults = {
   'memory-pressure': (target) => {
     const { nemesis } = target.world.random;
     const machines = nemesis.chance(0.25) ? target.cluster.machines : [nemesis.pick(target.cluster.machines)];
-    // Each value is just above a threshold of the memory limit. A node shrinks its caches at 75%, disconnects clients
-    // at 80%, and refuses writes at 85%.
+    // Memory use as a fraction of the limit. A node shrinks its caches at 75%, disconnects clients at 80%, and refuses
+    // writes at 85%.
     const share = nemesis.pick([0.77, 0.82, 0.9]);
     const set = (machine: Machine, memoryShare: number, retainsMemory = false): void => {
       Object.assign(machine, { memoryShare, retainsMemory });

@@ -17,7 +17,10 @@ import { drawThresholds, type ThresholdNumbers } from './thresholds.ts';
 export interface Profile {
   /** The initial number of voters. */
   readonly nodes: number;
-  /** The value of `--expect`. If undefined, one node bootstraps alone and the others join it. */
+  /**
+   * How many nodes must meet to bootstrap the cluster (`--expect`). If undefined, one bootstraps alone and the others
+   * join it.
+   */
   readonly expect: number | undefined;
   /** The total number of machines, including spares for membership changes. */
   readonly machines: number;
@@ -50,7 +53,7 @@ export interface Profile {
   readonly stallMsMax: number;
   /** Code that yields to the event loop with a timer resumes up to this much later. */
   readonly yieldMsMax: number;
-  /** The thresholds that differ from their defaults. */
+  /** The product's internal limits and intervals that this seed changes, by name. */
   readonly thresholds: ThresholdNumbers;
   /** The maximum size of the edge-case inputs that `BoundaryInputs` generates. */
   readonly inputBytesMax: number;
@@ -61,15 +64,14 @@ export interface Profile {
   readonly workload: WorkloadKind;
   /** Further workloads, which run at the same time. */
   readonly companions: readonly WorkloadKind[];
-  /** About how many log entries the mixed workload writes. */
+  /** About how many log entries the mixed workload of random client operations writes. */
   readonly entries: number;
-  /** Nodes have a Redis listener. */
   readonly redis: boolean;
   /** The number of ordinary Redis proxies. If there are any, one more is added that skips permission checks. */
   readonly proxies: number;
   /** The fraction of Redis connections that use a proxy, if there is one. */
   readonly proxyShare: number;
-  /** The page size of collections. */
+  /** The size of the pages that store hashes, lists and other collections. */
   readonly pageBytes: number;
   /** The state machine version before any upgrade. */
   readonly firstVersion: number;
@@ -81,7 +83,7 @@ export interface Profile {
   readonly sessionMemoryBytes: number;
   /** 0: unlimited. */
   readonly snapshotBytesPerSecond: number;
-  /** Flow control window of a channel. */
+  /** The flow control window of each network stream. */
   readonly windowBytes: number;
 }
 
@@ -111,7 +113,7 @@ const durationsInSeconds: Partial<Record<WorkloadKind, readonly number[]>> = {
   'late-writes': [30],
 };
 const presetSeconds = [2, 2, 3, 3, 3, 5, 5, 15];
-/** Run lengths for workloads that are neither presets nor in `durationsInSeconds`. Longer runs would cost too much. */
+/** Run lengths for specialized workloads that are not in `durationsInSeconds`. Longer runs would cost too much. */
 const busySeconds = [2, 3, 4];
 /** The most voters in a cluster. Each voter adds a response to every commit. */
 export const NODES_MAX = 7;
@@ -147,7 +149,7 @@ const overloadThresholds: readonly string[] = [
   'replica.batchesInFlight',
 ];
 
-/** Settings for runs that check latency. The bounds assume healthy hosts, and few log rotations or checkpoints. */
+/** Settings for runs that check latency limits, which assume healthy hosts and few log rotations or checkpoints. */
 const productionTiming: Partial<Profile> = {
   tickMs: 50,
   turnMsMax: 0,
@@ -246,7 +248,8 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     leaseReads: random.chance(0.3) || options.leaseReads === true,
     leaselessMachines: leases.pick([[], [], [], ['m2'], ['m1', 'm3']]),
     leasePromiseMs: leases.pick([20, 80, 80, 300]),
-    // Runs with `timedFaultKinds` start on the newest version, or their proxy would have to wait for the upgrade.
+    // Runs that check latency start on the newest version, because they use a proxy, which would have to wait for the
+    // upgrade.
     firstVersion: faults.has('upgrade') && !isTimed ? MACHINE_VERSION_MAX - 1 - random.below(4) : MACHINE_VERSION_MAX,
     pageBytes: random.pick([128, 128, 256]),
     hasDiskEngine: random.chance(0.75),

@@ -1,6 +1,6 @@
 /**
- * Checks offline repair (salvage) of a node with one damaged block. Neither the repair, nor merging a backup
- * afterwards, may leave a session in an outdated state.
+ * Checks offline repair (salvage) of a node whose storage engine has one damaged block. Neither the repair, nor merging
+ * a backup afterwards, may leave a session (a stored key) in an outdated state.
  */
 import { crc32 } from 'node:zlib';
 import { type Answers, type Command, encodeBatch, encodeCommandBody, operationCodes } from '@holdfast/protocol';
@@ -58,8 +58,8 @@ export async function checkSalvage(
   const named = new Set(losses.sessions.map(({ id }) => id));
   if (!awaitsBackup) check('a salvage reports its losses', [...named], 'are dropped, but await no merge');
   const unnamed = [...expected.keys()].filter((id) => !found.has(id) && !named.has(id));
-  // `losses` must name or count every missing session. The exception is a repair that skipped a restore, because the
-  // number of sessions in that restore is unknown.
+  // `losses` must name or count every missing session, unless the repair could not replay a committed restore from a
+  // backup. The number of sessions in that restore is unknown.
   if (!losses.lostRestore) check('a salvage reports its losses', unnamed, 'are missing', losses.unidentifiedSessions);
   counts.salvages += 1;
   counts.sessionsLostInSalvages += losses.sessions.length + losses.unidentifiedSessions;

@@ -6,7 +6,10 @@ import { type Fault, victim } from './fault.ts';
 
 /** TCP's shortest retransmission timeout. */
 const RETRANSMIT_MS = 200;
-/** The chance that a second machine becomes slow too. It is low, because nodes react only to a slow minority. */
+/**
+ * The chance that a second machine becomes slow too. It is low, because the cluster avoids slow nodes only while they
+ * are a minority.
+ */
 const OVERLAP_CHANCE = 0.1;
 
 export interface Slowness {

@@ -1,4 +1,7 @@
-/** Lowers thresholds for one seed, like FoundationDB's BUGGIFY, and counts how often they are reached. */
+/**
+ * Lowers thresholds (the product's internal limits and intervals) for one seed, like FoundationDB's BUGGIFY, and counts
+ * how often they are reached.
+ */
 import { allThresholds, type Threshold, withThresholds } from '@holdfast/base';
 import { Random } from '../world/random.ts';
 

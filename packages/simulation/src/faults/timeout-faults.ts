@@ -36,9 +36,9 @@ export const timeoutFaults = {
   },
 
   /**
-   * Withholds the response to one of the next replica requests until its caller times out. A write still takes effect.
-   * The victim may be a request that a node sends by itself, such as a retry, the pop for a woken client, or a
-   * deletion's next batch.
+   * Withholds the response to one of the next requests to a replica until its caller times out. A write still takes
+   * effect. The request may be one that a node sends by itself, such as a retry, the pop for a client blocked in BLPOP,
+   * or the next batch of a bulk deletion.
    */
   timeout: (target) => {
     const { world, cluster } = target;

@@ -2,13 +2,13 @@ import { Random } from '../world/random.ts';
 import { type Mutation, mutate } from './mutate.ts';
 import { type FuzzReader, isNamedFailure } from './reader.ts';
 
-/** The outcomes of one reader's inputs. */
+/** The outcomes of feeding mutated files to one reader of stored data. */
 export interface FuzzTally {
   readonly reader: string;
   inputs: number;
   /** Inputs that were read correctly despite the mutation. */
   unharmed: number;
-  /** Refused, by error code. */
+  /** The number of rejected inputs, by error code. */
   readonly refused: Map<string, number>;
 }
 

@@ -1,4 +1,7 @@
-/** A fake engine module over records that the fuzzer supplies. It implements only the methods that the engine calls. */
+/**
+ * A fake LevelDB backend whose records the fuzzer supplies. It implements only the methods that the storage engine
+ * calls.
+ */
 import type { CreateEngine } from '@holdfast/storage';
 
 type Record = readonly [key: Uint8Array, stored: Uint8Array];

@@ -19,7 +19,6 @@ const HANG_MS = 30_000;
 
 interface Task {
   readonly seed: number;
-  /** Inputs of each reader. */
   readonly count: number;
   /** The readers to fuzz; all if undefined. */
   readonly readers: readonly string[] | undefined;

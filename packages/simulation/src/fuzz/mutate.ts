@@ -1,6 +1,5 @@
 import type { Random } from '../world/random.ts';
 
-/** One change to one file. */
 export interface Mutation {
   readonly path: string;
   readonly what: string;

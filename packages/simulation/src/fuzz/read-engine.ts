@@ -10,7 +10,10 @@ const RECORDS = 12;
 const KIND = 0x6b;
 const whole = { from: new Uint8Array(0), to: Uint8Array.of(0xff, 0xff, 0xff, 0xff), limit: 1_000, sizeBytesMax: 1e9 };
 
-/** Fuzzes everything that an engine stores: plain or encrypted records, batch markers, and encryption key metadata. */
+/**
+ * Fuzzes everything that a storage engine stores: plain or encrypted records, write batch sequence numbers, and
+ * encryption key metadata.
+ */
 export async function engineReader(name: string, random: Random, keyring?: Keyring): Promise<FuzzReader> {
   // Import dynamically, as the engine does, to get the same module instance.
   const { given, databaseOf }: typeof import('./given-database.ts') = await import('./given-database.ts');

@@ -35,7 +35,10 @@ class PagedKeyspace extends PlainKeyspace {
   }
 }
 
-/** Fuzzes a stream's rows. Each row's name and value are mutated as separate files. */
+/**
+ * Fuzzes the rows that store a stream's entries and consumer groups. Each row's name and value are mutated as separate
+ * files.
+ */
 export function streamReader(name: string): FuzzReader {
   const good = new PagedKeyspace(new History().at());
   run(good, STREAM_WRITES);

@@ -36,7 +36,7 @@ interface Session {
   readonly connection: TcpConnection;
   readonly peer: SimulatedHost;
   readonly channels: Set<Channel>;
-  /** It was dialled without a peer ID, so it closes with its last channel. */
+  /** Whether the connection closes with its last channel. True if it was dialled without a peer ID. */
   isTransient: boolean;
 }
 

@@ -163,7 +163,6 @@ export class Network implements Fabric {
     return card;
   }
 
-  /** The one-way link between two named machines. */
   link(from: string, to: string): NetworkLink {
     const key = `${from}>${to}`;
     let link = this.#links.get(key);
