@@ -12,11 +12,9 @@ export interface Endpoint {
   readonly incarnation: Incarnation;
 }
 
-/** The network, as a connection uses it. */
 export interface Medium {
   readonly scheduler: Scheduler;
   link(from: string, to: string): NetworkLink;
-  /** How long the next packet takes. */
   latencyMs(): number;
 }
 

@@ -1,7 +1,7 @@
 /** IDs, names, values and sizes at the edges of our encodings, for the simulator, property tests and stress tests. */
 import type { Random } from '../world/random.ts';
 
-/** Lengths at which MessagePack, a fixed-width field, a fast path or a limit changes. */
+/** Lengths at which a MessagePack format, a fixed-width field, a fast path or a size limit reaches its maximum. */
 const edges = [1, 16, 32, 64, 128, 256, 512, 1_024, 32_768, 45_056, 65_536, 131_072, 1_048_576, 3_145_728, 8_388_608];
 const BYTE_ORDER_MARK = '\uFEFF';
 /** Characters that decoders, patterns, protocols or JavaScript objects treat specially. */

@@ -97,7 +97,6 @@ export class Checker {
     if (this.committed.term(appliedIndex) === appliedTerm) this.#digests.checkState(nodeId, machine);
   }
 
-  /** Starts checking a replica that has just started. */
   begins(nodeId: NodeId, replica: Replica): Seen {
     const { raft, machine } = replica;
     const { term } = raft;

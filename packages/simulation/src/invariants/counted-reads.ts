@@ -36,10 +36,10 @@ export class CountedReads {
   #index: LogIndex = 0;
   #revision = 0;
 
-  /** @param revisionBefore the state machine's revision before the entry */
   applied(nodeId: NodeId, machine: SessionMachine, entry: LogEntry, applied: Applied, revisionBefore: number): void {
     if (entry.index > this.#index) {
-      // A gap in revisions means that an offline command applied entries, whose accesses this check has missed.
+      // A gap in revisions means that entries were applied offline, as in a recovery, so this check missed their
+      // accesses.
       if (revisionBefore !== this.#revision) this.#inheritedRevision = revisionBefore;
       this.#note(entry, applied, machine.revision);
       this.#index = entry.index;

@@ -20,7 +20,7 @@ const LOOKUP_BYTES = 1_024;
  * passes.
  */
 const PASSES_MAX = 4;
-/** An allowance for lookups of absent sessions and of pages. */
+/** An allowance for looking up absent sessions, and the pages that store a collection's members. */
 const SLACK_BYTES = 64 * LOOKUP_BYTES;
 /** The work, in bytes, that parsing one field or one value counts as, whatever its size. */
 const [FIELD_BYTES, VALUE_BYTES] = [256, 64];
@@ -78,8 +78,9 @@ function widestParseBytes(machine: SessionMachine, entry: LogEntry): number {
 }
 
 /**
- * The total size of the names in `fields`, over all sessions in the entry's `access` commands. An access rewrites these
- * names with the session's record. They need their own allowance, because session sizes do not include them.
+ * The total size of the changed-field names (`fields`) in the records of all sessions in the entry's `access` commands.
+ * An access rewrites these names with the record. They need their own allowance, because session sizes do not include
+ * them.
  */
 function accessedNameBytes(machine: SessionMachine, entry: LogEntry): number {
   let sizeBytes = 0;

@@ -9,7 +9,7 @@ interface Identity {
   readonly nonce: string;
 }
 
-/** Checks the outcome of every bootstrap, join and self-replacement. */
+/** Checks the identity of every node that bootstraps, joins, or rejoins under a new ID after losing its data. */
 export class Identities {
   #clusterId: string | undefined;
   readonly #nonces = new Map<string, string>();

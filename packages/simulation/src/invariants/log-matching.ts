@@ -15,7 +15,6 @@ interface EntryDigest {
 export class LogMatching {
   readonly #digests = new Map<number, EntryDigest>();
 
-  /** @param previousTerm the term of the entry before `entries` */
   appended(nodeId: number, entries: readonly Entry[], previousTerm: Term): void {
     let previous = previousTerm;
     for (const entry of entries) {

@@ -8,7 +8,7 @@ import { Violation } from './violation.ts';
 
 const RETRY_MS = 100;
 
-/** Deletes every collection through `node`, after which no page may remain. */
+/** Deletes every collection through `node`, and checks that no pages (the records that store collection members) remain. */
 export async function checkForOrphanPages(
   { scheduler, counts }: World,
   client: WorkloadClient,

@@ -25,7 +25,7 @@ const WEIGHT = 0.25;
 const SLOW_WEIGHT = 4;
 /** A machine's checks stop once they have copied this many bytes, to bound their cost. */
 const COPIED_BYTES_MAX = 8 * 1_048_576;
-/** A start does not read every block, so this share of the checks also reads the whole state. */
+/** Opening the storage does not read all of it, so this share of the checks also reads the whole state. */
 const AUDIT_SHARE = 0.2;
 
 /** Checks the disk of one machine. It takes no virtual time, and draws from a random stream of its own. */

@@ -51,7 +51,8 @@ export class StateDigests {
   }
 
   checkReplies(nodeId: NodeId, { index, replies }: Applied): void {
-    // Long outputs are cached only in memory, so a restarted node may answer a retried write without its output.
+    // Long outputs of Redis commands are cached only in memory, so a restarted node may answer a retried write without
+    // its output.
     const stored = replies.map(withoutLongOutput);
     const longOutputs = replies.filter((reply, at) => reply !== stored[at]).length;
     const digest = digestOf(stored);

@@ -9,7 +9,7 @@ import { Violation } from './violation.ts';
 
 /** A wall clock counts as wrong if its error exceeds this. */
 const WRONG_MS = 1_000;
-/** Log time runs at most this much faster or slower than real time. */
+/** Log time, the clock by which sessions expire, runs at most this fraction faster or slower than real time. */
 const SLEW_MAX = 0.1;
 /** Replaces `SLEW_MAX` if a machine's clocks may run at twice their speed. */
 const DRIFTING_SLEW_MAX = 1.2;
@@ -207,8 +207,8 @@ export class TimeChecker {
 }
 
 /**
- * Whether cluster time has converged. It has not if some node's cluster time is more than `WRONG_MS` ahead of a
- * majority of the voters' wall clocks, or that far behind a majority.
+ * Whether cluster time (log time plus the wall offset) has converged. It has not if some node's cluster time is more
+ * than `WRONG_MS` ahead of a majority of the voters' wall clocks, or that far behind a majority.
  */
 export function followsClocks(nodes: readonly { readonly clock: MachineClock; readonly replica: Replica }[]): boolean {
   const voters = nodes.filter(({ replica }) => replica.machine.conf.voters.includes(replica.raft.id));

@@ -16,8 +16,8 @@ import { abandonNatively } from './native-logouts.ts';
 import { Overwrites } from './overwrites.ts';
 
 /**
- * The longest allowed time from a disconnect to its write's log entry: the manual's 6 s, plus margins for an undetected
- * pause and for clock error.
+ * The longest allowed time from a client's disconnect until its pending write enters the log: the manual's 6 s, plus
+ * margins for an undetected process pause and for clock error.
  */
 const BOUND_MS = 6_000 + 400 + 1_000;
 /** The shortest client timeout for which the manual promises that no logout is undone. */
@@ -28,7 +28,6 @@ const LONG_FREEZE_SHARE = 0.2;
 
 type Server = Machine | ProxyServer;
 
-/** A write in progress. */
 interface Sent {
   /** Resolves to true if the write is acknowledged. */
   readonly acknowledged: Promise<unknown>;
@@ -270,7 +269,10 @@ export class LateWrites implements Scenario {
     return isAcknowledged === true;
   }
 
-  /** Sends a random form of the write, because a plain SET is proposed directly while other forms run on the leader. */
+  /**
+   * Sends a random form of the write, because a plain SET is proposed directly, while the leader must first evaluate
+   * the other forms.
+   */
   #sendRedis(machine: RedisServer, id: string, action: 'save' | 'logout'): Sent {
     const redis = connectRedis(machine);
     const set = ['SET', id, 'ann'];

@@ -12,7 +12,10 @@ const PATIENT_TIMEOUT_MS = 5_000;
 const HEALTHY_MS = 300;
 /** The wait between giving up a write and overwriting it. The manual allows writes that are closer together to race. */
 const RACE_MS = 200;
-/** Like `RACE_MS`, for a write that has queued in its proxy, which happens when thresholds are lowered. */
+/**
+ * Replaces `RACE_MS` in the length of the leader's pause if the run lowers internal limits, because a write may then
+ * queue in its proxy.
+ */
 const DELAYED_MS = 1_000;
 
 /**

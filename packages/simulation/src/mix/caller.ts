@@ -15,7 +15,10 @@ export interface CallerPorts {
   /** The root secret, or the text of the principal's token. */
   readonly token: string;
   readonly name: string;
-  /** The cluster has recovered and runs the newest version, so an unjustified refusal is a violation. */
+  /**
+   * The cluster has recovered from all faults and runs the newest version, so callers accept only errors that a healthy
+   * cluster can return.
+   */
   readonly isCalm: boolean;
   readonly hasQuota: boolean;
 }

@@ -56,7 +56,6 @@ export class Inputs {
     return this.#world.model.history.at();
   }
 
-  /** Whether to use an option. */
   option(): boolean {
     return this.random.chance(this.#optionShare);
   }
@@ -65,7 +64,7 @@ export class Inputs {
     return Array.from({ length: least + this.random.below(most - least + 1) }, draw);
   }
 
-  /** Prefers keys that suit the command. */
+  /** Draws a key, preferably one that is in scope and satisfies `suits`. */
   key(suits = (_key: string): boolean => true): string {
     for (let tries = this.random.pick([0, 4, 4, 4, 4, 4, 4]); ; tries -= 1) {
       const key = this.random.pick(this.#focus ?? this.keys);
@@ -121,7 +120,7 @@ export class Inputs {
     return this.random.chance(0.2) ? this.random.pick([60_000, 90_000]) : 1 + this.random.below(this.#ttlMsMax);
   }
 
-  /** A log time near the present. */
+  /** A time near the present, on the replicated log's clock. */
   timeMs(): number {
     return this.state.timeMs + Math.round(this.random.between(-0.5, 1) * this.#ttlMsMax);
   }

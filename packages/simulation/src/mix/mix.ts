@@ -115,7 +115,7 @@ export class Mix implements Scenario {
     this.#endRest();
   }
 
-  /** Stores sessions under most keys, in two databases. */
+  /** Stores sessions under a random share of the unused keys, in two databases. */
   async populate(): Promise<void> {
     await this.#auditor().run(population(this.#inputs));
   }
@@ -171,7 +171,7 @@ export class Mix implements Scenario {
     }
   }
 
-  /** Sends requests to the recovered cluster, where an unjustified refusal is a violation. */
+  /** Checks that the recovered cluster returns only errors that a healthy cluster can return. */
   async #useCalmly(): Promise<void> {
     const ports = this.#portsOf(this.#machines, this.#random.pick([root, ...this.#tokens]), 'latecomer');
     for (const caller of [new SessionCaller(ports, 'http'), new RedisCaller(ports)]) {
@@ -180,7 +180,10 @@ export class Mix implements Scenario {
     }
   }
 
-  /** Checks that a caller with its own request IDs can keep writing, although it never releases its cached responses. */
+  /**
+   * Checks that a caller with its own request IDs can keep writing, although it never tells the cluster to discard the
+   * responses cached for its retries.
+   */
   async #fillResponseCache(): Promise<void> {
     const caller = new SessionCaller(this.#portsOf(this.#machines, root, 'auditor'), 'http with IDs');
     const thenDo = Array(10).fill(incrementCommand('kept', 'count', { create: true }));

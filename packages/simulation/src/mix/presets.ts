@@ -40,7 +40,7 @@ const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
     callers: ['native', ...times(5, 'redis' as const)],
     commands: [
       ...named(/ (Hashes|Lists|Sets|Sorted sets)$|^(del|rename|copy|pexpire) /),
-      // Pages split and merge only if collections grow and shrink.
+      // Favor commands that grow and shrink collections, so that their storage pages split and merge.
       ...times(6, named(/^(rpush|lpush|zadd|hset|lrange|ltrim|zremrangebyrank|zmscore) /)).flat(),
     ],
     keys: 5,

@@ -13,7 +13,10 @@ interface Ending {
   readonly output?: Output;
 }
 
-/** A native client on keys of its own, whose history is checked for linearizability without the model or the log. */
+/**
+ * A native client whose history is checked for linearizability from its calls and replies alone. Only callers of this
+ * class use its keys.
+ */
 export class RecordedCaller implements Caller {
   readonly #ports: CallerPorts;
   readonly #history: Operation[];

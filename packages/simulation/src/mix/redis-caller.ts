@@ -36,7 +36,10 @@ interface Session {
   /** The proxy checks no permissions, so the node refuses a whole request if any command in it is forbidden. */
   readonly isUnchecked: boolean;
   database: number;
-  /** The history position of the last completed command or transaction. Later ones must not take effect before it. */
+  /**
+   * The index, in the model's history of states, of the last completed command or transaction. Later ones must not take
+   * effect before it.
+   */
   position: Position;
   /** Commands and transactions with an unknown outcome. None may take effect after a later, acknowledged write. */
   readonly unknown: Account[];

@@ -34,7 +34,7 @@ const timeoutsMs = [10, 30, 100, 300, 1_000, 3_000, null];
 const verdicts = ['NOT_FOUND', 'CONFLICT', 'USER_LIMIT'];
 /** Writes that can create a session. */
 const creators = ['store', 'increment', 'regenerate', 'txn', 'load-members'];
-/** Failures that mean that the cluster has discarded old events, a client or a result. */
+/** Failures that mean that the cluster has discarded old watch events, a client's deduplication state or a cached result. */
 const expirations = ['COMPACTED', 'CLIENT_EXPIRED', 'RESULT_DROPPED'];
 
 interface Call {
@@ -123,7 +123,7 @@ export class SessionCaller implements Caller {
     const deletions =
       request.type === 'regenerate' ? [{ id: request.id }] : acknowledgedBy(request, outcome.answer, undefined);
     for (const write of this.#abandoned.filter((other) => other.process === process)) {
-      // A deletion by user blocks only writes that were given up before the deletion was sent.
+      // Deleting all of a user's sessions blocks only writes that were given up before the deletion was sent.
       const user = write.request.type === 'store' && write.window.to < window.from ? write.request.user : null;
       if (deletions.some((each) => ('id' in each ? idsIn(write.request).includes(each.id) : each.user === user)))
         write.account?.fence(window.to);
@@ -273,7 +273,7 @@ export class SessionCaller implements Caller {
           request.type === 'txn' || 'sessions.commandWorkBytes' in thresholds || inputBytesMax === limits.valueBytesMax
         );
       case 'NOT_SUPPORTED':
-        // The key may have become a stream.
+        // The key may have become a stream, which `read-members` refuses if `entriesOnly` is omitted.
         return request.type === 'read-members' && request.entriesOnly === undefined;
       case 'VALIDATION':
         return isWrite(request) || request.type === 'read-members';
