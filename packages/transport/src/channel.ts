@@ -10,7 +10,6 @@ const STALLED_MS = 10_000;
 /** How long `close` waits for the peer to close its half. */
 const FAR_CLOSE_MS = 1_000;
 
-/** The identities of a channel's two ends. */
 export type ChannelEnds = Required<Pick<Channel, 'remote' | 'selfId'>>;
 
 /** A channel over one stream of bytes: frames with a 4-byte big-endian length. */
@@ -43,7 +42,7 @@ export class StreamChannel implements Channel {
       () => void this.close(),
     );
     stream.addEventListener('close', ({ error }) => this.#streamClosed(error));
-    // The stream may have closed since its protocol was negotiated.
+    // The stream may already have closed, in which case the listener above never fires.
     if (stream.status !== 'open') queueMicrotask(() => this.#finish(this.#broken(undefined)));
   }
 

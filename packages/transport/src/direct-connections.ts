@@ -15,7 +15,10 @@ import { clearTimeout, setTimeout } from './timers.ts';
 
 /** Bytes that TLS buffers before it signals backpressure. Node's types omit this TLS option. */
 export const tuning = { highWaterMark: 262_144 };
-/** Node.js 20 defaults to P-384, which makes a handshake five times as expensive for both ends. */
+/**
+ * Sets the key exchange curves, because P-384, the default of Node.js 20, makes a handshake five times as expensive for
+ * both ends.
+ */
 export const tlsSettings = { minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3', ecdhCurve: 'X25519:P-256' } as const;
 
 /** How long `close` lets channels send what they have queued. */
@@ -32,7 +35,6 @@ export function bindingOf(secured: TLSSocket): string {
   return secured.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0)).toString('hex');
 }
 
-/** The open direct connections of one host. */
 export class DirectConnections {
   readonly #frameBytesMax: number;
   readonly #open = new Map<SocketStream, Channel>();

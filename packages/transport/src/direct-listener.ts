@@ -12,8 +12,8 @@ import { clearTimeout, monotonicMs, setImmediate, setTimeout } from './timers.ts
 /** The first byte of TLS. libp2p begins with 19, the length of a protocol name. */
 const TLS_HANDSHAKE = 0x16;
 /**
- * The TLS alert `internal_error`, which tells a client that the node refuses more connections. If the node closed the
- * socket without an alert, an older client would assume that it supports only libp2p, and connect again.
+ * The TLS alert `internal_error`, which tells a client that the node refuses more connections. If the socket closed
+ * without an alert, an older client would assume that the node supports only libp2p, and reconnect with libp2p.
  */
 const refusalAlert = Buffer.from([0x15, 3, 3, 0, 2, 2, 80]);
 const REFUSAL_TIMEOUT_MS = 500;
@@ -23,8 +23,8 @@ const REFUSAL_TIMEOUT_MS = 500;
  */
 const HANDSHAKES_PER_TURN = 4;
 /**
- * A busy event loop has fewer turns per second. To keep up the handshake rate, a turn that comes late starts
- * `delay / TURN_MS_PER_HANDSHAKE` extra handshakes.
+ * A busy event loop has fewer turns per second. To keep up the handshake rate, a batch starts one extra handshake for
+ * each interval of this length that it waited to run.
  */
 const TURN_MS_PER_HANDSHAKE = 10;
 

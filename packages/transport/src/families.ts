@@ -1,6 +1,5 @@
 import { networkInterfaces } from 'node:os';
 
-/** IPv4 or IPv6. */
 export type Family = 4 | 6;
 
 /** The families in which this machine has an address that is neither loopback nor link-local. Empty if that is not known. */

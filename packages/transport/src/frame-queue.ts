@@ -1,6 +1,6 @@
 /** Parts of frames below this size are copied into a shared chunk. Larger parts are written without a copy. */
 const COPY_BYTES_MAX = 16_384;
-/** Limits one write, so that a large frame cannot delay other streams for long. */
+/** Limits one write, so that a large frame cannot delay other streams on the same connection for long. */
 export const CHUNK_BYTES_MAX = 131_072;
 
 /** Queues outgoing frames, and returns their bytes as a few chunks of bounded size. */

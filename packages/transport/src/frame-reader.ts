@@ -40,7 +40,7 @@ export class FrameReader {
     return this.#index < this.#chunks.length;
   }
 
-  /** The memory of a frame that has not arrived completely. */
+  /** The bytes allocated for a frame that has not arrived completely. */
   get partialBytes(): number {
     return this.#partial?.length ?? 0;
   }

@@ -55,7 +55,6 @@ export class FrameSender {
     });
   }
 
-  /** Drops what is queued. */
   stop(): void {
     this.#stopped = true;
     this.#queue.clear();

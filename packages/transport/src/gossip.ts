@@ -7,7 +7,7 @@ import type { Gossip } from './ports.ts';
 import { clearTimeout, monotonicMs, setTimeout } from './timers.ts';
 
 const REPAIR_EVERY_MS = 2_000;
-/** A gossip stream from a non-member is reset when it first sends data, or after this long. */
+/** A gossip stream from a peer outside the cluster is reset when it first sends data, or after this long. */
 const REFUSE_AFTER_MS = 10_000;
 
 /** Gossipsub with its default message signing, and without peer exchange (PX). */

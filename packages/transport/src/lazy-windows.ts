@@ -6,7 +6,7 @@ interface YamuxInternals {
   readonly maxStreamWindowSize: number;
   readonly recvWindowCapacity: number;
   sendWindowUpdate(): void;
-  /** Added by this module; see `ByteStream`. */
+  /** Raises the receive window to its maximum. This module adds the method. */
   widenWindow?(): void;
 }
 interface MuxerInternals {

@@ -186,7 +186,7 @@ class Libp2pHost implements Host {
     return channel;
   }
 
-  /** Without this, the records of short-lived peers, such as command line calls, would accumulate forever. */
+  /** Without this, libp2p's records of peers with temporary identities would accumulate forever. */
   #forgetLater(peer: PeerId): void {
     const timer = setTimeout(() => {
       if (this.#closed !== undefined || this.#libp2p.getConnections(peer).length > 0) return;

@@ -34,7 +34,10 @@ export interface HostOptions {
   /** Take part in gossip; only a listening host can. Default false. */
   readonly gossip?: boolean;
   readonly limits?: Partial<HostLimits>;
-  /** Duplicates the listening descriptor, so that a flood of connections is accepted faster (see `Acceptors`). */
+  /**
+   * Duplicates the listening descriptor, so that a flood of connections is accepted faster. Node.js accepts only one
+   * connection per descriptor in each event loop turn.
+   */
   readonly copyDescriptor?: CopyDescriptor;
 }
 
@@ -43,7 +46,7 @@ export interface RunningNode {
   /** The IP address and port it listens on. */
   readonly address: string | undefined;
   readonly gossip: Gossip | undefined;
-  /** Accepts the direct connections of clients. Undefined if the node only dials. */
+  /** Accepts clients that connect over TLS without libp2p. Undefined if the node only dials. */
   readonly directListener: DirectListener | undefined;
 }
 
@@ -137,8 +140,9 @@ async function startWithGossip(options: Libp2pOptions): Promise<Pick<RunningNode
 }
 
 /**
- * Resolves the host name to listen on, which must belong to this machine. The system chooses among several addresses,
- * as for other listeners. A slow `getaddrinfo` is harmless, because a node resolves nothing else before it listens.
+ * Resolves the host name to listen on, which must belong to this machine. If it has several addresses, the first is
+ * used, as in `net.Server.listen`. A slow `getaddrinfo` delays no other lookup, because a node resolves nothing else
+ * before it listens.
  */
 async function resolveListen(listen: string): Promise<Pick<Address, 'host' | 'port'>> {
   const { host, port } = parseAddress(listen);

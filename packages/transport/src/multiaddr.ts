@@ -16,7 +16,7 @@ export function hostAndPort(address: Multiaddr): Pick<Address, 'host' | 'port'> 
   const components = address.getComponents();
   const pick = (names: readonly string[]) => components.find(({ name }) => names.includes(name))?.value;
   const given = pick(['ip4', 'ip6', 'dns', 'dns4', 'dns6']) ?? '';
-  // A multiaddr writes a mapped IPv4 address in hexadecimal.
+  // A multiaddr writes an IPv4-mapped address in hexadecimal. `SocketAddress` restores the dotted form.
   const host = isIPv6(given)
     ? withoutIPv4Mapping(new SocketAddress({ address: given, family: 'ipv6' }).address)
     : given;

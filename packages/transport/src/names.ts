@@ -39,7 +39,8 @@ export class NameResolver {
   }
 
   /**
-   * Registers a user of the resolver. The last release cancels all pending lookups, which would keep the process alive.
+   * Registers a user of the resolver. The last release cancels all pending lookups, so that they do not keep the
+   * process alive.
    * @returns a function that releases this registration
    */
   retain(): () => void {

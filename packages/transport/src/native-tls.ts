@@ -22,7 +22,10 @@ import { afterTurnEnd } from './turn.ts';
 
 /** A connection that is idle for this long is dead, because yamux sends a keepalive every 30 s. */
 const INACTIVITY_TIMEOUT_MS = 120_000;
-/** Limits the bytes sent per event loop turn. Node's types omit this TLS option. */
+/**
+ * Bytes that TLS buffers before it signals backpressure, which limits the bytes sent per event loop turn. Node's types
+ * omit this TLS option.
+ */
 const tuning = { highWaterMark: 1_048_576 };
 
 interface Components {

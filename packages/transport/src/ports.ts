@@ -38,9 +38,12 @@ export interface Channel {
   readonly queuedBytes: number;
   /** Called when a large send queue has drained to less than half of the flow control window. */
   onDrain: (() => void) | undefined;
-  /** Called with each frame, in order. The bytes stay valid. Frames that arrive before this handler is set are buffered. */
+  /**
+   * Called with each frame, in order. The bytes stay valid after the call. Frames that arrive before this handler is
+   * set are buffered.
+   */
   onFrame: ((frame: Uint8Array) => void) | undefined;
-  /** Called when part of a frame has arrived, with the memory that it takes so far. */
+  /** Called when part of a frame has arrived, with the number of bytes allocated for it so far. */
   onPartialFrame?: ((sizeBytes: number) => void) | undefined;
   /** Called once. `error` is undefined after a graceful close. */
   onClose: ((error: Error | undefined) => void) | undefined;

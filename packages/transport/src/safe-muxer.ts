@@ -6,9 +6,10 @@ interface MuxerInternals {
 }
 
 /**
- * Makes yamux drop a frame that its connection can no longer take, instead of throwing `StreamStateError`. yamux opens a
- * stream in a microtask, where no caller can catch the error if the connection has closed meanwhile. It also writes
- * inside `Connection.abort` and `Stream.resume`. The connection's `close` event reports the loss to every stream.
+ * Makes yamux drop a frame that its connection can no longer take, instead of throwing `StreamStateError`. yamux opens
+ * a stream in a microtask, where no caller can catch the error if the connection has closed meanwhile.
+ * `Connection.abort` and `Stream.resume` also write frames, and would throw too. Every stream still learns of the lost
+ * connection from the connection's `close` event.
  */
 export function withSafeWrites<Muxer extends StreamMuxer>(
   create: () => StreamMuxerFactory<Muxer>,

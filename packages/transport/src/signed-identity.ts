@@ -53,7 +53,7 @@ export function provenPeerId(certificate: X509Certificate): string {
   if (!verify(null, signed, verifying, signature)) {
     throw new Error('the certificate is not signed by the peer it names');
   }
-  // An identity multihash: code 0, the length, and the key itself.
+  // A peer ID is a multihash of the key: code 0 (no hashing), the length, and the key itself.
   return base58(Buffer.concat([Buffer.from([0, publicKey.length]), publicKey]));
 }
 

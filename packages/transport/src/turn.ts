@@ -1,6 +1,6 @@
 /**
- * Schedules work for the end of an event loop turn: after all ready input is handled, and before the next poll. This
- * lets the output of many callers share one write.
+ * Schedules work for the end of an event loop turn, after all ready input is handled. This lets the output of many
+ * callers share one write. While new connections keep arriving, the work is briefly postponed to accept them first.
  */
 import { afterAccepts } from '@holdfast/base';
 import { setImmediate } from './timers.ts';
@@ -10,7 +10,7 @@ let uncorks: (() => void)[] = [];
 let scheduled = false;
 const FLUSH_ROUNDS_MAX = 6;
 
-/** Runs `flush` at the end of this event loop iteration. Register it only once, because calls are not deduplicated. */
+/** Runs `flush` at the end of this event loop iteration. A callback that is registered twice runs twice. */
 export function atTurnEnd(flush: () => void): void {
   flushes.push(flush);
   schedule();
