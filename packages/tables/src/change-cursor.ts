@@ -5,7 +5,6 @@ import { SORT_LENGTH_MAX, sortByKey } from './memory/key-order.ts';
 import type { Pacer } from './pacer.ts';
 import type { TableParts } from './table-parts.ts';
 
-/** Points `row` to an entry. */
 export function pointToEntry(row: Row, { changes: { entries }, format }: TableParts, address: Address): Row {
   const { bytes, view } = entries.slabOf(address);
   row.bytes = bytes;
@@ -47,7 +46,7 @@ export async function changeCursors(...parameters: Parameters<typeof sortedChunk
   return cursors;
 }
 
-/** Sorts the frozen changes of one partition in chunks of bounded size, and yields a cursor for each chunk. */
+/** Sorts one partition's changed cache entries (`lists`) in chunks of bounded size, and yields a cursor for each chunk. */
 export function* sortedChunks(
   table: TableParts,
   lists: readonly Uint32Array[],

@@ -5,7 +5,6 @@ export function murmur3(bytes: Uint8Array, length: number, seed: number): number
   return hashIdAt(new DataView(bytes.buffer, bytes.byteOffset, length), 0, length, seed);
 }
 
-/** Like `murmur3`, for a key within a buffer. */
 export function hashIdAt(view: DataView, from: number, to: number, seed = 0): number {
   let hash = seed | 0;
   let next = from;

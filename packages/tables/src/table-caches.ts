@@ -1,9 +1,9 @@
 import type { Table } from './table.ts';
 
-/** How many extra hash table slots `evictRetired` visits in each table. This takes a few milliseconds. */
+/** How many hash table slots `evictRetired` adds to each cache's usual eviction scan. They take a few milliseconds. */
 const SLOTS_PER_STEP = 16_384;
 
-/** Sizes the caches of all tables. What is cached never affects the state. */
+/** Sizes the caches of all tables. What is cached never affects the replicated state. */
 export class TableCaches<Name extends string> {
   readonly #tables: () => Readonly<Record<Name, Table>>;
   readonly #shares: Readonly<Record<Name, number>>;

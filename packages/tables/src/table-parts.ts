@@ -13,7 +13,7 @@ export interface TableFormat extends RowFormat {
   readonly discardsExpired?: boolean;
 }
 
-/** The parts of a table. An entry in `changes` overrides the stored row with the same key, or is a cached copy of it. */
+/** An entry in `changes` overrides the stored row with the same key, or is a cached copy of it. */
 export interface TableParts {
   readonly format: TableFormat;
   readonly changes: Changes;

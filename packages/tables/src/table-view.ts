@@ -24,7 +24,7 @@ interface ScanRange {
   readonly to?: Uint8Array;
   /** Skips everything up to and including this position. */
   readonly after?: ScanPosition | undefined;
-  /** Allows the scan to skip rows without this label. */
+  /** The hash of a session's user or tag. The scan may skip rows without it. */
   readonly labelHash?: number | undefined;
   /** The maximum number of results in each batch that `scan` yields. */
   readonly sliceLength?: number;
@@ -36,7 +36,10 @@ interface Frozen {
   readonly changes: ChangesView | undefined;
   readonly stored: readonly RunView[];
   readonly overflow: readonly RunView[];
-  /** `RunSet.indexVersion` when the view froze. Undefined during a checkpoint, when `marks.stored` is unreliable. */
+  /**
+   * The version of the stored rows' hash index when the view froze. Undefined if a checkpoint was running, which makes
+   * the cache's "key is on disk" flag (`marks.stored`) unreliable.
+   */
   readonly indexVersion: number | undefined;
 }
 
@@ -101,7 +104,7 @@ export class TableView {
     return findInRuns(this.#frozen.stored, partition, hash, key);
   }
 
-  /** The rest of a row's value, or undefined if the row has all of it. */
+  /** The separately stored end of a large value, or undefined if `row` holds the whole value. */
   overflowOf(row: Row): Uint8Array | undefined {
     const table = this.#table;
     if (row.address !== 0 || overflowBytesOf(table.format, row) === 0) return undefined;

@@ -159,7 +159,7 @@ export class Table implements TableParts {
     return address;
   }
 
-  /** A copy that shares the stored runs but has no cache, so that holding it does not keep a replaced table in memory. */
+  /** A copy that shares the stored runs but has no cache, so that holding it does not keep this table's cache in memory. */
   withoutEntries(): StoredTable {
     const { format, stored, overflow, compactors } = this;
     return { format, stored, overflow, compactors, changes: new Changes(0, format.partitions) };

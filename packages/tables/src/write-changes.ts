@@ -9,8 +9,8 @@ import type { Pacer } from './pacer.ts';
 import { overflowBytesOf, type TableParts } from './table-parts.ts';
 
 /**
- * Writes a frozen generation of changes as a run, and removes the rows that they replace. Readers never see the
- * intermediate states, because the changed entries hide those rows until the end.
+ * Writes a checkpoint's changed cache entries to disk as a sorted run, and removes the rows that they replace. Readers
+ * never see the intermediate states, because the changed entries hide those rows until the end.
  * @returns the bytes written
  */
 export async function writeChanges(table: TableParts, frozen: ChangesView, pacer: Pacer): Promise<number> {
@@ -25,7 +25,7 @@ export async function writeChanges(table: TableParts, frozen: ChangesView, pacer
       const { address } = row;
       const isDeleted = entries.hasMark(address, marks.deleted);
       const overflowBytes = isDeleted ? 0 : overflowBytesOf(format, row);
-      // If the table discards expired rows, `marks.stored` does not prove that the row still exists.
+      // `marks.stored` means that the key had a row on disk, but the table may since have discarded it as expired.
       stored.removeKey(row, entries.hasMark(address, marks.stored) && format.discardsExpired !== true, pacer);
       if (!entries.hasMark(address, marks.sameOverflow)) {
         overflow.removeKey(row, entries.hasMark(address, marks.storedOverflow), pacer);

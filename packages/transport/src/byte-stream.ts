@@ -1,4 +1,4 @@
-/** The ordered duplex byte stream beneath a channel. Implemented by libp2p's streams and `SocketStream`. */
+/** An ordered duplex byte stream to a peer. Implemented by libp2p's streams and `SocketStream`. */
 export interface ByteStream {
   readonly status: string;
   /** `readable` or `paused`. Any other value means that reading has ended. */

@@ -41,7 +41,7 @@ export async function makeCertificate(identity: PrivateKey): Promise<OwnCertific
     encode(tags.boolean, Buffer.from([0xff])),
     encode(tags.octetString, signedIdentity),
   );
-  // A positive DER integer needs a nonzero first byte whose top bit is 0.
+  // The leading 1 keeps the DER integer positive and minimally encoded.
   const serial = Buffer.concat([Buffer.from([1]), randomBytes(15)]);
   const content = encode(
     tags.sequence,

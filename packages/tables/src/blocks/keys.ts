@@ -7,8 +7,8 @@ export const KEY_PREFIX_BYTES = 3;
 export const rootKey = newKey(kinds.root);
 
 /**
- * Block keys only ascend, and sort before all keys that get overwritten. LevelDB's new SST files therefore do not
- * overlap the files that hold older blocks, which saves compacting those.
+ * Each new block gets a higher key, and block keys sort before all keys that get overwritten. LevelDB's new SST files
+ * therefore do not overlap the files of older blocks, so it need not compact those files.
  */
 export function blockKey(number: number): Uint8Array {
   const key = numberedKey(kinds.block, number, 6);

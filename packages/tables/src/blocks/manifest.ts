@@ -57,7 +57,10 @@ export class Manifest {
     return this.#obsolete.some(({ pins }) => pins === 0);
   }
 
-  /** Fills empty run sets from directories and bitmaps, and deletes what a crash left behind. */
+  /**
+   * Loads each segment's directory (its row index) and bitmap of live rows into `sets`, which must be empty. Deletes
+   * any unused blocks that a crash left behind.
+   */
   async load({ state, layout }: Root, sets: readonly RunSet[], pacer: Pacer): Promise<void> {
     const io = this.#io;
     this.#sets = sets;

@@ -3,7 +3,10 @@ import { viewOf } from '@holdfast/base';
 export const noKey: Uint8Array = new Uint8Array(0);
 const noView = viewOf(noKey);
 
-/** Points to a key and its value, which are adjacent in a block or a slab. Cursors reuse one row for all records. */
+/**
+ * Points to a key and its value, which are adjacent in a disk block or in a slab of the cache's heap. Cursors reuse one
+ * row for all records.
+ */
 export class Row {
   bytes = noKey;
   view = noView;

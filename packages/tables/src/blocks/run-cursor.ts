@@ -14,7 +14,7 @@ export class RunCursor implements Cursor {
   readonly #labelHash: number | undefined;
   readonly #row = new Row();
   #segment = 0;
-  /** The directory of the current segment, cached because the segment may not keep it in memory. */
+  /** The current segment's row index, cached because the segment may not keep it in memory. */
   #directory: Directory | undefined;
   #ordinal = 0;
   #partition: number | undefined;
@@ -24,7 +24,7 @@ export class RunCursor implements Cursor {
   /** The ordinal of the first row after `#block`, or 0 if the next row's block must be looked up. */
   #blockEnd = 0;
 
-  /** @param labelHash skips rows that certainly lack this label */
+  /** @param labelHash the hash of a session's user or tag. Rows that certainly lack it are skipped. */
   constructor(run: RunView, pacer: Pacer, labelHash?: number) {
     this.#pacer = pacer;
     this.#run = run;
@@ -79,7 +79,7 @@ export class RunCursor implements Cursor {
   }
 }
 
-/** Looks up a key by binary search in each run. Unlike the hash index, this also works for a frozen view. */
+/** Looks up a key by binary search in each run. The runs may be snapshots of an earlier state. */
 export function findInRuns(
   runs: readonly RunView[],
   partition: number,

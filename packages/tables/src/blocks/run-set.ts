@@ -65,7 +65,7 @@ export class RunSet {
     return this.#segments.filter((segment) => segment !== undefined);
   }
 
-  /** How many runs of similar size are merged. */
+  /** The number of runs of similar size that starts a merge. */
   get mergeWidth(): number {
     return this.io.options.mergeWidth;
   }

@@ -55,7 +55,7 @@ export class RunWriter {
     if (this.#pacer.spend(0)) await this.#pacer.pause();
   }
 
-  /** Makes the added rows live. Must be called after the last row. */
+  /** Finishes the open segment and makes its rows visible to lookups. Must be called after the last row. */
   async endSegment(): Promise<void> {
     if (this.#run === undefined || this.#directory.rows === 0) return;
     const set = this.#set;

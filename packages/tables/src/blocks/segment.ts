@@ -18,7 +18,7 @@ export function isSet(bitmap: Uint8Array, ordinal: number): boolean {
   return ((bitmap[ordinal >>> 3] as number) & (1 << (ordinal & 7))) !== 0;
 }
 
-/** Consecutive blocks of sorted rows, followed by their directory. Only the bitmap of live rows ever changes. */
+/** Consecutive blocks of sorted rows, followed by their index (the directory). Only the bitmap of live rows ever changes. */
 export class Segment {
   readonly firstBlock: number;
   /** The block of the directory. */
@@ -31,7 +31,7 @@ export class Segment {
   live: Uint8Array;
   liveRows = 0;
   liveBytes = 0;
-  /** `liveRows` as of the last commit. A segment without dead rows has no stored bitmap. */
+  /** `liveRows` as of the last checkpoint. It starts at `rows`, because the bitmap is stored only once a row is dead. */
   committedRows: number;
   /** The number of open views. The blocks are not deleted while there are any. */
   pins = 0;
@@ -90,7 +90,7 @@ export class Segment {
     return { segment: this, live: this.live };
   }
 
-  /** Yields the ordinals of the live rows that have expired. See `ExpiryBounds.scan`. */
+  /** Yields the ordinals of the live rows that have expired, and `END_OF_GROUP` (-1) wherever the caller can pause. */
   due(nowMs: () => number): Generator<number> {
     const { directory } = this;
     return this.bounds.scan(nowMs, (ordinal) =>
@@ -118,7 +118,7 @@ export class Segment {
     return read;
   }
 
-  /** Reads the stored directory. The copy in memory may differ, because `clearExpiry` changes it. */
+  /** Reads the stored directory. The copy in memory may differ, because expiry scans clear outdated expiry times in it. */
   readDirectory(): Uint8Array {
     return this.#io.read(this.lastBlock).bytes;
   }

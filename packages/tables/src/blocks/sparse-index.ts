@@ -16,8 +16,9 @@ export function sortKeyOf(key: Uint8Array): string {
 }
 
 /**
- * Finds the rows of one segment without its directory. A Bloom filter rules out most absent keys, and the fences (the
- * beginning of each block's first key) name the block to read. Both can shrink, which only costs more reads.
+ * Finds the rows of one segment without its directory (the full row index). A Bloom filter rules out most absent keys,
+ * and the fences (the beginning of each block's first key) name the block to read. Both can shrink, which only costs
+ * more reads.
  */
 export class SparseIndex {
   readonly #io: BlockIo;

@@ -52,7 +52,7 @@ export class AddressTable {
     return found;
   }
 
-  /** Overwrites each hash with the first address that has it, or with 0. See `Entries.prefetch`. */
+  /** Loads the slots of `hashes` into the CPU cache. Overwrites each hash with its first matching address, or with 0. */
   prefetch(hashes: Uint32Array): void {
     let sum = 0;
     for (let i = 0; i < hashes.length; i += 1) {

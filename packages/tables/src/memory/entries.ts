@@ -28,7 +28,7 @@ export const marks = {
   used: 4,
   /** The entry is a deletion marker for its key. */
   deleted: 8,
-  /** Set only on dirty entries: an older row with this key is known to be on disk. */
+  /** Meaningful only on dirty entries: an older row with this key is known to be on disk. */
   stored: 16,
   /** The older row on disk also has an overflow row, which holds the end of a large value. */
   storedOverflow: 32,
@@ -235,7 +235,7 @@ export class Entries {
     return this.#numberAt(address, at.hash);
   }
 
-  /** The position of a changed entry in its change list. */
+  /** The position of a dirty entry in its change list, the list of entries for a checkpoint to write. */
   positionOf(address: Address): number {
     return this.#numberAt(address, at.position);
   }
@@ -312,7 +312,6 @@ export class Entries {
     return this.heap.slabOf(address).bytes.subarray(start, start + this.valueBytesOf(address));
   }
 
-  /** The size of the entry's slot. */
   sizeOf(address: Address): number {
     return this.heap.slabOf(address).slotBytes;
   }

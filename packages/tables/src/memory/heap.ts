@@ -58,7 +58,6 @@ function slotBytesFor(sizeBytes: number): number {
   return Math.ceil(sizeBytes / step) * step;
 }
 
-/** Slabs with slots of one size. */
 interface SizeClass {
   /** The numbers of the slabs that may have free slots. The last is filled first. */
   readonly open: number[];
