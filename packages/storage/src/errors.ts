@@ -230,7 +230,6 @@ export function errnoOf(error: unknown): string {
   return 'message' in error ? String(error.message) : String(error);
 }
 
-/** Whether an error says that the process or the system has no free file descriptor. */
 export function isOutOfDescriptors(error: unknown): boolean {
   return lacksDescriptors({ errno: errnoOf(error) });
 }

@@ -5,7 +5,7 @@ import { type EngineOptions, openEngine } from '../engine/open-engine.ts';
 export interface EngineUnderTest {
   /** As given to `--backend`: `memory`, `disk`, the path of a module, or the name of a package. */
   readonly backend: string;
-  /** Returns a new directory path that does not exist yet. The caller removes these directories afterwards. */
+  /** Returns a directory path that does not exist yet. The suite does not remove these directories. */
   readonly newLocation: () => string;
   /** Other options of `openEngine`. */
   readonly options?: Partial<EngineOptions>;
@@ -41,7 +41,6 @@ export function del(key: string): EngineWrite {
   return { type: 'del', key: bytes(key) };
 }
 
-/** Opens an engine at `location`, runs `work`, and closes the engine. */
 export async function withEngine<T>(
   { backend, options }: EngineUnderTest,
   location: string,
@@ -76,7 +75,7 @@ export async function contentsNow(engine: Engine): Promise<Contents> {
   }
 }
 
-/** Small repeatable random numbers: mulberry32. */
+/** Returns a seeded generator (mulberry32) of random integers in [0, `below`). */
 export function randomNumbers(seed: number): (below: number) => number {
   let state = seed >>> 0;
   return (below) => {

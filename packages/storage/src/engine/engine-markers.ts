@@ -3,9 +3,10 @@ import { unwrapValue, wrapValue } from './engine-values.ts';
 import { type LevelDatabase, views } from './level-port.ts';
 
 /**
- * Detects lost batches. Batches are not synced, so after a power cut LevelDB may lose one and keep a later one. Each
- * batch therefore writes a marker with its number, and on opening, the markers since the last checkpoint must have no
- * gap. Losing only the last batches is harmless: the state records its applied index, and the Raft log has the rest.
+ * Detects lost write batches. Batches are not synced, so after a power cut LevelDB may lose one and keep a later one.
+ * Each batch therefore writes a marker record with its number, and on opening, the markers since the last checkpoint
+ * must have no gap. Losing only the last batches is harmless, because the Raft log is replayed from the stored applied
+ * index.
  */
 
 /** Keys at or above this one are reserved for the engine's own bookkeeping. */

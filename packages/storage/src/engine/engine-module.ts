@@ -41,7 +41,8 @@ export function engineModuleName(backend: string): string {
 }
 
 /**
- * Imports an engine module: a path, or a package resolved from the working directory or else from Holdfast's own.
+ * Imports an engine module by path or package name. A package is resolved from the working directory, or else from
+ * where Holdfast is installed.
  * @throws {StorageError} `NOT_SUPPORTED` if the module cannot be loaded or exports no factory function
  */
 export async function loadEngineModule(backend: string): Promise<(location: string) => Promise<LevelDatabase>> {

@@ -18,7 +18,7 @@ interface RewritePorts {
   readonly report: (values: number) => void;
 }
 
-/** Writes every value again, which encrypts it with the current key. */
+/** Rewrites every value, so that all are encrypted with the newest encryption key. */
 export async function rewriteAll(ports: RewritePorts): Promise<void> {
   const { database, exclusively, report, yieldTurn } = ports;
   let last: Uint8Array | undefined;

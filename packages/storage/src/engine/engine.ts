@@ -26,8 +26,9 @@ export interface Engine {
   /** The bytes at `key`, or undefined. Synchronous, because applying a log entry cannot await. */
   get(key: Uint8Array): Uint8Array | undefined;
   /**
-   * Batches are atomic and ordered, also across a crash. Keys that satisfy `isBlockKey` have a weaker guarantee: they
-   * are written before, and deleted after, the other keys of their batch. A batch is held in memory, so keep it small.
+   * Batches are atomic and ordered, also across a crash. Keys that begin with `ff fe` (immutable data blocks) have a
+   * weaker guarantee: they are written before, and deleted after, the other keys of their batch. A batch is held in
+   * memory, so keep it small.
    */
   write(batch: Iterable<EngineWrite>): Promise<void>;
   /**
@@ -52,7 +53,10 @@ export interface Engine {
    * @param report called after each slice with the number of records so far. Throwing aborts the work.
    */
   renewKey(report: (records: number) => void): Promise<void>;
-  /** Stops requiring older keys. Call it after `renewKey`, once the state is durable in the engine or a snapshot. */
+  /**
+   * Drops the older encryption keys. Call it after `renewKey`, once a checkpoint or snapshot file has made the state
+   * durable.
+   */
   forgetOlderKeys(): Promise<void>;
   /** Backend-specific statistics for operators. */
   stats(): Promise<Record<string, number | string>>;

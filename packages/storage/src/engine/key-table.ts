@@ -33,8 +33,8 @@ interface Contents {
 
 /**
  * Stores an engine's encryption epochs and its `nameKey`, the HMAC secret that hides session IDs and user names in
- * record keys. `nameKey` is generated randomly with the engine, and stored encrypted under the newest master key. A key
- * rotation only re-encrypts `nameKey`, so the record keys do not change.
+ * record keys. `nameKey` is generated randomly when the engine is created, and stored encrypted under the newest master
+ * key. A key rotation keeps the same `nameKey`, so the record keys do not change.
  */
 export class KeyTable {
   readonly #database: LevelDatabase;

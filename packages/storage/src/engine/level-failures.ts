@@ -39,7 +39,7 @@ export function isHeldElsewhere(error: unknown): boolean {
   return isLockError(error) && isHeld.test(messageOf(error));
 }
 
-/** Whether locking failed. A failure to open the lock file has a different code. */
+/** Whether locking the database failed. False if its lock file could not even be opened. */
 function isLockError(error: unknown): boolean {
   return errnoOf(error) === 'LEVEL_LOCKED';
 }

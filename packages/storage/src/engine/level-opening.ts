@@ -9,16 +9,16 @@ export interface LevelEngineOptions {
   readonly kind: Engine['kind'];
   /** Used in error messages. */
   readonly directory: string;
-  /** Opens the database; called again by `clear` if `discard` is given. */
+  /** Opens the database. If `discard` is given, `Engine.clear` calls this again after removing the files. */
   readonly open: () => Promise<LevelDatabase>;
   /** Whether the directory already held a database. If so, an empty database means data loss. */
   readonly existed: boolean;
   /**
-   * The encoding to pass on each call. Undefined if the database already defaults to `view`, because an explicit
-   * encoding doubles a batch's cost.
+   * The encoding to pass on each database call. Undefined if the database already defaults to `Uint8Array` keys and
+   * values, because an explicit encoding doubles a batch's cost.
    */
   readonly encoding: LevelEncoding | undefined;
-  /** Removes a closed database's files, durably and atomically. Without it, `clear` deletes key by key. */
+  /** Removes a closed database's files, durably and atomically. Without it, `Engine.clear` deletes key by key. */
   readonly discard: (() => Promise<void>) | undefined;
   readonly records: RecordOptions;
   /** Yields to the event loop during long operations. */
@@ -47,7 +47,11 @@ export async function openDatabase({ kind, directory, existed, open }: LevelEngi
   }
 }
 
-/** Checks for lost batches. Undefined for a new or in-memory database. @throws {StorageError} `ENGINE_DAMAGED` */
+/**
+ * Checks that the numbered marker records left by write batches have no gap, which would mean a lost batch. Returns
+ * undefined for a new or in-memory database.
+ * @throws {StorageError} `ENGINE_DAMAGED`
+ */
 export async function checkedMarkers(
   options: LevelEngineOptions,
   database: LevelDatabase,

@@ -11,7 +11,10 @@ export interface LevelDatabase {
     readonly permanence?: boolean;
     /** True if `put` copies its value, so that the caller may reuse the buffer. Not in abstract-level. */
     readonly copiesValues?: boolean;
-    /** Writes of block keys (see `isBlockKey`) are durable before any later write of another key. Not in abstract-level. */
+    /**
+     * True if writes of data blocks (keys that begin with `ff fe`) are durable before any later write of another key.
+     * Not in abstract-level.
+     */
     readonly ordersBlocks?: boolean;
     readonly additionalMethods?: Readonly<Record<string, boolean>>;
   };

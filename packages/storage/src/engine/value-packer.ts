@@ -39,7 +39,10 @@ export class ValuePacker {
     return this.#keys.length >= GROUP_VALUES || (this.#ends.at(-1) ?? 0) >= GROUP_BYTES;
   }
 
-  /** Adds the header to a value, and compresses it on this thread if `recordBytes` reaches the compression threshold. */
+  /**
+   * Adds the header to a value. Also compresses the value on this thread if `recordBytes`, the mean size of the records
+   * in it, reaches the compression threshold.
+   */
   pack(value: Uint8Array, recordBytes = value.length): Uint8Array[] {
     return pack(value, recordBytes >= this.#compression.thresholdBytes ? this.#compression : noCompression);
   }

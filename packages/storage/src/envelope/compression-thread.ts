@@ -8,7 +8,7 @@ import { Worker } from 'node:worker_threads';
 const IDLE_MS = 30_000;
 
 export interface CompressionJob {
-  /** The function of `node:zlib`, and the options of each call. */
+  /** The `node:zlib` function to call. `options[i]` applies to payload `i`. */
   readonly method: 'brotliCompressSync' | 'deflateRawSync';
   readonly options: readonly object[];
   /**

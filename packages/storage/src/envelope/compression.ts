@@ -28,7 +28,7 @@ export const defaultCompression: Compression = { codec: 'brotli', thresholdBytes
 export const noCompression: Compression = { codec: 'none', thresholdBytes: 0 };
 export const codecs: readonly Codec[] = ['none', 'deflate', 'brotli'];
 
-/** The header byte has format 1 in its high four bits, and the codec in the low four. */
+/** The first byte of a packed payload has the format version (1) in its high four bits, and the codec in the low four. */
 const FORMAT = 0x10;
 const HEAD_BYTES = 1;
 const plainHead = Uint8Array.of(FORMAT);

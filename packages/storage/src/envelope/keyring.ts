@@ -22,7 +22,6 @@ export class MasterKey {
   readonly id: string;
   readonly #secret: KeyObject;
 
-  /** @param secret 32 bytes */
   constructor(secret: Uint8Array) {
     if (secret.length !== MASTER_KEY_BYTES) throw new RangeError(`a key must be ${MASTER_KEY_BYTES} bytes long`);
     this.#secret = createSecretKey(secret);

@@ -39,7 +39,7 @@ const UNVERIFIED_STARTS_MAX = 3;
 const DIAGNOSTICS_FILE = 'LOG';
 const DIAGNOSTICS_BYTES_MAX = 8 * 1_048_576;
 
-/** The database of the `disk` backend: LevelDB, tuned for immutable values under ascending keys (see `isBlockKey`). */
+/** The database of the `disk` backend: LevelDB, tuned for data blocks, which are immutable values under ascending keys. */
 export class DiskDatabase implements LevelDatabase {
   readonly supports = { permanence: true, copiesValues: true, ordersBlocks: true };
   readonly #leveldb: ClassicLevel<Uint8Array, Uint8Array>;
@@ -54,8 +54,8 @@ export class DiskDatabase implements LevelDatabase {
   }
 
   /**
-   * Verifies the table files, then opens LevelDB. Files that hold only data blocks are normally left to `scrub`,
-   * because a corrupt or missing block is also detected when it is read.
+   * Verifies the table files, then opens LevelDB. Files whose values are all data blocks are normally left to `scrub`,
+   * because a corrupt or missing data block is also detected when it is read.
    */
   static async open(directory: string, yieldTurn: () => Promise<void>): Promise<DiskDatabase> {
     const LevelDb = await loadLevelDb();

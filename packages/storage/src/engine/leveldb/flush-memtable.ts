@@ -3,7 +3,7 @@ import type { ClassicLevel } from 'classic-level';
 import { withDescriptor } from '../../disk/node-disk.ts';
 import { beyondAllKeys } from '../engine-markers.ts';
 
-/** After this long without a free descriptor, the engine fails as it does on a full disk. */
+/** How long a flush is retried while file descriptors are exhausted. The engine then fails as on a full disk. */
 const DESCRIPTOR_WAIT_MS = 2_000;
 
 /**

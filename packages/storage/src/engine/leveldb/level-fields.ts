@@ -32,7 +32,6 @@ export class FieldReader {
     this.#at += sizeBytes;
   }
 
-  /** A length-prefixed string. */
   bytes(): Uint8Array {
     const length = this.number();
     this.skip(length);

@@ -3,7 +3,7 @@ import { viewOf } from '../../bytes/bytes.ts';
 import { maskedChecksum } from './level-fields.ts';
 
 export const LOG_BLOCK_BYTES = 32_768;
-/** Checksum (u32) over the rest, length (u16), kind (u8). */
+/** A fragment's header: checksum (u32) of the kind and data, data length (u16), kind (u8). */
 const HEADER_BYTES = 7;
 const LENGTH_AT = 4;
 const KIND_AT = 6;
@@ -43,7 +43,6 @@ export class LevelLogReader {
   }
 }
 
-/** Skips damaged records. */
 export function* intactLogRecords(file: Uint8Array): Generator<Uint8Array> {
   for (const record of new LevelLogReader().read(file)) if (record !== undefined) yield record;
 }

@@ -31,10 +31,10 @@ interface Put {
 }
 
 /**
- * Copies the newest readable value of each key, without changing `source`. Deletions are ignored: if the last
- * checkpoint is unreadable, the previous one may still need the deleted values.
- * @param rootKey the key whose write commits a checkpoint. Of later writes, only data blocks and the key table are
- *   copied.
+ * Copies the newest readable value of each key, without changing `source`. Deletions are ignored: if the state
+ * machine's last checkpoint is unreadable, the previous one may still need the deleted values.
+ * @param rootKey the key whose write commits a checkpoint. Of the records written after its last write, only data
+ *   blocks and the encryption key table are copied.
  * @throws {StorageError} if the source cannot be listed or the copy cannot be written
  */
 export async function copyReadableRecords(source: string, target: string, rootKey: Uint8Array): Promise<void> {
@@ -67,7 +67,10 @@ export async function copyReadableRecords(source: string, target: string, rootKe
   }
 }
 
-/** The last checkpoint's metadata, from the newer source: LevelDB's files (`metadata`) or the METADATA file (`copy`). */
+/**
+ * The last checkpoint's records other than data blocks. They come from LevelDB's files (`metadata`) or from the
+ * redundant METADATA file (`copy`), whichever is newer.
+ */
 function newestCheckpoint(metadata: readonly Put[], copy: readonly Put[], rootKey: Uint8Array): Put[] {
   const isRoot = ({ key }: Put) => Buffer.compare(key, rootKey) === 0;
   const committed = metadata.reduce((last, put) => (isRoot(put) ? Math.max(last, put.sequence) : last), -1);

@@ -1,7 +1,7 @@
 /**
- * A redundant copy of the records without which no data block is usable: the checkpoint's root record and bitmaps, and
- * the encryption key table. LevelDB keeps them in a few small files, so damage to one file could otherwise lose all
- * data. Only `holdfast recover --salvage` reads the copy.
+ * A redundant copy of the records needed to read the stored blocks of rows: the root record that locates them, the
+ * bitmaps that mark their live rows, and the encryption key table. LevelDB keeps these in a few small files, so damage
+ * to one file could otherwise lose all data. Only `holdfast recover --salvage` reads the copy.
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -72,7 +72,8 @@ export class TableWriter {
             else this.#others._put(key, value);
           }
           if (metadata.length > 0) await this.#write(this.#others, 'metadata');
-          // Refresh the redundant METADATA file first, because it may refer to the blocks that are about to be deleted.
+          // Refresh the backup copy of the metadata first, because it may refer to the blocks that are about to be
+          // deleted.
           if (deletions.length > 0) await saveMetadataCopy(this.#leveldb);
           await this.#deleteBlocks(deletions.sort(Buffer.compare));
         }),
