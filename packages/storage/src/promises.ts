@@ -1,4 +1,4 @@
-/** Prevents an unhandled rejection of a promise that is awaited later, or never if earlier work fails. */
+/** Prevents an unhandled rejection if `promise` fails before the caller awaits it, or is never awaited. */
 export function awaitedLater<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {});
   return promise;

@@ -24,13 +24,13 @@ export interface LogOptions {
   readonly directory: string;
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  /** The source of segment IDs, which tie records to their file, and of salts, which give each file its own key. */
+  /** Generates each log file's ID, which its records repeat, and the salt from which its encryption key is derived. */
   readonly randomBytes: (count: number) => Uint8Array;
   /** Encrypts the log. A log is encrypted either from its creation or never. Default: no encryption. */
   readonly keyring?: Keyring | undefined;
   /** The amount of log that compaction retains, so that lagging followers need no snapshot. Default 64 MiB. */
   readonly keepSizeBytes?: number | undefined;
-  /** Default a quarter of `keepSizeBytes`, between 1 and 16 MiB. At most 1 GiB. */
+  /** The size of each log file, at most 1 GiB. Default a quarter of `keepSizeBytes`, clamped to between 1 and 16 MiB. */
   readonly segmentSizeBytes?: number | undefined;
   /** The size of the cache of the newest entries. Older entries are read from their files. Default 1 MiB. */
   readonly cacheBytes?: number | undefined;
@@ -40,7 +40,7 @@ export interface LogOptions {
   readonly truncatesDamage?: boolean | undefined;
   /** Called if opening the log has truncated an incomplete write. */
   readonly onTornTail?: ((tail: TornTail) => void) | undefined;
-  /** Notified when each sync starts and ends. Syncs never overlap. */
+  /** Notified when each sync starts and succeeds. Syncs never overlap. `stop` may also be called without a `start`. */
   readonly syncs?: { readonly start: () => void; readonly stop: () => void } | undefined;
   /** Called once, when the log fails permanently, as after a failed write or sync. */
   readonly onFailure?: ((error: StorageError) => void) | undefined;

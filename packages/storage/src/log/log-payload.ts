@@ -8,10 +8,10 @@ export interface LogPosition {
   readonly term: Term;
 }
 
-/** State up to `index` is durable outside the log: in the engine, or in a snapshot file. */
+/** Records that the state up to `index` is durable outside the log: in the storage engine, or in a snapshot file. */
 export interface Checkpoint extends LogPosition {
   readonly conf: ConfState;
-  /** Opaque data of the caller, such as the hashes of the shards. */
+  /** Opaque data of the caller. */
   readonly data: Uint8Array;
 }
 
@@ -44,7 +44,6 @@ const APPEND_FIXED_BYTES = 48;
 const ENTRY_HEAD_BYTES = 20;
 const FLAG_SNAPSHOT = 1;
 
-/** Number of an entry type on disk. */
 export function entryTypeCode(type: EntryType): number {
   return entryTypes.indexOf(type);
 }

@@ -16,7 +16,6 @@ interface Run {
   readonly index: LogIndex;
 }
 
-/** The decrypted metadata and data of a record. */
 interface DecryptedRecord {
   readonly segment: Segment;
   readonly start: number;

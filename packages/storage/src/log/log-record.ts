@@ -11,7 +11,7 @@ export const RECORD_ALIGNMENT_BYTES = 8;
 /** "HFRC" */
 export const RECORD_MAGIC = 0x43524648;
 
-/** The header bytes that the checksum and the authentication tag cover. */
+/** How many leading bytes of the header are checksummed and, in an encrypted log, authenticated. */
 export const CHECKED_HEADER_BYTES = 44;
 /** The writer never produces a record above this size, so a larger size in a header means damage. */
 const RECORD_SIZE_BYTES_MAX = 2 ** 30;
@@ -59,7 +59,7 @@ export function writeRecordHeader(record: Uint8Array, header: Omit<RecordHeader,
   view.setUint32(40, header.previous, true);
 }
 
-/** Completes a record whose header and meta are in place; returns its checksum. */
+/** Stores and returns the checksum of a record whose header and metadata are filled in. */
 export function closeRecord(record: Uint8Array): number {
   const sum = recordChecksum(record);
   viewOf(record).setUint32(CHECKED_HEADER_BYTES, sum, true);

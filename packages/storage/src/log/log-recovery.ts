@@ -27,7 +27,6 @@ import {
 } from './log-segment.ts';
 import { SegmentCipher } from './segment-cipher.ts';
 
-/** The chunk size in which `makeDurable` rewrites the records at the end of the log. */
 const REWRITE_BYTES = 1_048_576;
 
 export interface LogIdentity {
@@ -88,7 +87,6 @@ interface RecoveryParts {
   readonly truncatesDamage: boolean;
 }
 
-/** Reads a segment's header. */
 async function openSegment(file: DiskFile, path: string, keyring: Keyring | undefined, replay: Replay) {
   const sizeBytes = await file.sizeBytes();
   const window = new FileWindow(file, sizeBytes);

@@ -34,7 +34,7 @@ export interface Segment {
   usedBytes: number;
   /** The file's preallocated size. */
   capacityBytes: number;
-  /** The highest entry index in this segment that was not superseded, or 0. */
+  /** An upper bound on the indexes of this segment's entries that later appends have not replaced. Initially 0. */
   indexMax: LogIndex;
 }
 
@@ -57,7 +57,7 @@ export function segmentName(firstSequence: number): string {
   return `${String(firstSequence).padStart(16, '0')}.log`;
 }
 
-/** The first sequence in a segment's name; undefined for other files. */
+/** Parses a segment's file name into the sequence number of its first record. Undefined for other files. */
 export function firstSequenceOf(name: string): number | undefined {
   const digits = /^(\d{16})\.log$/.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);

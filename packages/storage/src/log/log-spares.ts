@@ -68,7 +68,7 @@ export class SpareSegments {
     return this.#spares.length;
   }
 
-  /** Removes the spares beyond `count`. A file that cannot be removed is adopted by the next start. */
+  /** Removes the spares beyond `count`. If a removal fails, `adopt` finds the file after the next restart. */
   async shrinkTo(count: number): Promise<void> {
     for (const { file, path } of this.#spares.splice(count)) {
       await file.close().catch(() => {});

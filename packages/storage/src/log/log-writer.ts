@@ -18,7 +18,7 @@ const zeroPadding = new Uint8Array(8);
 
 /** One queued log write, encoded except for its header. */
 export interface LogWork {
-  /** The empty header and the metadata. Undefined if this item only waits for earlier writes. */
+  /** Space for the record's header, followed by its metadata. Undefined if this item only waits for earlier writes. */
   readonly record: Uint8Array | undefined;
   readonly kind: number;
   readonly dataBytes: number;
@@ -106,7 +106,6 @@ export class LogWriter {
   get written(): WrittenState {
     return this.#written;
   }
-  /** The bytes that are queued and not yet written. */
   get queuedBytes(): number {
     return this.#queuedBytes;
   }

@@ -31,7 +31,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
   /** The latest hard state passed to `append`. A change of only the commit index is written with the next record. */
   #hardState: HardState;
   #checkpoint: Checkpoint;
-  /** Trimmed segments whose files are not yet gone, oldest first. */
+  /** Compacted segments whose files are not yet recycled or removed, oldest first. */
   #trimmed: Segment[] = [];
   #sweeping: Promise<void> | undefined;
   #isClosed = false;
@@ -80,7 +80,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
   }
 
   /**
-   * Creates a log after the snapshot `base`: the bootstrap state (index 1, term 1), or a joining node's first state.
+   * Creates an empty log whose first entry will follow the snapshot `base`, the node's initial state.
    * @throws {StorageError} `LOG_EXISTS`, `NO_SPACE`, `IO`, `LOG_FAILED`
    */
   static async create(
@@ -291,7 +291,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
   /**
    * Removes whole segments up to `toIndex` or the last durable checkpoint, whichever is lower. It retains
    * `keepSizeBytes` of log, except in segments encrypted with an older key. `firstIndex` advances immediately; the
-   * promise resolves when the files are gone.
+   * promise resolves after the attempt to recycle or remove the files.
    */
   compact(toIndex: LogIndex, keepSizeBytes: number = this.#keepSizeBytes): Promise<void> {
     const limit = Math.min(toIndex, this.#checkpoint.index);
@@ -372,7 +372,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     done(error);
   }
 
-  /** Removes trimmed files, strictly oldest first: a gap in the files would be taken for damage. */
+  /** Recycles or removes compacted segments, strictly oldest first, because recovery treats a gap as damage. */
   async #sweep(): Promise<void> {
     for (;;) {
       const oldest = this.#trimmed[0];

@@ -7,7 +7,7 @@ import { CHECKED_HEADER_BYTES, RECORD_HEADER_BYTES, type RecordHeader } from './
 /**
  * Encrypts each record's metadata and data together, with a key specific to the segment. The nonce is the record's
  * sequence, and the associated data is its header and offset, so no record can be changed, moved or substituted. The
- * record checksum covers the stored bytes, so torn writes and damage can be distinguished without a key.
+ * record's checksum covers its header and encrypted metadata, so recovery can verify those without decrypting.
  */
 export class SegmentCipher implements KeyDerivation {
   readonly keyId: string;

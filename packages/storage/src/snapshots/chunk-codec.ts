@@ -30,8 +30,8 @@ export function newKeyDerivation({ keyring, randomBytes }: SnapshotEnvelope): Ke
 }
 
 /**
- * Compresses and optionally encrypts the chunks of one file. The nonce is the frame number, and the associated data is
- * the file's header, so that chunks and headers of different files cannot be mixed.
+ * Compresses and optionally encrypts the chunks of one file. The nonce is the chunk's `number` within the file, and the
+ * associated data is the file's header, so that chunks and headers of different files cannot be mixed.
  */
 export class ChunkCodec {
   readonly #envelope: SnapshotEnvelope;
@@ -39,7 +39,7 @@ export class ChunkCodec {
   readonly #header: Uint8Array;
   #chunksToSkip = 0;
 
-  /** @param header the payload of the header's frame */
+  /** @param header the snapshot file's encoded header */
   constructor(envelope: SnapshotEnvelope, cipher: Cipher | undefined, header: Uint8Array) {
     this.#envelope = envelope;
     this.#cipher = cipher;

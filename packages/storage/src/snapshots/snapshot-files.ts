@@ -8,7 +8,6 @@ import { readSnapshot, readSnapshotHeader, SnapshotWriter } from './snapshot-fil
 const snapshotNamePattern = /^(\d{16})-(\d{16})\.snapshot$/;
 const temporaryNamePattern = /\.partial$/;
 
-/** No compression or encryption. */
 const plain: SnapshotEnvelope = {
   compression: noCompression,
   keyring: undefined,
@@ -146,7 +145,10 @@ export class SnapshotFiles {
     return this.#remove(({ meta }) => meta.index < index);
   }
 
-  /** Removes damaged files, and snapshots up to `index` with an old encryption key. The state must be durable elsewhere. */
+  /**
+   * Removes damaged files, and snapshots up to `index` with an old encryption key. The state up to `index` must already
+   * be durable outside these files.
+   */
   removeOfOlderKeys(index: LogIndex): Promise<void> {
     const newest = this.#envelope.keyring?.newest.id;
     return this.#remove(({ meta, keyId }) => meta.index <= index && keyId !== newest);

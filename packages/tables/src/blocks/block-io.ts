@@ -4,15 +4,15 @@ import type { Engine, EngineWrite } from '@holdfast/storage';
 import { Directory } from './directory.ts';
 import { blockKey } from './keys.ts';
 
-/** Local tuning: nodes may differ, and stored blocks stay readable when it changes. */
+/** Tuning options. They may differ between nodes, and stored blocks stay readable when they change. */
 export interface BlockOptions {
   /** The target size of a block, which is always read whole. A larger row gets a block of its own. */
   readonly blockBytes: number;
-  /** The target size of a segment, whose blocks are deleted together. */
+  /** The target size of a segment: a group of consecutive blocks that are deleted together. */
   readonly segmentBytes: number;
   /** The target size of one engine write. Long jobs also yield to the event loop after processing this many bytes. */
   readonly batchBytes: number;
-  /** How many runs of similar size are merged. At least 2. */
+  /** How many runs (sorted sequences of rows) of similar size compaction merges into one. At least 2. */
   readonly mergeWidth: number;
 }
 
@@ -22,13 +22,13 @@ const defaultOptions: BlockOptions = {
   batchBytes: 1_048_576,
   mergeWidth: 16,
 };
-/** Large enough that the blocks read by an expiry scan are still cached when their sessions are deleted. */
+/** Large enough that the blocks read to find expired rows are still cached when those rows are deleted. */
 const CACHED_BLOCKS_MAX = 1_024;
 /** Each operation adds this to a batch's size, so that a batch of deletions, which have no value, also fills up. */
 const OPERATION_BYTES = 256;
 /**
- * `send` normally returns while its batch is still being written, but it waits for a batch this large. The caller may
- * pause next to leave time for requests, and a long write would use up that pause.
+ * `send` normally returns while its batch is still being written, but it waits for a batch this large. A background job
+ * may pause after `send` to let client requests run, and a long write still in progress would compete with them.
  */
 const LARGE_BATCH_BYTES = 3 * 1_048_576;
 
@@ -46,8 +46,8 @@ class Batch {
 }
 
 /**
- * Stores immutable blocks as engine values under consecutive numbers. One batch is filled while the previous one is
- * written. A block is readable as soon as it is appended.
+ * Stores immutable blocks of table rows in the key-value storage engine, under consecutive numbers. One batch of writes
+ * is filled while the previous one is written. A block is readable as soon as it is appended.
  */
 export class BlockIo {
   readonly engine: Engine;
@@ -73,7 +73,7 @@ export class BlockIo {
 
   /** @throws {StorageError} `ENGINE_DAMAGED` if the block is missing or fails the engine's check */
   read(number: number): Block {
-    // After `close`, another state machine may have cleared the engine and reused this block number.
+    // After `close`, installing a snapshot may have cleared the engine and reused this block number.
     if (this.#isClosed) throw closed();
     const unwritten = this.#filling.blocks.get(number) ?? this.#sent.blocks.get(number);
     const value = unwritten?.slice() ?? this.engine.get(blockKey(number));
@@ -147,8 +147,8 @@ export class BlockIo {
   }
 
   /**
-   * Counts the blocks from `nextNumber` on, which an interrupted checkpoint wrote but never committed. Their numbers
-   * have no gaps, because a crash loses only the latest batches.
+   * Counts the stored blocks from `nextNumber` on, which were written before a crash but never committed to a table.
+   * Their numbers have no gaps, because a crash loses only the latest batches.
    */
   countOrphans(): number {
     let bound = 0;
@@ -162,7 +162,7 @@ export class BlockIo {
   }
 }
 
-/** The error for using an engine that another state machine has taken over. */
+/** The error for accessing state that was closed so that a snapshot can replace it. */
 export function closed(): RequestError {
   return new RequestError({ code: 'NOT_READY', problem: 'this node is installing a snapshot' });
 }

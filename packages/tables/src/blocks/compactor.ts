@@ -19,8 +19,9 @@ export interface CompactionStep {
 }
 
 /**
- * Bounds the number of runs (size-tiered) and the space of dead rows. A merge moves live rows in key order and can stop
- * after any of them. It has no durable state: after a restart its inputs and output are ordinary runs.
+ * Merges runs (sorted sequences of rows), to bound their number and the space of deleted or replaced rows. Compaction
+ * is size-tiered. A merge moves live rows in key order and can stop after any of them. It has no durable state: after a
+ * restart its inputs and output are ordinary runs.
  */
 export class Compactor {
   readonly #set: RunSet;

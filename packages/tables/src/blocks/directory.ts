@@ -1,10 +1,11 @@
 /**
- * A segment's directory indexes its rows by ordinal (row number). It has the same layout in memory and on disk:
+ * A segment is a sequence of blocks of sorted rows. Its directory indexes the rows by ordinal (row number) and by label
+ * (a secondary key: a session's user or tag). It has the same layout in memory and on disk:
  *
  *     header    u32 rows, u32 blocks, u32 postings, u32 bytes per row entry
  *     rows      u32 key hash, u32 end offset in the segment, f64 expiry if the table's rows can expire
  *     blocks    u32 first ordinal, u32 end offset of its fence
- *     postings  u32, ascending: the high bits of a label's hash (a user or tag), then the ordinal of a row with it
+ *     postings  u32, ascending: the high bits of a label's hash, then the ordinal of a row with it
  *     fences    the beginning of each block's first key
  */
 import { ByteBuffer, firstWhere, invariant, Threshold, viewOf } from '@holdfast/base';
@@ -97,7 +98,7 @@ export class Directory {
     return order === 0 && key.length >= FENCE_BYTES_MAX ? undefined : order;
   }
 
-  /** The first row number at or after `from` whose row may have this label (a user or tag), or `rows` if none. */
+  /** The first row number at or after `from` whose row may have this label, or `rows` if none. */
   nextWith(labelHash: number, from: number): number {
     const label = labelHash >>> ORDINAL_BITS;
     const postingAt = (i: number) => this.#view.getUint32(this.#postingsAt + i * entryBytes.posting);
@@ -113,7 +114,6 @@ export class Directory {
 
 export class DirectoryBuilder {
   rows = 0;
-  /** The total size of the rows. */
   sizeBytes = 0;
   readonly #format: RowFormat;
   readonly #rows = new ByteBuffer();
