@@ -69,23 +69,35 @@ export async function proveTombstones(keys: number): Promise<void> {
 async function floodBesideLogins(node: NodeProcess, client: Client, flood: Flood, keys: number): Promise<string[]> {
   const failures: string[] = [];
   const medians: number[] = [];
-  let [logins, slowestMs] = [0, 0];
+  const loginsMs: number[] = [];
   const logIn = async (): Promise<void> => {
-    const [id, startMs] = [`login:${logins++}`, performance.now()];
+    const [id, startMs] = [`login:${loginsMs.length}`, performance.now()];
     await client.store(id, {}, { user: id }).catch((error) => failures.push(`${id}: ${problemOf(error)}`));
-    slowestMs = Math.max(slowestMs, performance.now() - startMs);
+    loginsMs.push(performance.now() - startMs);
   };
   const printRow = (...cells: unknown[]) => print(cells.map((cell) => `${cell}`.padStart(15)).join(''));
-  printRow('deleted keys', 'median memory', 'peak memory', 'of tombstones', 'engine on disk', 'all on disk', 'CPU');
+  printRow(
+    'deleted keys',
+    'median memory',
+    'peak memory',
+    'of tombstones',
+    'engine on disk',
+    'all on disk',
+    'CPU',
+    'slowest login',
+  );
   for (let step = 1; step <= steps; step += 1) {
+    const earlierLogins = loginsMs.length;
     const samples = await sampleMemory(node, flood.runUntil((keys * step) / steps), logIn);
     const median = samples.sort((left, right) => left - right)[samples.length >> 1] as number;
     medians.push(median);
     const memory = [median, Math.max(...samples), Number((await client.stats()).backendStats.tombstoneMemoryBytes)];
     const disk = [join(node.dataDirectory, 'engine'), node.dataDirectory].map(sizeBelow);
-    printRow(flood.keys, ...[...memory, ...disk].map(mebibytes), seconds((cpuUsOf([node.pid ?? 0]) ?? 0) / 1_000));
+    const timesMs = [(cpuUsOf([node.pid ?? 0]) ?? 0) / 1_000, Math.max(...loginsMs.slice(earlierLogins))];
+    printRow(flood.keys, ...[...memory, ...disk].map(mebibytes), ...timesMs.map((ms) => seconds(ms)));
   }
-  print(`${logins} logins, of which ${failures.length} failed; the slowest took ${seconds(slowestMs)}`);
+  const slowestMs = Math.max(...loginsMs);
+  print(`${loginsMs.length} logins, of which ${failures.length} failed; the slowest took ${seconds(slowestMs)}`);
   print(`${flood.errors.length} batches of the flood were sent again ${flood.errors[0] ?? ''}`);
   const growth = (medians.at(-1) as number) / Math.max(...medians.slice(0, steps / 2));
   print(`memory in the last tenth: ${Math.round(100 * growth)}% of the highest tenth of the first half`);
