@@ -189,13 +189,13 @@ describe('the state keeper', () => {
       let count = 0;
       for (let step = 0; step < 4; step += 1) {
         await clock.pass(10);
-        if (keeper.isBehind) count += 1;
+        if (keeper.isBehind(0)) count += 1;
       }
       waits.push(count);
     }
     finish();
     await keeper.exclusively(settled);
-    assert.deepEqual([waits, keeper.isBehind], [[0, 2, 4], false]);
+    assert.deepEqual([waits, keeper.isBehind(0)], [[0, 2, 4], false]);
   });
 
   it('keeps the log for a lagging follower, up to a limit', async () => {

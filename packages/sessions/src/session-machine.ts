@@ -360,9 +360,9 @@ export class SessionMachine {
     return this.#flusher.needsCompaction;
   }
 
-  /** One bounded step of compaction, without a checkpoint. */
-  compact(rest?: Rest): Promise<void> {
-    return this.#flusher.compact(rest);
+  /** One bounded step of compaction, without a checkpoint. It ends early once `isInterrupted` returns true. */
+  compact(rest?: Rest, isInterrupted?: () => boolean): Promise<void> {
+    return this.#flusher.compact(rest, isInterrupted);
   }
 
   /** Throws if there is no consistent state to scan: after `close`, or during a blocking restore. */

@@ -20,7 +20,7 @@ export interface ApplierPorts {
   /** Tracks progress through the entries that were in the log at startup. */
   readonly replay?: () => Pick<ReplayPosition, 'enter' | 'leave'> | undefined;
   /** Whether applying must wait, because the engine cannot keep up with the changes. */
-  readonly isBehind: () => boolean;
+  readonly isBehind: (lastSliceMs: number) => boolean;
   /** Applies a committed configuration change to Raft. */
   readonly applyConfChange: (change: ConfChange) => ConfState;
   readonly onApplied: (applied: Applied, timeMs: number, entryBytes: number) => void;
@@ -43,6 +43,7 @@ export class Applier {
   readonly #ports: ApplierPorts;
   #queue: Work[] = [];
   #position = 0;
+  #lastSliceMs = 0;
   #running = false;
   #stopped = false;
   #waiting: (() => void)[] = [];
@@ -85,7 +86,7 @@ export class Applier {
       void this.#finishRestore();
       return;
     }
-    if (isBehind()) {
+    if (isBehind(this.#lastSliceMs)) {
       // This is backpressure: Raft stops handing out entries, and refuses proposals once too many are pending.
       clock.after(BEHIND_RETRY_MS, () => this.#slice());
       return;
@@ -110,7 +111,8 @@ export class Applier {
           // A large entry may have blocked the event loop, so a leader sends any heartbeats that are now due.
           void heartbeats?.pauseFor(sizeBytes);
           this.#position += 1;
-          if (sliceMs.isReachedBy(nowMs() - beganMs) || machine().restores.isMoving) {
+          this.#lastSliceMs = nowMs() - beganMs;
+          if (sliceMs.isReachedBy(this.#lastSliceMs) || machine().restores.isMoving) {
             soon(() => this.#slice());
             return;
           }

@@ -43,7 +43,22 @@ const IDLE_MS = 1_000;
 /** Applying entries slows down as unwritten changes grow from `SLOWDOWN` to `STOP` times the trigger, where it stops. */
 const SLOWDOWN = 1.5;
 const STOP = 2.5;
+/** Throttling pauses applying for a share of each window of this length. */
 const THROTTLE_WINDOW_MS = 40;
+/**
+ * An entry cannot be interrupted, so a slice of applying that takes this long overruns the window's pause, and starves
+ * background work, which gets one short slice per event loop turn. It is followed by a pause in proportion instead:
+ * `its duration * LONG_APPLY_PAUSE_FACTOR * (backlog - HURRY)`
+ */
+const LONG_APPLY_MS = 10;
+const LONG_APPLY_PAUSE_FACTOR = 4;
+const LONG_APPLY_PAUSE_MS_MAX = 750;
+/**
+ * The trigger drops abruptly when the session cache shrinks, which would stop applying for a whole checkpoint. Above
+ * this backlog, throttling therefore uses an eased trigger. That drops only until the unwritten changes are this
+ * multiple of it, and again after each checkpoint.
+ */
+const EASED_BACKLOG = 2;
 
 export interface CheckpointPacePorts {
   readonly nodeId: NodeId;
@@ -63,6 +78,11 @@ export class CheckpointPace {
   #untilSlotMs: number | undefined;
   #share: number;
   #appliedAtMs = Number.NEGATIVE_INFINITY;
+  #isLastEntryLarge = false;
+  /** The eased trigger, and the actual trigger for which it was computed. See `EASED_BACKLOG`. */
+  #eased = { sizeBytes: 0, triggerBytes: 0 };
+  /** The eased trigger when the last checkpoint began. */
+  #lastCheckpointTriggerBytes = 0;
   #restedMs = 0;
   #sliceEndWorkMs = 0;
   #resting: { readonly timer: Timer; readonly resume: () => void } | undefined;
@@ -76,6 +96,8 @@ export class CheckpointPace {
   onApplied(entryBytes: number, commands: number): void {
     this.#replayBytes += REPLAY_WEIGHT * (entryBytes + commands * COMMAND_BYTES);
     this.#appliedAtMs = this.#ports.clock.monotonicMs();
+    this.#isLastEntryLarge = entryBytes >= LARGE_SLICE_BYTES;
+    if (this.#triggerBytes() > this.#eased.sizeBytes) this.#easeTrigger();
   }
 
   get isDue(): boolean {
@@ -89,10 +111,26 @@ export class CheckpointPace {
     return this.#backlog() > 0 && this.#ports.clock.monotonicMs() - this.#finishedAtMs >= waitMs;
   }
 
-  /** Whether applying entries must pause now. The paused share of the time grows with the checkpoint backlog. */
-  get isThrottled(): boolean {
-    const share = (this.#backlog() - SLOWDOWN) / (STOP - SLOWDOWN);
-    return share > 0 && this.#ports.clock.monotonicMs() % THROTTLE_WINDOW_MS < share * THROTTLE_WINDOW_MS;
+  /** Whether the last checkpoint, and so the compaction step after it, was sized for a higher trigger than the current one. */
+  get hasTriggerDropped(): boolean {
+    return this.#triggerBytes() < this.#lastCheckpointTriggerBytes;
+  }
+
+  /**
+   * Whether applying entries must pause now. The paused share of the time grows with the checkpoint backlog.
+   * @param applyMs how long the last slice of applying took
+   */
+  isThrottled(applyMs: number): boolean {
+    const { clock } = this.#ports;
+    // Large entries are exempt from easing, because a few would use up the remaining memory, and from long pauses,
+    // because background work runs while the next one is received.
+    const backlog = this.#isLastEntryLarge ? this.#backlog() : this.#easedBacklog();
+    if (applyMs >= LONG_APPLY_MS && !this.#isLastEntryLarge && backlog > HURRY && backlog < STOP) {
+      const pauseMs = applyMs * LONG_APPLY_PAUSE_FACTOR * (backlog - HURRY);
+      return clock.monotonicMs() - this.#appliedAtMs < Math.min(pauseMs, LONG_APPLY_PAUSE_MS_MAX);
+    }
+    const share = (backlog - SLOWDOWN) / (STOP - SLOWDOWN);
+    return share > 0 && clock.monotonicMs() % THROTTLE_WINDOW_MS < share * THROTTLE_WINDOW_MS;
   }
 
   /** Awaited between slices of background work, to spread it out under load. Undefined if it must not slow down. */
@@ -126,7 +164,9 @@ export class CheckpointPace {
   async during(flush: () => Promise<void>): Promise<void> {
     const coveredBytes = this.#replayBytes;
     const isPeriodic = this.isOverdue;
+    this.#lastCheckpointTriggerBytes = this.#easeTrigger();
     await flush();
+    this.#easeTrigger();
     const sinceSlotMs = (this.#ports.clock.wallMs() + INTERVAL_MS - this.#slotMs()) % INTERVAL_MS;
     this.#untilSlotMs = isPeriodic ? INTERVAL_MS - sinceSlotMs : undefined;
     this.#replayBytes -= coveredBytes;
@@ -141,12 +181,33 @@ export class CheckpointPace {
     return rank < 0 ? 0 : (INTERVAL_MS * rank) / voters.length;
   }
 
+  #easedBacklog(): number {
+    if (this.#triggerBytes() !== this.#eased.triggerBytes) this.#easeTrigger();
+    return Math.max(Math.min(this.#backlog(), EASED_BACKLOG), this.#backlog(this.#eased.sizeBytes));
+  }
+
+  /** Moves the eased trigger as close to the actual one as the unwritten changes allow, and returns it. */
+  #easeTrigger(): number {
+    const triggerBytes = this.#triggerBytes();
+    const sizeBytes = Math.max(triggerBytes, Math.min(this.#eased.sizeBytes, this.#weightedBytes() / EASED_BACKLOG));
+    this.#eased = { sizeBytes, triggerBytes };
+    return sizeBytes;
+  }
+
   /** The work that no checkpoint covers yet, as a multiple of the amount that triggers a checkpoint. */
-  #backlog(): number {
+  #backlog(triggerBytes = this.#triggerBytes()): number {
+    const { checkpointBytes = CHECKPOINT_BYTES } = this.#ports;
+    return Math.max(this.#weightedBytes() / triggerBytes, this.#replayBytes / checkpointBytes);
+  }
+
+  /** The size of unwritten changes that triggers a checkpoint. */
+  #triggerBytes(): number {
     const { machine, checkpointBytes = CHECKPOINT_BYTES } = this.#ports;
-    const { dirtyBytes, memory } = machine();
-    const dirtyBytesMax = Math.min(checkpointBytes, Math.max(CHECKPOINT_BYTES_MIN, memory.budgetBytes / 2));
-    const weightedBytes = dirtyBytes + (ACCESS_WEIGHT - 1) * memory.dirtyAccessBytes;
-    return Math.max(weightedBytes / dirtyBytesMax, this.#replayBytes / checkpointBytes);
+    return Math.min(checkpointBytes, Math.max(CHECKPOINT_BYTES_MIN, machine().memory.budgetBytes / 2));
+  }
+
+  #weightedBytes(): number {
+    const { dirtyBytes, memory } = this.#ports.machine();
+    return dirtyBytes + (ACCESS_WEIGHT - 1) * memory.dirtyAccessBytes;
   }
 }

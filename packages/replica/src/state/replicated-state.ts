@@ -52,7 +52,7 @@ export class ReplicatedState {
       nowMs: () => clock.monotonicMs(),
       heartbeats: driver.heartbeats,
       replay: () => (this.#replay === 'opening' ? undefined : this.#replay),
-      isBehind: () => this.#replay === 'opening' || this.#keeper.isBehind,
+      isBehind: (lastSliceMs) => this.#replay === 'opening' || this.#keeper.isBehind(lastSliceMs),
       applyConfChange: (change) => raft.applyConfChange(change),
       onApplied: (applied, _timeMs, entryBytes) => {
         this.#keeper.onApplied(entryBytes, applied.replies.length);

@@ -71,11 +71,11 @@ export class StateKeeper {
     if (!this.#isBusy && this.#pace.isDue) this.#checkpointInBackground();
   }
 
-  /** Checkpoints are not keeping up, so applying must wait. */
-  get isBehind(): boolean {
+  /** Checkpoints are not keeping up, so applying must wait. @param applyMs how long its last slice took */
+  isBehind(applyMs: number): boolean {
     if (this.#isStopped) return false;
     const isCatchingUp = this.#isBusy && !this.#isWritingSnapshot;
-    return (isCatchingUp && this.#pace.isThrottled) || this.#ports.machine().dirtyBytes >= DIRTY_BYTES_MAX;
+    return (isCatchingUp && this.#pace.isThrottled(applyMs)) || this.#ports.machine().dirtyBytes >= DIRTY_BYTES_MAX;
   }
 
   /** An estimate of the disk space that the next checkpoint needs. */
@@ -169,7 +169,9 @@ export class StateKeeper {
     void this.exclusively(async () => {
       try {
         await work();
-        if (!this.#isStopped) await machine().compact(this.#rest);
+        // After the trigger has dropped, the changes that may still accumulate would not last for a whole step.
+        if (!this.#isStopped)
+          await machine().compact(this.#rest, () => this.#pace.hasTriggerDropped && this.#pace.isDue);
       } catch (error) {
         if (this.#isStopped) return;
         if (isNoSpace(error)) report('warn', 'failed to write the state to disk', { problem: problemOf(error) });

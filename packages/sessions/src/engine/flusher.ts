@@ -64,8 +64,8 @@ export class Flusher {
     return this.#enqueue(!compacts, job, rest);
   }
 
-  compact(rest?: Rest): Promise<void> {
-    return this.#enqueue(false, () => this.#compact(this.#ports.store.dirtyBytes === 0), rest);
+  compact(rest?: Rest, isInterrupted?: () => boolean): Promise<void> {
+    return this.#enqueue(false, () => this.#compact(this.#ports.store.dirtyBytes === 0, isInterrupted), rest);
   }
 
   /** @param flushes first writes everything applied before the call */
@@ -118,11 +118,11 @@ export class Flusher {
     this.#flushedProgress = progress;
   }
 
-  async #compact(isIdle: boolean): Promise<void> {
+  async #compact(isIdle: boolean, isInterrupted = (): boolean => false): Promise<void> {
     const { store } = this.#ports;
     if (!this.hasSpace(0)) return;
     const fits = this.hasSpace(store.compactionBytes(isIdle));
-    await this.#orFail(store.compact(isIdle, () => !fits || this.#isClosed || this.#urgentJobs > 0));
+    await this.#orFail(store.compact(isIdle, () => !fits || this.#isClosed || this.#urgentJobs > 0 || isInterrupted()));
   }
 
   async #orFail(write: Promise<void>): Promise<void> {

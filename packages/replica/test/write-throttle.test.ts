@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { Meters } from '@holdfast/monitoring';
+import type { Entry } from '@holdfast/raft';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { Applier, type ApplierPorts } from '../src/state/applier.ts';
+import { StateKeeper, type StateKeeperPorts } from '../src/state/state-keeper.ts';
+
+const MEBIBYTE = 1_048_576;
+/** Each entry changes one MiB. These are the times to apply it, to write it, and to compact after it. */
+const costMs = { apply: 101, flush: 50, compact: 70 } as const;
+
+/** An applier that never runs out of entries, and a state keeper. They share one simulated thread. */
+class FloodedNode {
+  readonly clock = new ManualClock();
+  readonly memory = { budgetBytes: 256 * MEBIBYTE, dirtyAccessBytes: 0 };
+  readonly restores = { isMoving: false };
+  readonly conf = { voters: [1] };
+  appliedIndex = 0;
+  dirtyBytes = 0;
+  phase: 'flush' | 'compact' | undefined;
+  isDiskHung = false;
+  compactions = 0;
+  interruptions = 0;
+  longestWaitMs = 0;
+  #applyingMs = 0;
+  #appliedAtMs = 0;
+  #flushedBytes = 0;
+
+  constructor() {
+    const nowMs = () => this.clock.monotonicMs() + this.#applyingMs;
+    const clock = { monotonicMs: nowMs, wallMs: nowMs, after: this.clock.after.bind(this.clock) };
+    const shared = { clock, nowMs, machine: () => this, onFatal: assert.ifError };
+    const keeper = new StateKeeper({
+      ...shared,
+      random: () => 0,
+      log: { sizeBytes: () => 0 },
+      logKeepBytes: MEBIBYTE,
+      engine: { kind: 'memory', checkpoint: async () => false },
+      isDiskLow: () => false,
+      meters: new Meters(nowMs),
+    } as unknown as StateKeeperPorts);
+    const applier = new Applier({
+      ...shared,
+      soon: (run: () => void) => clock.after(3, run),
+      isBehind: (sliceMs: number) => keeper.isBehind(sliceMs),
+      onApplied: () => keeper.onApplied(0, 0),
+    } as unknown as ApplierPorts);
+    const entry: Entry = { term: 1, index: 1, type: 'EntryNormal', data: new Uint8Array(0) };
+    applier.enqueue(new Array(10_000).fill(entry), () => assert.fail('the flood has ended'));
+  }
+
+  async runUntil(isDone: () => boolean): Promise<void> {
+    while (!isDone()) await this.clock.pass(100);
+  }
+
+  apply(): void {
+    this.longestWaitMs = Math.max(this.longestWaitMs, this.clock.monotonicMs() - this.#appliedAtMs);
+    this.#appliedAtMs = this.clock.monotonicMs();
+    this.#applyingMs += costMs.apply;
+    this.appliedIndex += 1;
+    this.dirtyBytes += MEBIBYTE;
+  }
+
+  flushOnlyIf(): void {}
+
+  async flush(): Promise<void> {
+    this.#flushedBytes = this.dirtyBytes;
+    await this.#work('flush', () => false);
+    this.dirtyBytes -= this.#flushedBytes;
+  }
+
+  async compact(_rest: unknown, isInterrupted = () => false): Promise<void> {
+    await this.#work('compact', isInterrupted);
+    if (isInterrupted()) this.interruptions += 1;
+    else this.compactions += 1;
+  }
+
+  async #work(phase: 'flush' | 'compact', isInterrupted: () => boolean): Promise<void> {
+    this.phase = phase;
+    for (let left = this.#flushedBytes; this.isDiskHung || (left > 0 && !isInterrupted()); left -= MEBIBYTE) {
+      await new Promise<void>((resolve) => this.clock.after(costMs[phase], resolve));
+    }
+    this.phase = undefined;
+  }
+}
+
+describe('a flood of entries that take long to apply', function () {
+  this.timeout(60_000);
+
+  it('slows down without stopping, and leaves time for all compaction', async () => {
+    const node = new FloodedNode();
+    await node.runUntil(() => node.compactions === 3);
+    assert.ok(node.longestWaitMs < 1_000, `${node.longestWaitMs} ms`);
+    assert.equal(node.interruptions, 0);
+  });
+
+  for (const phase of ['flush', 'compact']) {
+    it(`continues, with ever fewer unwritten changes, if the session cache is emptied during ${phase}`, async () => {
+      const node = new FloodedNode();
+      await node.runUntil(() => node.phase === phase);
+      node.memory.budgetBytes = 0;
+      await node.runUntil(() => node.compactions === 3);
+      assert.ok(node.longestWaitMs < 1_000, `${node.longestWaitMs} ms`);
+      assert.ok(node.dirtyBytes <= 20 * MEBIBYTE);
+    });
+  }
+
+  for (const [cache, limit] of [
+    [256, 320],
+    [0, 160],
+  ] as const) {
+    it(`stops at ${limit} MiB of changes if the disk hangs, and the cache then has ${cache} MiB`, async () => {
+      const node = new FloodedNode();
+      node.isDiskHung = true;
+      while (node.dirtyBytes < 128 * MEBIBYTE) await node.clock.pass(1);
+      node.memory.budgetBytes = cache * MEBIBYTE;
+      await node.clock.pass(120_000);
+      assert.equal(node.dirtyBytes, limit * MEBIBYTE);
+    });
+  }
+});
