@@ -68,3 +68,30 @@ describe('a slow Redis write', () => {
     assert.deepEqual(await resultsOf(notProposed, ['peer', overloaded]), [unknown]);
   });
 });
+
+describe('failover to a peer', () => {
+  it('ends even if the node was not ready when a probe failed', async () => {
+    const clock = new ManualClock();
+    const local: RequestSink = {
+      submitQuery: () => assert.fail('no query was sent'),
+      submitWrite: (_identity, _code, _body, _timeoutMs, target) => target.fail(0, notProposed),
+    };
+    let state: 'lagging' | 'not ready' | 'healthy' = 'lagging';
+    const failover = new Failover({
+      clock,
+      log: () => {},
+      local: { ...local, submitView: () => assert.fail('no view was read') },
+      remote: { sink: local, connect: () => Promise.resolve() },
+      isEnabled: () => state !== 'not ready',
+      probe: () => (state === 'healthy' ? Promise.resolve() : Promise.reject(new Error(state))),
+    });
+    failover.submitWrite({} as RequestIdentity, 0, new Uint8Array(), 1_000, { reply() {}, fail() {} }, 0);
+    await settled();
+    assert.equal(failover.isForwarding, true);
+    state = 'not ready';
+    await clock.pass(1_000);
+    state = 'healthy';
+    await clock.pass(1_000);
+    assert.equal(failover.isForwarding, false);
+  });
+});

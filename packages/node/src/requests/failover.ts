@@ -137,7 +137,9 @@ export class Failover implements FailoverSink {
       this.#isSuspect = false;
       log('info', 'the local replica is available again');
     } catch {
-      if (!isEnabled()) return;
+      // Only a probe ends forwarding, so the replica must not stay suspect once probing stops.
+      this.#isSuspect = isEnabled();
+      if (!this.#isSuspect) return;
       void remote.connect();
       this.#timer = clock.after(PROBE_INTERVAL_MS, () => void this.#probe());
     }
