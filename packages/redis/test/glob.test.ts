@@ -1,8 +1,19 @@
 import assert from 'node:assert/strict';
 import { literalStart, matches } from '../src/commands/glob.ts';
 import { Channels, type Subscriber } from '../src/messages/channels.ts';
+import { idOf, prefixesOf } from '../src/values/ids.ts';
 
 describe('patterns of keys', () => {
+  it('find a key exactly once, even if their literal start ends inside a character', () => {
+    const texts = ['é', 'a€😀', '\ufeffé', '\x11\x11é'].map((text) => Buffer.from(text));
+    for (const key of [...texts, Buffer.of(0xc3, 0xff), Buffer.of(0x61, 0xe2, 0x82)]) {
+      for (let length = 0; length <= key.length; length += 1) {
+        const found = prefixesOf(1, key.subarray(0, length)).filter((prefix) => idOf(1, key).startsWith(prefix));
+        assert.equal(found.length, 1, `${length} bytes of ${key.toString('hex')}`);
+      }
+    }
+  });
+
   for (const [pattern, yes, no] of [
     ['sess:*', ['sess:', 'sess:a'], ['ses', 'xsess:a']],
     ['h?llo', ['hello', 'hallo'], ['hllo', 'heello']],

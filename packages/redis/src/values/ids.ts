@@ -4,6 +4,7 @@
  */
 
 import { isUtf8 } from 'node:buffer';
+import { StringDecoder } from 'node:string_decoder';
 import { legacyLimits, textAt } from '@holdfast/protocol';
 import { Abort } from '../execution/interruptions.ts';
 import { KEY_BYTES_MAX } from '../protocol/limits.ts';
@@ -60,12 +61,14 @@ export function keyOf(database: number, id: string): Buffer | undefined {
   ]);
 }
 
-/** The ID prefixes of keys that begin with `start`. For binary keys a long `start` is truncated, so extra keys may match. */
+/** Disjoint ID prefixes that cover the keys that begin with `start`. Other keys may match too. */
 export function prefixesOf(database: number, start: Buffer): readonly string[] {
   const prefix = prefixOf(database);
-  if (start.length === 0) return [prefix];
   const asBytes = prefix + BYTES_SIGN + start.toString('latin1', 0, PLAIN_BYTES_MAX);
-  return isUtf8(start) ? [prefix + start.toString('utf8'), asBytes] : [asBytes];
+  // The decoder omits an incomplete last character, which a text key may complete.
+  const text = new StringDecoder().write(start);
+  if (!isUtf8(start.subarray(0, Buffer.byteLength(text)))) return [asBytes];
+  return asBytes.startsWith(prefix + text) ? [prefix + text] : [prefix + text, asBytes];
 }
 
 /** How native clients store the field name `__proto__`. */
