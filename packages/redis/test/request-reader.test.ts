@@ -39,6 +39,7 @@ describe('requests of Redis', () => {
   });
 
   it('may be lines, with words in quotes', () => {
+    assert.deepEqual(read('echo "\\X41\\x4A\\x4a"\n'), [['echo', 'X41JJ']]);
     assert.deepEqual(read("PING\r\nset key \"a b\\x41\\n\" 'it\\'s'\n\r\n"), [
       ['PING'],
       ['set', 'key', 'a bA\n', "it's"],

@@ -24,7 +24,7 @@ export function inlineWords(line: Buffer): Buffer[] | undefined {
   while (word.lastIndex < text.length) {
     const [, plain, inDouble, inSingle] = word.exec(text) ?? [];
     if (plain === undefined) return undefined;
-    const quoted = inDouble?.replace(/\\(x[0-9a-f]{2}|.)/gis, unescaped) ?? inSingle?.replaceAll("\\'", "'") ?? '';
+    const quoted = inDouble?.replace(/\\(x[0-9a-fA-F]{2}|.)/gs, unescaped) ?? inSingle?.replaceAll("\\'", "'") ?? '';
     words.push(Buffer.from(plain + quoted, 'latin1'));
   }
   return words;
