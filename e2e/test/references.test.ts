@@ -22,6 +22,11 @@ describe('the generated references', () => {
     assert.equal(read('metrics.md'), metricsPage(), 'run: npm run references');
   });
 
+  it('give one default for a flag, and keep indented help text as a code block', () => {
+    assert.doesNotMatch(read('flags.md'), /\(default.*\(default/);
+    assert.match(sectionOf(read('flags.md'), 'txn'), /```text\n\{"guards".*\n\nguards: /);
+  });
+
   it('list every promised flag under its command', () => {
     const page = read('flags.md');
     for (const [line, command = '', flag] of promised(/^flag (.+?) (-\S+)/gm)) {

@@ -39,10 +39,12 @@ function sectionsOf(path: string, command: Command, common: readonly Row[]): str
     ...help.visibleArguments(command).map((argument) => rowOf(argument.name(), help.argumentDescription(argument))),
     ...options.filter((row) => !isCommon(row)),
   ];
+  const [prose = '', indented] = command.description().split(/\n\n( {2}.*)/s);
   const paragraphs = [
     `## ${path}`,
     `\`\`\`text\nholdfast ${path} ${command.usage()}\n\`\`\``,
-    escapeText(command.description()),
+    escapeText(prose),
+    indented === undefined ? '' : `\`\`\`text\n${indented.replace(/^ {2}/gm, '')}\n\`\`\``,
     rows.length > 0 ? table(['argument or flag', 'description'], rows) : '',
     shared.length > 0 ? `[Common flags](#common-flags): ${shared.join(', ')}.` : '',
   ];

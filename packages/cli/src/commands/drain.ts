@@ -2,7 +2,7 @@
 
 import { setTimeout } from 'node:timers/promises';
 import { formatDuration } from '@holdfast/base';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { type ClientAction, type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { SafeDrain } from '../drain/safe-drain.ts';
 import { printable } from '../format.ts';
@@ -30,11 +30,10 @@ export function drainCommand(io: Io): Command {
         'the leader. Voters that are drained or lagging do not count toward that quorum.',
     )
     .argument('<name>', 'name or address of the node')
-    .option(
-      '--for <duration>',
-      'end the drain after this long if the node is still running; 0 ends it now (default 10m)',
-      durationOption('--for', 0),
-      DRAINED_MS,
+    .addOption(
+      new Option('--for <duration>', 'end the drain after this long if the node is still running; 0 ends it now')
+        .argParser(durationOption('--for', 0))
+        .default(DRAINED_MS, '10m'),
     )
     .option('--wait', 'wait until the node can be stopped safely; all hosts may do this at the same time')
     .option(
