@@ -27,7 +27,6 @@ export function itemDocument({ id, metadata }: Item, wallOffsetMs: number): Reco
   return { id, metadata: metadataDocument(metadata, wallOffsetMs) };
 }
 
-/** @param data the session's decoded data */
 export function sessionDocument({ id, metadata }: Item, data: unknown, wallOffsetMs: number): object {
   return { id, data: toJson(data), metadata: metadataDocument(metadata, wallOffsetMs) };
 }

@@ -11,7 +11,7 @@ export const guardShapes: Readonly<Record<TxnGuard['type'], Shape>> = {
   field: { id: 'text', field: 'text', value: 'any' },
 };
 
-/** @throws {RequestError} VALIDATION naming the invalid item. Limits are checked later, with the command. */
+/** @throws {RequestError} VALIDATION naming the invalid item. Limits are checked when the transaction is submitted. */
 export function readTransaction(document: unknown): Transaction {
   const parts = asObject(document, 'the transaction', 'write it as {"guards": […], "then": […], "else": […]}');
   checkNames(parts, ['guards', 'then', 'else'], 'the transaction');

@@ -15,8 +15,8 @@ export interface BackupDuty {
 
 /**
  * Whether this node should take the next backup now. The cluster takes one backup per interval, without a lock. Nodes
- * with a schedule are ranked from 0, the leader first and then by peer ID. Once a backup is due, each node waits `rank
- * * graceMs`, so the next node takes over if a backup fails or stalls.
+ * with a schedule are ranked from 0, the leader first and then by peer ID. Once a backup is due, each node waits its
+ * rank times `graceMs`, so the next node takes over if a backup fails or stalls.
  */
 export function isBackupDue({ nodes }: ClusterStatus, { peerId, everyMs, sinceMs, nowMs }: BackupDuty): boolean {
   const able = nodes.filter(({ state, backup }) => state === 'up' && backup !== null);

@@ -38,7 +38,7 @@ export async function openBackup(directory: string, { encryptionKeyFile, warn }:
 }
 
 /**
- * Refuses a URL as a backup directory. If it were taken as a local path, the user might believe the backups are remote.
+ * Refuses a URL, even if a local directory has that name, because the user might believe the backups are remote.
  * @throws {RequestError} VALIDATION
  */
 export function checkPath(directory: string): void {

@@ -43,7 +43,6 @@ export class BackupSeries {
   #chainId: string | undefined;
   /** The last chain that was found damaged, until the operator moves it away. */
   #damaged: { readonly path: string; readonly problem: string } | undefined;
-  /** Why the last removal of old chains failed. */
   #removalProblem: string | undefined;
   /** A chain that another process has locked, and when that was first seen. */
   #locked: { readonly path: string; readonly sinceMs: number } | undefined;

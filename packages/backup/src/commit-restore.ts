@@ -1,6 +1,6 @@
 /**
- * The last step of a restore. If the cluster applies the backup in place instead of switching to a staged copy, the
- * commit blocks all requests, possibly for minutes.
+ * The last step of a restore. Unless the nodes have built the restored state during the upload, the commit blocks all
+ * requests while they apply the backup, possibly for minutes.
  */
 import { describe, type Failure, isRequestError, RequestError, type RestoreOutcome } from '@holdfast/protocol';
 import type { BackupClient, ProgressSink, RestoreHost } from './ports.ts';

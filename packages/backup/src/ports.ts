@@ -17,9 +17,9 @@ export interface BackupClient {
 export interface ProgressSink {
   /** Reports the amount completed, with a description for display. */
   at(done: number, what: string): void;
-  /** Called when the job completes or is aborted. */
+  /** Called when the work that `at` measures completes or is aborted. */
   end(): void;
-  /** Called, before or after `end`, while the job waits for the cluster. */
+  /** Called, before or after `end`, while a restore waits for the cluster. */
   waiting?(reason: string): void;
 }
 
@@ -48,7 +48,7 @@ export interface RestoreHost {
   /** Resolves after the duration, or earlier if the signal aborts. */
   readonly sleep: (durationMs: number, signal?: AbortSignal) => Promise<void>;
   readonly yieldTurn: () => Promise<void>;
-  /** The size of the chunks that are uploaded. */
+  /** The size of the chunks in which a backup is uploaded to the cluster. */
   readonly chunkBytes: number;
   readonly newRestoreId: () => string;
   readonly openScratchEngine: () => Promise<ScratchEngine>;

@@ -27,8 +27,9 @@ export interface RemovalOptions extends KeyOptions {
  * Removes this cluster's backup chains that are older than the newest `keep` intact ones, after fully verifying the
  * newest. Unreadable chains and those of other clusters are neither removed nor counted.
  *
- * `recover --salvage` drops damaged sessions, which only an earlier backup can restore. So the last intact chain before
- * each recovery is kept too, unless the cluster confirms that no dropped sessions await a restore.
+ * `recover --salvage` drops damaged sessions, which only an earlier backup can restore, and it may run again before
+ * they are restored. So the last intact chain before each recovery is kept too, unless the cluster confirms that no
+ * dropped sessions await a restore.
  * @throws {RequestError | StorageError} if the newest chain is damaged; nothing is removed then
  */
 export async function removeOldBackups(options: RemovalOptions, progress: ProgressSink): Promise<void> {

@@ -25,8 +25,8 @@ export interface BackupLoss {
   /** Damaged sessions and Redis keys. */
   readonly dropped: readonly DroppedSession[];
   /**
-   * Messages about other damage: the replay stopped early, its result differs from a manifest, or sessions are missing
-   * whose IDs are unknown.
+   * Messages about other damage: the replay stopped early, its result differs from the backup's recorded digests or
+   * counters, or sessions are missing whose IDs are unknown.
    */
   readonly problems: readonly string[];
   /** The writes that were not replayed: those in the first log entry that failed to apply, and in all later entries. */

@@ -6,7 +6,6 @@ import { type BackupPart, checksum, type Engine, StorageError } from '@holdfast/
 import type { ProgressSink, ReplaySource } from './ports.ts';
 import type { RestorePoint } from './restore-point.ts';
 
-/** The state machine is flushed when it has this many dirty bytes. */
 const FLUSH_BYTES = 64 * 1_048_576;
 const byteOrderMark = Buffer.from('\ufeff');
 
@@ -14,7 +13,7 @@ export interface Replay {
   readonly machine: SessionMachine;
   readonly engine: Engine;
   readonly close: () => Promise<void>;
-  /** The first difference between the replayed state and a manifest. */
+  /** The first difference between the replayed state and a manifest, which describes the state after a backup part. */
   mismatch?: string;
   /** The entry at which the replay ended, because applying it failed. */
   failure?: { readonly index: number; readonly problem: string };
@@ -137,7 +136,6 @@ async function applyParts(
   }
 }
 
-/** Records a mismatch if the replayed state differs from the part's manifest. */
 function compare(replay: Replay, part: BackupPart): void {
   const { info } = replay.machine;
   const names = ['revision', 'logTimeMs', 'sessions', 'shardsDigest'] as const;

@@ -26,9 +26,9 @@ export async function restoreBackup(
 }
 
 /**
- * Finds the newest backup beside `given` from before `revision`, at which `recover --salvage` dropped damaged sessions.
- * Returns null if none is newer than `given`. Backups are compared by their last Raft term and index, because their
- * names show only when they began, by some node's clock.
+ * `recover --salvage` dropped damaged sessions at `revision`. Finds the newest earlier backup among the sibling
+ * directories of `given`. Returns null if none is newer than `given`. Backups are compared by their last Raft term and
+ * index, because their names show only when they began, by some node's clock.
  */
 async function betterChain(
   given: string,

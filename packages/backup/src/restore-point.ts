@@ -9,7 +9,7 @@ export interface RestorePoint {
   readonly full: BackupPart;
   /** The incremental parts to replay on the full backup, in order. */
   readonly replayed: readonly BackupPart[];
-  /** Log entries with a later timestamp are excluded. Infinity means no limit. */
+  /** Log entries with a later timestamp (by the log's clock) are excluded. Infinity means no limit. */
   readonly timeMsMax: number;
   /** Changes after this revision are excluded. Infinity means no limit. */
   readonly revisionMax: number;

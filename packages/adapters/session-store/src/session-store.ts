@@ -48,7 +48,7 @@ export interface TouchedField {
  * A framework-independent web session store. A save sends only the changes since the read, and the cluster merges them
  * with concurrent saves. A save is dropped if the session has since ended.
  *
- * Methods reject with a `RequestError` on failure or timeout. Their promises are safe to ignore.
+ * Methods reject with a `RequestError` on failure or timeout. Ignoring their promises causes no unhandled rejection.
  */
 export class SessionStore {
   readonly #client: StoreClient;
@@ -130,7 +130,7 @@ export class SessionStore {
     return ignorable(this.#destroy(sessionId));
   }
 
-  /** Destroys a user's sessions under this prefix (see the `user` option) and returns their number. */
+  /** Destroys a user's sessions in this store and returns their number. The `user` option assigns sessions to users. */
   destroyByUser(user: UserName): Promise<number> {
     return this.#inPages(async (options) => {
       const name = userNameOf(user);
@@ -151,7 +151,7 @@ export class SessionStore {
     });
   }
 
-  /** Returns all live sessions that can be decoded. Does not count as an access. */
+  /** Returns all live sessions that can be decoded, without updating their access times. */
   all(): Promise<ListedSession[]> {
     return this.#inPages(async () => {
       const sessions: ListedSession[] = [];

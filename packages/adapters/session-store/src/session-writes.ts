@@ -28,7 +28,7 @@ import { saveChanges, saveWhole } from './whole-save.ts';
 export interface SavedState {
   readonly fields: StoredFields;
   readonly user: string | undefined;
-  /** The time to live from now. Null means no expiry, or unchanged when only changes are saved. */
+  /** The time to live from now. Null means no expiry, except that a save of changes keeps the current TTL. */
   readonly ttlMs: number | null;
 }
 
@@ -60,7 +60,10 @@ export class SessionWrites {
     this.#notify = notify;
   }
 
-  /** Builds the request that stores a session that was not read. Returns undefined if it was destroyed meanwhile. */
+  /**
+   * Builds the request that creates or replaces a session that was not read. Returns undefined if it was destroyed
+   * meanwhile.
+   */
   make(creation: Creation, { fields, user, ttlMs }: SavedState): Send | undefined {
     const { sessionId } = creation;
     if (creation.isEnded) return this.#drop(creation);

@@ -36,7 +36,7 @@ export async function writeWithinLimit<T>(
     try {
       return await write(inAll, { ...options, ...inTime() });
     } catch (error) {
-      // Do not loop if `requestId` is set: repeating the write would only return the same cached result.
+      // Do not loop if `requestId` is set: the cluster answers a repeated request ID with the same cached result.
       const isFinal = options.requestId !== undefined || performance.now() >= untilMs;
       if (isFinal || failureOf(error)?.code !== 'USER_LIMIT') throw error;
     }

@@ -152,7 +152,7 @@ export const basicCases: readonly ConformanceCase[] = [
     async run(store) {
       const id = freshId();
       await set(store, id, sessionData({}, 15_000));
-      // A store that takes the seconds for milliseconds has lost the session by then.
+      // This wait catches a store that mistakes the 15 seconds for 15 milliseconds.
       await sleep(150);
       assert.ok(await get(store, id));
     },
