@@ -23,8 +23,8 @@ export class AbandonedWrites {
   #writes: AbandonedWrite[] = [];
 
   /**
-   * @param fencesAll makes every new write fence all abandoned writes. A proxy needs this, because its writes do not
-   *   list the sessions that they affect in `ids`.
+   * @param fencesAll makes every new write fence all abandoned writes. A client inside a Redis proxy needs this,
+   *   because its writes do not list the sessions that they affect in `ids`.
    */
   constructor(fencesAll = false) {
     this.#fencesAll = fencesAll;

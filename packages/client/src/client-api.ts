@@ -6,7 +6,7 @@ import type { WatchApi, WatchOptions } from './watch.ts';
  * another installed copy of this package.
  */
 export interface ClientApi extends Omit<Client, 'watch' | 'wallOffsetMs'> {
-  /** Clients before 0.4.0 lack it. */
+  /** Clients before 0.4.0 lack this method. */
   wallOffsetMs?(): number;
   watch<T = unknown>(options?: WatchOptions): WatchApi<T>;
 }

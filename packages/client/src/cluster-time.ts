@@ -13,7 +13,7 @@ export class ClusterTime {
   readonly #steadyMs: () => number;
   /** Cluster time minus `#steadyMs()`. */
   #offsetMs: number | undefined;
-  /** When a response was last sampled, on the monotonic clock. */
+  /** When a response was last sampled, on the caller's monotonic clock (not `#steadyMs`). */
   #learnedAtMs = Number.NEGATIVE_INFINITY;
 
   /** @param steadyMs a clock that never jumps, and goes on while the machine sleeps */
@@ -48,7 +48,6 @@ export class ClusterTime {
     return atMs - this.#learnedAtMs >= LEARN_EVERY_MS;
   }
 
-  /** Samples a response, if its operation reports the time. */
   onResponse(operation: Operation, response: unknown, waitedMs: number, atMs: number): void {
     if (!reportingTime.includes(operation)) return;
     const { lastAccessedAt, metadata } = response as Partial<SessionMetadata> & { metadata?: SessionMetadata };

@@ -94,7 +94,7 @@ export class Connection {
   advice: string | null;
   /** The client presented no credential. */
   readonly isAnonymous: boolean;
-  /** Whether a request that any node could serve has been sent here. If not, `NodeChoice` looks for no better node. */
+  /** Whether a request that any node could serve has been sent here. If not, the client looks for no better node. */
   hasMovableWork = false;
   /** The backups that have begun here and not ended. They keep a draining connection open. */
   backups = 0;
@@ -191,7 +191,6 @@ export class Connection {
     return members.find((member) => member.name === name)?.address ?? this.address;
   }
 
-  /** Whether this node last reported itself as the leader. */
   get isLeader(): boolean {
     return this.leader === this.ownAddress;
   }

@@ -96,7 +96,7 @@ export class Connector {
     };
   }
 
-  /** The connection for new requests; undefined while there is none. */
+  /** The main connection, which takes new requests; undefined while there is none. */
   get connection(): Connection | undefined {
     return this.#connection;
   }
@@ -109,7 +109,7 @@ export class Connector {
 
   /**
    * Whether the connection to the leader has just broken, so an election is likely. Dialling other nodes now would only
-   * slow it down.
+   * slow the election down.
    */
   get awaitsElection(): boolean {
     return this.#nowMs - this.#leaderLostAtMs < 2 * timeouts.electionMs;
@@ -144,7 +144,6 @@ export class Connector {
     return this.#clusterId ?? undefined;
   }
 
-  /** Connects, unless already connected or connecting. */
   ensureConnected(): void {
     this.#isWanted = true;
     if (this.#closed || this.#connection !== undefined || this.#connecting !== undefined) return;
@@ -212,8 +211,9 @@ export class Connector {
     const lastResorts = candidates.filter((address) => address === current.address || this.hasJustFailed(address));
     let onTrial = 0;
     const attempt = async (address: string, stopped: AbortSignal): Promise<Connection> => {
-      // Wait before dialling a last resort while another candidate is still being probed. If that candidate cannot
-      // serve either, an election is probably under way, and more handshakes would slow it down.
+      // Wait before redialling the current node or a recently failed one while another candidate is still being probed.
+      // If that candidate cannot serve either, an election is probably under way, and more handshakes would slow it
+      // down.
       if (onTrial > 0 && lastResorts.includes(address)) await pause(clock, justFailedMs, stopped);
       stopped.throwIfAborted();
       const other = await this.dial(address, stopped);

@@ -35,7 +35,10 @@ const GUARDED_PASSES = 2;
 /** Filter conditions that an ordinary save does not affect, so a session that was saved after listing still matches. */
 const labelConditions: readonly string[] = ['prefix', 'shard', 'user', 'tag'];
 
-/** Deletes sessions in one command, or in several if they have too much data. `requestId` applies to the first command. */
+/**
+ * Deletes sessions, in several commands if they hold more data than one may remove. `requestId` applies to the first
+ * command.
+ */
 export async function deleteIds(client: Executor, ids: readonly string[], options: RequestOptions): Promise<number> {
   const { requestId, ...each } = options;
   let { deleted, left } = await client.execute<'delete'>({ type: 'delete', ids }, options);
@@ -114,8 +117,8 @@ async function deleteInSteps(
   if (user !== undefined && except === undefined && Object.keys(others).length === 0) {
     const { deleted, left } = await revoke(client, user, prefix, each);
     if (deleted > 0) count(deleted);
-    // If nothing matched, the prefix may be outside the token's scope. Only `list` reports that (as FORBIDDEN), so
-    // continue with the listing below.
+    // If nothing matched, the prefix may be outside the scope of the client's access token. Only `list` reports that
+    // (as FORBIDDEN), so continue with the listing below.
     if (left === 0 && (deleted > 0 || prefix === '')) return;
   }
   const isByLabels = Object.keys(filter).every((name) => labelConditions.includes(name));

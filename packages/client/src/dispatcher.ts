@@ -57,7 +57,7 @@ import { GracefulAbort, SignalWatch } from './signal-watch.ts';
 
 /**
  * The failure to report if the cluster refuses a new client ID as expired. An ID takes its creation time from a node,
- * so this happens when that node lags far behind.
+ * so this happens when that node is starting or lags far behind.
  */
 const clockBehind: Failure = { code: 'NOT_READY', problem: "the node has not caught up with the cluster's time" };
 
@@ -168,7 +168,6 @@ export class Dispatcher implements ConnectorEvents {
     else if (request.isWrite) this.#readyWrites.blocked++;
   }
 
-  /** The error with which a new request must be rejected, if any. */
   #refusalOf(request: OpenRequest, signal: AbortSignal | undefined): unknown {
     const { inFlightMax, waitingMax, openBytesMax } = this.#settings;
     if (this.#closed) return new RequestError(unreachable(this.#connectivity, 'the client is closed'));
@@ -340,7 +339,7 @@ export class Dispatcher implements ConnectorEvents {
 
   /**
    * Announces a changed client ID on the main and leader connections. A connection is replaced only if it cannot change
-   * its ID, because reconnecting ends subscriptions.
+   * its ID, because reconnecting ends its Pub/Sub subscriptions.
    */
   #announceIdentity(reason: LeaveReason): void {
     const main = this.#connector.connection;
@@ -418,8 +417,8 @@ export class Dispatcher implements ConnectorEvents {
 
   #fail(request: OpenRequest, failure: Failure): void {
     if (request.settled) return;
-    // If the caller retried by request ID and the retry failed, the original write's outcome is still unknown. Mark it
-    // so, to make the cluster keep its response for another retry.
+    // If the caller retried by request ID and the retry failed, the original write's outcome is still unknown.
+    // `isUnknown` makes the cluster keep that write's response for another retry.
     this.#settle(request, { isUnknown: request.isRepeat || failure.code === 'OUTCOME_UNKNOWN' });
     const { lastFailure = this.#connector.lastFailure } = request;
     const isExplained = failure.code === 'OUTCOME_UNKNOWN' && lastFailure !== undefined;

@@ -37,9 +37,9 @@ export class IdentityRenewal {
   }
 
   /**
-   * Keeps the current client ID for a long time after a write ends with an unknown outcome. A delayed copy of the write
-   * may still reach the cluster. A later write can tell the cluster to refuse that copy (see `AbandonedWrites`), but
-   * only if both have the same client ID.
+   * After a write ends with an unknown outcome, keeps the current client ID until long after that write's deadline. A
+   * delayed copy of the write may still reach the cluster. A later write can tell the cluster to refuse that copy (see
+   * `AbandonedWrites`), but only if both have the same client ID.
    */
   onAbandoned({ timeoutMs }: OpenRequest): void {
     this.#keptUntilMs = Math.max(this.#keptUntilMs, this.#checkedAtMs + timeoutMs + timeouts.quietClientMs);

@@ -68,9 +68,9 @@ const ABANDONED_UNCOUNTED = 4;
 
 /**
  * A new client ID and its window: the sequence numbers from the lowest unanswered write to the newest. The cluster
- * caches the response of each write in the window, for retries. The window holds at most `limits.clientWindow` writes,
- * and their large responses may total `limits.clientKeptBytesMax` bytes. If a new write does not fit, the window drops
- * abandoned writes, oldest first. If that is not enough, the write waits.
+ * caches the response of each write in the window, for retries. The window holds at most `limits.clientWindow` writes.
+ * Responses that can be large, such as those of transactions, may total `limits.clientKeptBytesMax` bytes. If a new
+ * write does not fit, the window drops abandoned writes, oldest first. If that is not enough, the write waits.
  */
 export class ClientIdentity implements Identity {
   readonly clientId: Uint8Array;
@@ -83,7 +83,7 @@ export class ClientIdentity implements Identity {
   /** The bytes that the cluster may have cached for the window, excluding responses of unknown size. */
   #cachedBytesSum = 0;
 
-  /** @param createdMs the cluster's time; default: the time in the next handshake */
+  /** @param createdMs the cluster's current time; default: the time in the next handshake */
   constructor(clientId: Uint8Array, createdMs?: number) {
     this.clientId = clientId;
     this.createdMs = createdMs;
@@ -140,7 +140,10 @@ export class ClientIdentity implements Identity {
     return sequence >= this.#lowest && sequence < this.#next;
   }
 
-  /** Whether another write fits into the window and the cluster's response cache, which refuses writes once it is full. */
+  /**
+   * Whether another write fits into the window and the cluster's response cache. Clusters before state machine version
+   * 4 refuse writes once that cache is full.
+   */
   #hasCapacity(cachedBytes: number): boolean {
     if (this.#next - this.#lowest >= limits.clientWindow) return false;
     return this.#cachedBytesSum + cachedBytes < limits.clientKeptBytesMax;

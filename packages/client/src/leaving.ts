@@ -5,7 +5,7 @@
  *
  * | Reason    | The node                                             | Resent requests                                 |
  * | --------- | ---------------------------------------------------- | ----------------------------------------------- |
- * | voluntary | serves, but is drained, distant or no longer leads   | reads and writes, once they are overdue         |
+ * | voluntary | works, but is distant, not leader, or sheds clients  | reads and writes, once they are overdue         |
  * | refusing  | reports that it is not ready or has no quorum        | the same, and the next step of a backup         |
  * | slow      | lags or reports itself as slow                       | reads and writes                                |
  * | outrun    | answers no probe while another node does             | everything, except a backup that is not stalled |

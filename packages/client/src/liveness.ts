@@ -26,8 +26,8 @@ export class Liveness {
   /** When the node last showed that it reaches a quorum, or was sending a large reply. */
   servedAtMs = Number.NEGATIVE_INFINITY;
   /**
-   * When the client sent the first write or lookup after the node's last reply, even if its caller has since given up.
-   * Infinity if there is no such request.
+   * When the client sent the first write or simple read after the node's last reply, even if its caller has since given
+   * up. Infinity if there is no such request. Errors in `unavailable` do not count as replies.
    */
   owedSinceMs = Number.POSITIVE_INFINITY;
   /** The end of a stall that the node has announced in advance. */
@@ -65,8 +65,9 @@ export class Liveness {
   }
 
   /**
-   * The expected duration of a probe. After a recent slow probe, the node counts as busy but alive, and is given more
-   * time. Otherwise all clients would keep dialling other nodes, and the handshakes would add to the overload.
+   * The expected duration of a probe. After a recent slow probe with no fast reply since, the node counts as busy but
+   * alive, and is given more time. Otherwise all clients would keep dialling other nodes, and the handshakes would add
+   * to the overload.
    */
   expectedMs(nowMs: number): number {
     const busyMs = nowMs - this.servedAtMs < 2 * busyMsMax ? Math.min(2 * this.#busyMs, busyMsMax) : 0;

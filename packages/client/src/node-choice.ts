@@ -3,7 +3,7 @@
  *
  * | Reason   | Applies when                             | The other node must                         |
  * | -------- | ---------------------------------------- | ------------------------------------------- |
- * | advice   | the node says that it is slow or drained | serve                                       |
+ * | advice   | the node asks clients to use another     | serve a linearizable read                   |
  * | lag      | every reply has been slow for a second   | serve several times faster                  |
  * | distance | spreading has picked a distant node      | be much nearer                              |
  * | balance  | spreading prefers another node           | be that node, and not be much further away  |
@@ -60,7 +60,10 @@ export class NodeChoice {
     if (this.#connector.connection?.advice != null) this.#backoff.reset();
   }
 
-  /** Starts a search for a better node if one is due. Called regularly, but only while the connection is in use. */
+  /**
+   * Starts a search for a better node if one is due. Called regularly, but only while the connection is in use, so an
+   * idle client needs no timer.
+   */
   review(connection: Connection): void {
     // A client that only requests a status or a backup must stay on the node that it was given.
     if (this.#search !== undefined || !connection.hasMovableWork) return;

@@ -30,7 +30,10 @@ function byHealth(a: KnownNode, b: KnownNode): number {
   return (a.avoidedAtMs ?? Number.MIN_SAFE_INTEGER) - (b.avoidedAtMs ?? Number.MIN_SAFE_INTEGER);
 }
 
-/** The addresses of a cluster, and the order in which to try them. The clients of one proxy share a list. */
+/**
+ * The addresses of a cluster, and the order in which to try them. All client instances inside a Redis proxy share one
+ * list.
+ */
 export class NodeList {
   readonly #random: (() => number) | undefined;
   /** In the order of preference. */
