@@ -65,8 +65,8 @@ export interface RestoreOptions extends PointOptions {
   /** Called when the cluster has registered the restore. No deletion that is sent from then on is undone. */
   readonly onRegistered?: (() => void) | undefined;
   /**
-   * Called once before the restore registers. If the returned signal aborts before the commit, the restore throws its
-   * reason.
+   * Called once before the restore registers. If the returned signal aborts before the commit, the restore is cancelled
+   * and throws the abort reason.
    */
   readonly cancellation?: (() => AbortSignal) | undefined;
 }
@@ -98,7 +98,6 @@ export interface RestoredBackup extends RestoreOutcome {
   readonly loss?: BackupLoss;
 }
 
-/** The state shared by the steps after the registration. */
 interface Run extends RestorePorts {
   readonly options: RestoreOptions;
   readonly registration: Registration;
@@ -201,7 +200,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
   const { client, host, options, registration, isOtherCluster, pendingSalvage, signal } = run;
   const { mode, includeDeleted = false, progressOf = () => noProgress } = options;
   const target = await timeOf(client);
-  // Timestamps follow the Raft log's clock, which differs between clusters, so convert those from another cluster.
+  // Each cluster timestamps its sessions by its own clock, so convert the timestamps from another cluster.
   const elapsedShiftMs = isOtherCluster ? shiftBetween(state, target) : 0;
   const { resumeTtls = false } = options;
   const shiftMs = resumeTtls ? (target?.logTimeMs ?? host.nowMs()) - state.logTimeMs : elapsedShiftMs;

@@ -85,7 +85,7 @@ async function copyExisting(
 /**
  * Makes the cluster remove its expired sessions, which is a side effect of `stats`. The backup may hold a live version
  * of such a session. Until the expired one is removed, a restore treats it as existing, not as deleted.
- * @returns false if the request failed or timed out, so expired sessions may remain
+ * @returns false if the request failed or timed out. Expired sessions may then remain, which must not stop the restore.
  */
 export async function sweep(client: BackupClient): Promise<boolean> {
   return client.execute<'stats'>({ type: 'stats' }, { timeoutMs: SWEEP_TIMEOUT_MS }).then(

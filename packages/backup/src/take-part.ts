@@ -120,7 +120,7 @@ export async function writePart(
 }
 
 async function* download(client: BackupClient, { backupId, machineVersion }: BackupBegun): AsyncGenerator<Uint8Array> {
-  // Below state machine version 3, the node may run a release that rejects concurrent reads.
+  // Below state machine version 3, the node may run a release that rejects concurrent `backup-read` requests.
   const readsMax = machineVersion >= sinceVersion.parallelBackupReads ? limits.backupReadsMax : 1;
   const reads: Promise<{ readonly chunk: Uint8Array | null }>[] = [];
   for (let number = 0; ; number += 1) {

@@ -27,7 +27,7 @@ export async function temporaryDirectory(prefix: string): Promise<TemporaryDirec
     const hint = 'set TMPDIR to a writable directory';
     throw invalid(`cannot create a temporary directory in ${tmpdir()}: ${reasonOf(error)}`, hint);
   });
-  // The exit hook also covers a forced exit by a second Ctrl-C.
+  // The exit hook also runs when the user skips the graceful shutdown by pressing Ctrl-C twice.
   const removeNow = () => rmSync(path, removal);
   process.once('exit', removeNow);
   // The lock marks the directory as in use. A failure to lock is safe: cleanups skip directories without a lock file.

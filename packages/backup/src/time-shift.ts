@@ -1,4 +1,7 @@
-/** Shifts a backup's timestamps. They follow the Raft log's clock, which can differ by any amount between two clusters. */
+/**
+ * Shifts a backup's timestamps. They follow the log clock, which timestamps Raft log entries and can differ by any
+ * amount between two clusters. `wallOffsetMs` is the wall clock minus the log clock.
+ */
 import { type Answers, isRequestError } from '@holdfast/protocol';
 import { type RestoreChunk, shiftTimes } from '@holdfast/sessions';
 import type { BackupClient } from './ports.ts';
@@ -21,7 +24,7 @@ export async function timeOf(client: BackupClient): Promise<ClusterTime | undefi
 /** Returns the offset to add to a backup's times, so that its TTLs shrink by the elapsed wall clock time. */
 export function shiftBetween(backup: ClusterTime, target: ClusterTime | undefined): number {
   const shiftMs = backup.wallOffsetMs - (target?.wallOffsetMs ?? 0);
-  // If the backup is dated in the future, its clocks were ahead. Cap the shift, so that it counts as taken now.
+  // A backup dated in the future was taken with clocks that were ahead. Cap the shift, so that it counts as taken now.
   const mostMs = (target?.logTimeMs ?? Number.POSITIVE_INFINITY) - backup.logTimeMs;
   return shiftMs > mostMs + AGREEMENT_MS ? mostMs : shiftMs;
 }

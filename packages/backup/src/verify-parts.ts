@@ -6,7 +6,7 @@ import type { BackupLinks } from './backup-files.ts';
 import type { ProgressSink } from './ports.ts';
 
 /**
- * Reads the incremental backups of a chain and verifies their checksums.
+ * Verifies the checksums of the incremental backups that follow the full backup in `parts`.
  * @throws {RequestError | StorageError} CORRUPT or `BACKUP_DAMAGED`
  */
 export async function verifyParts(

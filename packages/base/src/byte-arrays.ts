@@ -3,7 +3,7 @@ export function copyOf(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
 }
 
-/** Compares keys in the storage engine's order: bytewise, with a prefix before any longer key. */
+/** Compares keys in the storage engine's order: bytewise, with `ab` before `abc`. */
 export function compareBytes(left: Uint8Array, right: Uint8Array): number {
   const length = Math.min(left.length, right.length);
   for (let i = 0; i < length; i++) {

@@ -1,11 +1,14 @@
-/** Messages name the command `holdfast`. Users who run it through npm are shown `npx holdfast` instead. */
+/**
+ * Messages name the command `holdfast`. Users who run it through npm may not have it on their PATH, so they are shown
+ * `npx holdfast` instead.
+ */
 import type { Io } from './io.ts';
 
 const invocation = /(?<=^|\s)holdfast(?= ([a-z]{3}|--help|COMMAND))/g;
 
 /**
  * Replaces `holdfast` with `npx holdfast` in the commands in `text`, if this program was run through npm.
- * @param program the path of this program. Outside a clone or `node_modules`, npx would not find it.
+ * @param program the path of this program. Outside a source checkout or `node_modules`, npx would not find it.
  */
 export function asTyped(text: string, env: Io['env'], program: string = process.argv[1] ?? ''): string {
   // npm and npx set this to the script or program that they run.

@@ -273,7 +273,6 @@ const commonCommands = new Set([
   ...['store', 'get', 'delete', 'list', 'help'],
 ]);
 
-/** The heading under which `--help` lists a command. */
 export function helpGroupOf(name: string): string {
   return commonCommands.has(name) ? 'Commands:' : 'Advanced commands:';
 }

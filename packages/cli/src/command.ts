@@ -80,7 +80,8 @@ export type ClientAction = (
 
 /**
  * Runs `action` with a client for the cluster that the options and the environment name. The client connects on its
- * first request. Without a token file, `packageTokenFile` may connect earlier, to check whether a token is required.
+ * first request. Without a token file, `packageTokenFile` may connect earlier, to check whether a node installed from
+ * the Linux package requires a token.
  */
 export async function withClient(io: Io, options: ClusterOptions, action: ClientAction): Promise<void> {
   const nodes = nodesOf(io, options);

@@ -31,7 +31,6 @@ interface CreateOptions extends ClusterOptions, KeyOptions {
 }
 
 interface Taken {
-  /** The directory to which the backup was written. */
   readonly path: string;
   readonly backup: BackupDirectory;
   readonly holdProblem: string | undefined;

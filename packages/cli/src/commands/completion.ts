@@ -46,7 +46,6 @@ function wordsOf(command: Command, summary: string): Words {
   };
 }
 
-/** Lists a command's subcommands and options, separated by spaces. */
 function following({ options, verbs }: Words): string {
   return [...verbs.map(({ name }) => name), ...options.map(({ flag }) => flag)].join(' ');
 }

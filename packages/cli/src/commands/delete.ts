@@ -65,7 +65,7 @@ async function deleteMany(io: Io, options: DeleteOptions): Promise<void> {
     let steps = 0;
     const onProgress = (deleted: number) => {
       steps += 1;
-      // A deletion that takes only one step needs no progress line.
+      // Sessions are deleted in batches, and a single batch needs no progress line.
       if (steps > 1) output.hint(`deleted ${deleted} so far`);
     };
     const deleted =

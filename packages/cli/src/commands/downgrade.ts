@@ -1,4 +1,4 @@
-/** `downgrade --data DIR`: checks a stopped node before a rollback. */
+/** `downgrade --data DIR`: checks that the previous release can run a stopped node. */
 import type { Command } from 'commander';
 import { newCommand } from '../command.ts';
 import { printable } from '../format.ts';

@@ -48,7 +48,10 @@ export function slowlogCommand(io: Io): Command {
     });
 }
 
-/** Prints one table per reason on a terminal. In a pipe, the reason is the first column of a single table. */
+/**
+ * On a terminal, prints one table for each of `sections`. In a pipe, prints a single table whose first column names the
+ * section.
+ */
 function printEntries(output: Output, entries: readonly SlowEntry[]): void {
   for (const [reason, title] of Object.entries(sections)) {
     const rows = entries.filter((entry) => entry.reason === reason).map(rowOf);

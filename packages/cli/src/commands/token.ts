@@ -145,7 +145,10 @@ async function createFromFile(io: Io, name: string, path: string, options: Creat
   });
 }
 
-/** Warns of nodes that accept clients without a token. Ignores errors, because `token create` has already succeeded. */
+/**
+ * Warns of nodes that accept clients without a token, which lets clients bypass a token's restrictions. Ignores errors,
+ * because `token create` has already succeeded.
+ */
 async function warnOfOpenNodes(client: SessionClient, warn: (warning: string) => void): Promise<void> {
   const reply = await client.execute<'overview'>({ type: 'overview' }).catch(() => undefined);
   const findings = reply?.overview.checks?.flatMap((check) => check.findings);

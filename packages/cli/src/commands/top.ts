@@ -71,7 +71,6 @@ async function follow(io: Io, client: SessionClient, options: TopOptions, stop: 
   }
 }
 
-/** Formats one update for a pipe or for `--json`. */
 function textOf(overview: Overview, { json }: TopOptions): string {
   if (json === true) return `${JSON.stringify(overview)}\n`;
   return `${renderOverview(overview, { columns: WIDTH_WITHOUT_TERMINAL, hasColours: false }).join('\n')}\n\n`;

@@ -1,4 +1,4 @@
-/** `txn -f FILE|-`: guards and operations on several sessions, all or nothing. */
+/** `txn -f FILE|-`: checks conditions and changes several sessions in one atomic transaction. */
 
 import { readTransaction, txnDocument } from '@holdfast/api-json';
 import { txnCommand as commandOfTxn } from '@holdfast/protocol';

@@ -72,8 +72,8 @@ export function watchCommand(io: Io): Command {
 }
 
 /**
- * Returns a function that refreshes the offset from the Raft log's clock to wall clock time. The client learns the
- * offset on connecting, but the nodes' clocks may be adjusted during a long watch.
+ * Returns a function that refreshes the offset for converting event timestamps to wall clock time. The client learns
+ * the offset on connecting, but the nodes' clocks may be adjusted during a long watch.
  */
 function currentWallOffset(io: Io, client: SessionClient): () => Promise<number> {
   let offsetMs = client.wallOffsetMs();

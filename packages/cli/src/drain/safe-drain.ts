@@ -17,8 +17,8 @@ export interface DrainRequest {
   readonly member: MemberInfo;
   readonly forMs: number;
   /**
-   * If true (`--wait`), the drain retries after any temporary failure, and counts only voters that respond directly. If
-   * false, it retries only while voters are lagging.
+   * If true (`--wait`), the drain retries after any temporary failure, and a voter counts toward the quorum only if
+   * this process can reach it. If false, the drain retries only while voters are lagging.
    */
   readonly waits: boolean;
   readonly timeoutMs: number;
