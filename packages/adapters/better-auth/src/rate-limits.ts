@@ -1,6 +1,6 @@
 import { idOf } from '@holdfast/key-store';
 
-/** The limit on local counters. They expire quickly, so only a flood of distinct addresses or paths reaches it. */
+/** Bounds the memory of local counters. They expire quickly, so only a flood of addresses or paths reaches it. */
 const COUNTS_MAX = 10_000;
 
 /**

@@ -31,7 +31,7 @@ export interface HoldfastSecondaryStorage {
   delete(key: string): Promise<void>;
   /**
    * For Better Auth's `hooks.after`. Better Auth ignores storage errors in a sign-out, and skips the deletion if it
-   * cannot read the session first. This hook deletes the session as `delete` does, and fails the request if it cannot.
+   * cannot read the session first. This hook deletes the session as `delete` does, and fails the request if that fails.
    */
   confirmSignOut(hook: HookContext): Promise<void>;
   /** Closes the Holdfast client, unless the application supplied it. */
@@ -40,7 +40,10 @@ export interface HoldfastSecondaryStorage {
 
 /** The field of the stored record that holds a counter, since the cluster's atomic increment works on fields. */
 const COUNTER = 'count';
-/** Only deletions of session tokens are retried. A token is never reused, so a late retry cannot remove a newer value. */
+/**
+ * Only deletions of session tokens are retried. Unlike other keys, a token is never reused, so a late retry cannot
+ * remove a newer value.
+ */
 const sessionToken = /^[a-z\d]{32}$/i;
 
 /**

@@ -82,7 +82,7 @@ export class HoldfastStore extends Store {
     return deliver(this.#store.destroy(sessionId), callback);
   }
 
-  /** Returns all live sessions, each with its `id`, without updating their access statistics. */
+  /** Returns all live sessions, each with its `id`, without updating their read counts or last access times. */
   override all(): Promise<(SessionData & { id: string })[]>;
   override all(callback: Callback<(SessionData & { id: string })[]>): void;
   override all(callback?: Callback<(SessionData & { id: string })[]>): Promise<unknown> | undefined {

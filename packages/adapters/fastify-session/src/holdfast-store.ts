@@ -136,8 +136,9 @@ export class HoldfastStore implements FastifySessionStore {
     // Save an expired session with a TTL of 1 ms instead of destroying it. `destroy` ignores generations, so it could
     // delete a regenerated session with the same ID.
     const leftMs = isExpired ? 1 : ttlMs;
-    // If the session was read and still has the expected generation, save only its changes. The stored generation needs
-    // no check: regenerating recreates a session, and the cluster drops saves that are based on the old one.
+    // If the request read the session and its copy still has the expected generation, save only the changes. The stored
+    // generation needs no check: regenerating replaces the session, and the cluster drops saves based on a replaced
+    // session.
     const isChange = chain.baseline !== undefined && isExpected(fields[METADATA_FIELD]);
     const baseline = isChange
       ? await this.#store.save(sessionId, fields, leftMs, chain, isSameCookie)

@@ -4,9 +4,9 @@ import { makeSessionsIgnorable } from '@holdfast/session-store';
 const names = ['destroy', 'save', 'regenerate', 'reload'];
 
 /**
- * Patches @fastify/session's session class before the first request, so that an ignored promise causes no unhandled
- * rejection. The class is not exported, so it is loaded from its file. If that fails, as in a bundle, the first save
- * patches the class with `prepareClassOf`.
+ * Patches @fastify/session's session class before the first request, so that calling a method in `names` without
+ * `await` causes no unhandled rejection. The class is not exported, so it is loaded from its file. If that fails, as in
+ * a bundle, the first save patches the class with `prepareClassOf`.
  */
 export function prepareSessionClass(): void {
   try {

@@ -123,8 +123,8 @@ function outageOf(error: unknown): RequestError | undefined {
 }
 
 /**
- * The error for a bulk write that never started, because an earlier one failed with `cause`. Returns `cause` itself,
- * unless it means "may have been applied". This write was never sent, so it then gets NOT_READY.
+ * The error for a bulk write that never started, because an earlier one failed with `cause`. Returns `cause`, or
+ * NOT_READY if `cause` would wrongly suggest that this write may have been applied.
  */
 function notStarted(cause: RequestError): RequestError {
   if (!mayBeApplied(cause.failure)) return cause;

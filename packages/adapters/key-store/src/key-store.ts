@@ -112,7 +112,7 @@ export class KeyStore {
     return this.#order.bulkWrite(new KeyList(() => pages.flat().map(keyOf)), () => mapPages(pages, write));
   }
 
-  /** Returns a key's metadata without updating its access statistics, or undefined if it does not exist. */
+  /** Returns a key's metadata, if it exists, without updating its read count or last access time. */
   async meta(key: string): Promise<SessionMetadata | undefined> {
     return this.#order.run(key, () => this.client.meta(this.#idOf(key), this.#deadline));
   }

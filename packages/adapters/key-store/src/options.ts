@@ -15,7 +15,7 @@ export interface KeyStoreOptions {
   readonly token?: string | Uint8Array | undefined;
   /** Prefix added to every key. */
   readonly prefix?: string | undefined;
-  /** Timeout of each call, or of each page of a bulk call. Default 3,000 ms. */
+  /** Timeout of each request to the cluster. A call for many keys may send several. Default 3,000 ms. */
   readonly timeoutMs?: number | undefined;
 }
 

@@ -6,7 +6,6 @@
 const PAGE_ITEMS_MAX = 250;
 const PAGE_BYTES_MAX = 2 * 1_048_576;
 
-/** @param bytesOf estimates the size of an item's request */
 export function pagesOf<T>(items: readonly T[], bytesOf: (item: T) => number = () => 0): T[][] {
   let page: T[] = [];
   let pageBytes = 0;

@@ -2,7 +2,7 @@ import { KeyvStoreBase } from './keyv-store-base.ts';
 
 /** A store for Keyv 5: times to live are in milliseconds from now. */
 export class Keyv5Holdfast extends KeyvStoreBase {
-  /** Keyv 5 offers `iterator` only for dialects that it knows, of which etcd is the closest. */
+  /** Keyv 5 offers `iterator` only if `dialect` names a database that it knows. Of those, etcd is most like Holdfast. */
   readonly opts = { dialect: 'etcd', url: '' };
 
   /**

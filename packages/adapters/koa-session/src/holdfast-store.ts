@@ -27,7 +27,7 @@ interface CallOptions {
 const OLD_VERSION_WARNING =
   'with this version of koa-session, concurrent requests can overwrite each other and undo a logout: upgrade it to 6.1 or later';
 
-/** `_expire` differs at every save, but this does not count as a change, because `get` recomputes the field anyway. */
+/** `_expire` differs at every save, but this does not count as a change, because `get` recomputes it from the TTL. */
 const isSameField: IsSameField = (field) => field === '_expire';
 
 /**

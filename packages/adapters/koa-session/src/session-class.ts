@@ -9,9 +9,9 @@ interface KoaSession {
 }
 
 /**
- * Patches the session classes before the first request, so that an ignored promise cannot cause an unhandled rejection.
- * koa-session has one class for `import` and one for `require`, and exports neither. If the package is not found, as in
- * a bundle, the first save patches the class with `prepareClassOf`.
+ * Patches the session classes before the first request, so that calling a method in `names` without `await` causes no
+ * unhandled rejection. koa-session has one class for `import` and one for `require`, and exports neither. If the
+ * package is not found, as in a bundle, the first save patches the class with `prepareClassOf`.
  */
 export async function prepareSessionClasses(): Promise<void> {
   const loaders = [

@@ -11,7 +11,7 @@ export class Baseline {
   readonly revision: number;
   /** The fields that this request has saved since `revision`, each with the revision of its latest save. */
   readonly ownChanges: ReadonlyMap<string, number>;
-  /** The expiry by the cluster's clock; null for no expiry. */
+  /** The expiry; null for none. It and `createdAt` are by the cluster's clock. */
   readonly expiresAt: number | null;
   readonly ttlMs: number | null;
   readonly createdAt: number;
@@ -23,7 +23,7 @@ export class Baseline {
   readonly #read: () => StoredFields;
   #fields: StoredFields | undefined;
 
-  /** @param read decodes the fields on demand, since most requests change nothing */
+  /** @param read decodes the fields on demand, since most requests have no changes to compare with them */
   constructor(
     id: string,
     metadata: SessionMetadata,
@@ -84,7 +84,7 @@ export class Baseline {
     return ttl === this.ttlMs ? null : ttl;
   }
 
-  /** When the session would end, after a touch with this time to live. */
+  /** When the session would expire after a touch, which resets its time to live to `ttlMs`. */
   endIfTouched(ttlMs: number, nowMs = this.nowMs): number {
     return Math.min(nowMs + ttlMs, this.lifetimeMs === null ? Infinity : this.createdAt + this.lifetimeMs);
   }

@@ -69,7 +69,7 @@ export function amountOf(value: unknown, unit: 's' | 'ms'): number {
   }
 }
 
-/** Validates and returns a store's `ttlMs` option. @throws {RequestError} VALIDATION */
+/** @throws {RequestError} VALIDATION */
 export function ttlMsOption(options: { readonly ttlMs?: Duration | undefined }): number {
   if (Object.hasOwn(options, 'ttl'))
     throw invalid('this store does not support the ttl option', 'use ttlMs, in milliseconds');

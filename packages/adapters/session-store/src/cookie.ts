@@ -41,7 +41,7 @@ export function checkTtlOptions(options: CookieTtlOptions): void {
 }
 
 /**
- * Returns the time to live for a save or touch, or null for no expiry.
+ * Returns the time to live for a save or touch (TTL reset), or null for no expiry.
  * @throws {RequestError} VALIDATION if the `ttl` function returns an invalid duration
  */
 export function ttlMsOf(

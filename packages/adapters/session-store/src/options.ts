@@ -65,20 +65,26 @@ export interface SessionStoreOptions {
    * and reads both formats, so that an application can migrate from or to connect-redis without logging users out.
    */
   readonly format?: 'fields' | 'json' | undefined;
-  /** How to resolve concurrent changes to the same field. Default `merge`: the later save wins. */
+  /**
+   * How to resolve concurrent changes to a field. The later save overwrites the field (`merge`, the default), replaces
+   * the whole session (`last-write`), or fails (`reject`).
+   */
   readonly conflict?: ConflictPolicy | undefined;
   /** Returns the session's user; called on every save. Required for `destroyByUser` and `userLimit`. */
   readonly user?: ((session: SessionFields) => UserName | null | undefined) | undefined;
   /** Maximum number of live sessions per user under this prefix. Default: unlimited. */
   readonly userLimit?: UserLimit | undefined;
-  /** Maximum lifetime from creation, regardless of activity, in whole milliseconds. Default: unlimited. */
+  /**
+   * Maximum lifetime from creation, regardless of activity, in whole milliseconds or as a string such as `12h`.
+   * Default: unlimited.
+   */
   readonly lifetimeMs?: Duration | undefined;
   /**
    * Skip touches (resets of the time to live) that would move the expiry by less than this. Default: 1% of the time to
    * live; capped at half of it.
    */
   readonly touchAfterMs?: Duration | undefined;
-  /** Timeout of each call, or of each page of a bulk call. Default 3,000 ms. */
+  /** Timeout of each call, or of each request in a call for many sessions. Default 3,000 ms. */
   readonly timeoutMs?: Duration | undefined;
   /**
    * Behavior while the cluster has no reachable quorum. `error` (default) fails calls. `stale-read` reads one node's
@@ -112,7 +118,7 @@ export interface Settings {
   readonly onUnavailable: 'error' | 'stale-read';
 }
 
-/** Validates the options and applies the defaults. @throws {RequestError} VALIDATION */
+/** @throws {RequestError} VALIDATION */
 export function settingsOf(options: SessionStoreOptions): Settings {
   const {
     client,

@@ -31,8 +31,9 @@ const refusals: readonly FailureCode[] = [
 ];
 
 /**
- * Serializes the saves and touches of one session object, so that each builds on the previous baseline. A failed or
- * dropped save leaves the baseline unchanged. A save with an unknown outcome is retried before the next one.
+ * Serializes the saves and touches of one session object, so that each builds on the previous baseline. A save that
+ * fails or finds the session ended leaves the baseline unchanged. A save with an unknown outcome is retried before the
+ * next one.
  */
 export class SaveChain {
   readonly sessionId: string;
@@ -90,7 +91,7 @@ export class SaveChain {
     } catch (error) {
       const code = failureOf(error)?.code;
       // CLIENT_EXPIRED means that the cluster has forgotten the outcome, so resend with a new request ID. This cannot
-      // recreate a destroyed session: only a new session's save creates one, and its `send` handles this error itself.
+      // recreate a destroyed session, because a `send` that creates a session handles this error itself.
       if (code === 'CLIENT_EXPIRED') await this.#send(send, { timeoutMs: timeLeft(untilMs) });
       else if (code !== undefined && refusals.includes(code)) this.#inDoubt = undefined;
       else throw error;
