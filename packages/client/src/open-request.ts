@@ -1,7 +1,6 @@
 import { type Failure, isClientCommandCode, type Operation, operationCodes } from '@holdfast/protocol';
 import type { Identity } from './identity.ts';
 
-/** Decodes the body of a reply into the caller's result. */
 export type ResponseDecoder = (operation: Operation, body: Uint8Array) => unknown;
 
 /** The state of a request until its promise settles. Requests are numerous, so each is one object without closures. */
@@ -10,7 +9,7 @@ export class OpenRequest {
   readonly operationCode: number;
   readonly body: Uint8Array;
   readonly isWrite: boolean;
-  /** The sessions that the request writes or reads linearizably. It waits for this client's earlier writes to them. */
+  /** The sessions that the request writes, or reads linearizably. It waits for this client's earlier writes to them. */
   readonly ids: readonly string[];
   timeoutMs: number;
   /** The caller set no timeout, so the timeout grows with the cluster's election timeout. */
@@ -50,7 +49,7 @@ export class OpenRequest {
   /** An attempt ended without a definite reply, so it may have been applied. */
   inDoubt = false;
   attempts = 0;
-  /** How often the write was given a new client ID. */
+  /** How often the cluster refused the write's client ID, so that it needed a new request ID. */
   renewals = 0;
   lastFailure: Failure | undefined;
 

@@ -190,8 +190,8 @@ export abstract class Operations {
 
   /**
    * Deletes all matching sessions in batches of up to 1,000. A session that changes concurrently is checked against the
-   * filter again. With a filter of only `prefix`, `shard`, `user` and `tag`, one that keeps changing is deleted if it
-   * matched when last listed. `{ user }` and `{ user, prefix }` are atomic for a user with up to 1,000 sessions.
+   * filter again. If the filter uses only `prefix`, `shard`, `user` or `tag`, a session that keeps changing is deleted
+   * if it matched when last checked. `{ user }` and `{ user, prefix }` are atomic for a user with up to 1,000 sessions.
    * `timeoutMs` applies to each batch.
    */
   deleteMatching(filter: ListFilter, options: DeleteMatchingOptions = {}): Promise<number> {

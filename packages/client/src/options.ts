@@ -76,7 +76,10 @@ export interface Settings {
   readonly token: () => readonly Uint8Array[];
   readonly inFlightMax: number;
   readonly leaderWrites: boolean;
-  /** The limit for requests queued beyond `inFlightMax`. `openBytesMax` covers both queued and in-flight requests. */
+  /**
+   * How many requests may queue beyond `inFlightMax`. `openBytesMax` limits the total size of queued and in-flight
+   * requests.
+   */
   readonly waitingMax: number;
   readonly openBytesMax: number;
 }
@@ -140,7 +143,7 @@ function checkTimeout(timeoutMs: number): void {
   throw invalid(`the timeout is ${timeoutMs} ms`, 'use a positive number of milliseconds');
 }
 
-/** @throws {RequestError} VALIDATION for anything but an AbortSignal, such as an AbortController */
+/** @throws {RequestError} VALIDATION if `signal` is not an AbortSignal */
 export function checkSignal(signal: AbortSignal | undefined): void {
   if (signal === undefined) return;
   // `instanceof` would reject a signal from another realm.

@@ -11,7 +11,7 @@ export interface Connectivity {
   readonly lastFailure: Failure | undefined;
 }
 
-/** Queries that change the cluster. They have no request ID, so their unknown outcome is reported as TIMEOUT. */
+/** Unlike writes, these have no request ID, so their unknown outcome is reported as TIMEOUT. */
 const membershipChanges: readonly Operation[] = ['remove-member', 'replace-member', 'promote-member'];
 
 export function changesState({ isWrite, operation }: OpenRequest): boolean {

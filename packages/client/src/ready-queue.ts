@@ -34,9 +34,9 @@ const tooLate = notExecuted("the request waited in the client's queue until it c
 const shed = notExecuted('this client makes more requests than the cluster can complete');
 
 /**
- * Requests that are ready to be sent. Under overload, writes wait here rather than in the node, because an unsent write
- * can be refused definitely. A congestion window limits the writes in flight. Requests too close to their deadline are
- * refused, and so are the oldest ones once `LoadShedder` detects sustained overload.
+ * Requests that are ready to be sent. Under overload, writes wait here rather than in the node, because refusing an
+ * unsent write leaves no doubt about its outcome. A congestion window limits the writes in flight. Requests too close
+ * to their deadline are refused, and so are the oldest ones once `LoadShedder` detects sustained overload.
  */
 export class ReadyQueue {
   /** The number of writes that will join the queue when earlier writes to their sessions have ended. */

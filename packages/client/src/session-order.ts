@@ -8,7 +8,10 @@ import type { OpenRequest } from './open-request.ts';
 export class SessionOrder {
   /** The open writes of each session, oldest first. A single write, the usual case, is stored without an array. */
   readonly #writes = new TransientMap<string, OpenRequest | OpenRequest[]>();
-  /** Waiting reads, keyed by the write that they wait for. If that write ends early, they wait for the write before it. */
+  /**
+   * Waiting reads, keyed by the write that they wait for. If it settles while the session's previous write is still
+   * open, they wait for that one.
+   */
   readonly #reads = new Map<OpenRequest, OpenRequest[]>();
 
   /** Registers a request, and returns whether it may be sent at once. A read names at most one session. */

@@ -24,7 +24,7 @@ export function jittered({ random }: Environment, waitMs: number): number {
   return waitMs * (0.5 + random() / 2);
 }
 
-/** Backoff for background dials. The wait doubles, and resets after a quiet period. */
+/** Backoff for background dials. The wait doubles, and resets once it has been over for `redialMsMax`. */
 export class Backoff {
   readonly #environment: Environment;
   #waitMs = 0;
@@ -62,7 +62,7 @@ export function afterSteps(clock: ClientClock, delayMs: number, steps: number, r
   return { cancel: () => timer?.cancel() };
 }
 
-/** Runs `connect`, and aborts it when `signal` aborts or after `dialMs`. */
+/** Runs a dial and handshake, and aborts them when `signal` aborts or after `dialMs`. */
 export async function withAttemptTimeout<T>(
   clock: ClientClock,
   signal: AbortSignal,

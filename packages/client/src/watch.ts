@@ -48,8 +48,8 @@ export interface WatchEvent<T> {
   /** Revision of the change. All events of one transaction, expiry sweep or deletion share a revision. */
   readonly revision: number;
   /**
-   * Cursor for resuming after this event with `watch({ from: next })`. Its format is `REVISION.ORDER`. Cursors are the
-   * same on every node and increase by revision, then by order.
+   * Cursor for resuming after this event with `watch({ from: next })`. Its format is `REVISION.ORDER`, where ORDER is a
+   * position within the revision. Cursors are the same on every node and increase by revision, then by order.
    */
   readonly next: string;
   /** Milliseconds since 1970 by the cluster's clock. */

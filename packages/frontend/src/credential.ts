@@ -1,6 +1,6 @@
 import { isSameAuthCode, storedKeyOf, tokenNameOf, type Verifier } from '@holdfast/protocol';
 
-/** A caller's password, or an auth code which shows that the caller knows the password. */
+/** A caller's password, or a cryptographic proof that the caller knows it. */
 export interface Credential {
   /** Null if the caller claims to have the root secret. */
   readonly tokenName: string | null;

@@ -27,8 +27,8 @@ export interface Share {
 
 /**
  * Admits about as many writes as the cluster completes in one sample interval. Further writes wait in their
- * connection's queue, because the replica's queues could only delay them, not reorder or refuse them. Throughput is
- * measured only under load.
+ * connection's queue, because once submitted to Raft they cannot be reordered or refused. Throughput is measured only
+ * under load.
  */
 export class Admission {
   /** The memory used by the write queues of all native connections. */

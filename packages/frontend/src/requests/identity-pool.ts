@@ -68,8 +68,8 @@ export class IdentityPools {
 
   /**
    * Stops using a client ID for new writes.
-   * @param createdMs the cluster's time, if it refused the ID as created in the future. A new ID with this creation
-   *   time then takes over.
+   * @param createdMs the cluster's time, if it refused the ID as created in the future. The replacement gets this
+   *   creation time. If undefined, the replacement is created on demand.
    */
   retire(token: string, identity: Identity, createdMs: number | undefined): void {
     const identities: Identity[] = this.#pools.get(token)?.identities ?? [];

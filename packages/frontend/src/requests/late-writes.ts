@@ -41,7 +41,7 @@ export class Sender implements WriteSender {
    * unread while this process is paused.
    */
   #sinceMs = Number.NEGATIVE_INFINITY;
-  /** The node's total time in long computations (`PauseWatch.computedMs`), as of `#seenAtMs`. */
+  /** The total time for which computations had blocked the event loop, as of `#seenAtMs`. */
   #computedMs = 0;
   #state: 'open' | 'closed' | 'reset' | 'gave up' = 'open';
 

@@ -25,7 +25,7 @@ interface Origin {
   readonly sender: Sender | undefined;
 }
 
-/** Carries requests to the cluster, with retries. A node retries them itself; a proxy leaves that to a native client. */
+/** Carries requests to the cluster, with retries. A node retries them itself; a proxy leaves that to the client library. */
 export interface RequestRoute {
   /** @param repeated the request ID of an earlier write that this one retries */
   send(outgoing: OutgoingRequest, timeoutMs: number, repeated?: Ticket): void;
@@ -33,9 +33,12 @@ export interface RequestRoute {
 
 const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
 
-/** A request of a Redis or HTTP listener. Checks that its clients still wait, and resubmits it if the leader defers it. */
+/**
+ * A request of a Redis or HTTP listener. On every `RequestRoute`, it checks that its clients still wait, and resubmits
+ * itself if the leader defers it (replies `retry`).
+ */
 export class OutgoingRequest implements WriteSender {
-  /** If the leader defers a request that omits Lua script texts, it is replaced by one that includes them. */
+  /** May omit the source of its Lua scripts. After a deferral, it is replaced by a request that includes the source. */
   request: ListenerRequest;
   readonly principal: Principal;
   /** The clients whose commands the request carries. Empty for the node's own requests. */
@@ -76,8 +79,8 @@ export class OutgoingRequest implements WriteSender {
   }
 
   /**
-   * Calls `submit` now, and again each time the leader defers the write (outcome `retry`), for up to `deferralsMs`. A
-   * deferral writes nothing, but is cached as the result of its request ID, so each call must use a new ID.
+   * Calls `submit` now, and again each time the leader defers the write, for up to `deferralsMs`. A deferral writes
+   * nothing, but is cached as the result of its request ID, so each call must use a new ID.
    */
   start(deferralsMs: number, submit: (nowMs: number) => void): void {
     const nowMs = this.#clock.monotonicMs();

@@ -4,12 +4,15 @@ import { timeouts } from '@holdfast/protocol';
 /** A gap this long between two ticks, not counting CPU time, means that the process was paused. */
 const pauseMs = new Threshold('frontend.pauseMs', 350, [150, 300]);
 const TICK_MS = 100;
-/** A tick is late after this gap, not counting CPU time. The next tick then follows after only `AFTER_LATE_TICK_MS`. */
+/**
+ * A tick is late after this gap, not counting CPU time. The next follows after `AFTER_LATE_TICK_MS`, once the waiting
+ * input is read.
+ */
 const LATE_TICK_MS = 120;
 const AFTER_LATE_TICK_MS = 20;
 /**
- * While the node catches up after a pause, the tick interval is this share of the pause's length. A longer pause leaves
- * more data in transit, which needs more time to arrive.
+ * While the node catches up after a pause, the tick interval is this share of the pause's length, up to `TICK_MS`. A
+ * longer pause leaves more data in transit, which needs more time to arrive.
  */
 const CATCH_UP_TICK_SHARE = 0.01;
 /**
@@ -53,8 +56,8 @@ interface CatchUp {
  * During a pause, a client may send a write, time out, and close its connection. The node sees the write before it sees
  * the close. So it first catches up: it holds such writes back until it has read all waiting input.
  *
- * If some clients did give up, others may be about to. Such a client could log a user out through another node, and its
- * held write would then recreate the session. In that case, all held writes that have not started are refused.
+ * If some clients did give up, all held writes that were never submitted are refused. Their clients may be about to
+ * give up too, and log a user out through another node. A held write would then recreate the session.
  */
 export class PauseWatch {
   /** The total time for which long computations have kept the node from reading its sockets. */
@@ -120,7 +123,7 @@ export class PauseWatch {
 
   /**
    * Counts the bytes received from a proxy. The catch-up continues while many arrive, because the proxy's cancellation
-   * of a held write may still be among the unread input.
+   * of a held write may be queued behind its other clients' writes.
    */
   onProxyInput(sizeBytes: number): void {
     if (this.#catchUp !== undefined) this.#catchUp.proxyBytes += sizeBytes;
