@@ -24,7 +24,7 @@ export const EXIT_CODES_TEXT = `Exit codes:
   6 no quorum, not ready or no space   7 not authorised   8 timeout, outcome unknown   9 corrupt
   10 warnings (doctor, --strict), merge declined   129 terminal closed   130 interrupted   143 terminated`;
 
-/** The exit code for each failure. The `Record` type makes a missing failure code a compile error. */
+/** The `Record` type makes a missing failure code a compile error. */
 export const exitCodeByFailure: Record<FailureCode, number> = {
   VALIDATION: exitCodes.usage,
   TOO_LARGE: exitCodes.usage,
@@ -43,7 +43,7 @@ export const exitCodeByFailure: Record<FailureCode, number> = {
   FORBIDDEN: exitCodes.notAuthorised,
   TIMEOUT: exitCodes.timeout,
   OUTCOME_UNKNOWN: exitCodes.timeout,
-  // A usage error, because it occurs only if the ID in --request-id has expired. The refused retry wrote nothing.
+  // A usage error: it occurs only when a command is repeated with an expired --request-id. The repeat wrote nothing.
   CLIENT_EXPIRED: exitCodes.usage,
   RESULT_DROPPED: exitCodes.unexpected,
   WRONG_CLUSTER: exitCodes.usage,

@@ -8,7 +8,7 @@ import type { SettingsFile } from './start/settings-file.ts';
 /** An output stream whose writes never throw. A closed reader is reported by `isGone`. */
 export interface OutputStream {
   readonly isTTY: boolean;
-  /** Whether the reader has closed the stream. This is detected only after a write. */
+  /** Whether a write has failed, usually because the reader closed the stream. */
   readonly isGone: boolean;
   /** The number of bytes written but not yet consumed by the reader. */
   readonly backlogBytes?: number;
@@ -47,7 +47,10 @@ export interface SessionClient
     | 'wallOffsetMs'
     | 'close'
   > {
-  /** Streams session events. `begin` resolves to the first watched revision, and `position` is the resume cursor. */
+  /**
+   * Streams session events. `begin` resolves to the store revision at which they start. `position` is a cursor for
+   * resuming after those consumed.
+   */
   watch(
     options: WatchOptions,
   ): AsyncIterable<WatchEvent<unknown>> & { begin(): Promise<number>; readonly position: string | undefined };

@@ -34,9 +34,9 @@ export class LocalCluster {
   readonly proxy: LocalProcess;
   /** The dashboard URL of the first node that reported an HTTP port. */
   dashboard: string | undefined;
-  /** The last node's dashboard URL. It stays reachable if the user kills n1, which leads a new cluster. */
+  /** The last node's dashboard URL. It stays reachable if the user kills n1, the initial leader. */
   lastDashboard: string | undefined;
-  /** A file with the leader's process ID, so that the user can kill it to try a failover. Removed if the leader exits. */
+  /** A file with the current leader's process ID, for the user to try a failover. Removed if the leader exits. */
   readonly leaderFile: string;
   /** The shell command with which the user triggers `revive`. Undefined on Windows, which has no SIGUSR2. */
   readonly reviveCommand = process.platform === 'win32' ? undefined : `kill -USR2 ${process.pid}`;
@@ -140,7 +140,6 @@ export class LocalCluster {
     }
   }
 
-  /** Resolves when no node runs any more. */
   allEnded(): Promise<void> {
     return new Promise((resolve) => {
       this.#onAllEnded = resolve;

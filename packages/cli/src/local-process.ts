@@ -1,4 +1,4 @@
-/** A node or the proxy of `dev`: a child process that reports in JSON lines, and can be started again. */
+/** A node or the proxy of `holdfast dev`: a child process that reports in JSON lines, and can be started again. */
 import { exitCodes } from './exit-codes.ts';
 import { printable } from './format.ts';
 import type { Io, NodeProcess } from './io.ts';

@@ -5,10 +5,13 @@ import type { Io, LogLevel, NodeSettings } from './io.ts';
 
 /** Log lines are dropped while this many bytes await the reader of stderr, to bound the node's memory. */
 const BACKLOG_BYTES_MAX = 1_048_576;
-/** Mass deletions are always logged, because an operator needs their time to restore the data from just before. */
+/** Mass deletions are always logged, because an operator needs the timestamp to restore the data from just before. */
 const massDeletions: ReadonlySet<unknown> = new Set(['flushall', 'flushdb', 'delete-matching']);
 
-/** Whether an entry is printed at every log level: an authenticated caller's audited action, or any mass deletion. */
+/**
+ * Whether an entry is printed at every log level. Audited actions are, but for unauthenticated callers (`local`) only
+ * mass deletions.
+ */
 export function isAudited(fields: Readonly<Record<string, unknown>>): boolean {
   return fields.audit === 'action' && (fields.token !== 'local' || massDeletions.has(fields.action));
 }

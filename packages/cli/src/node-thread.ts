@@ -28,10 +28,7 @@ export interface ThreadError {
   readonly failure: Failure | undefined;
 }
 
-/**
- * Starts a node on a worker thread.
- * @throws {RequestError} if the node refuses to start
- */
+/** @throws {RequestError} if the node refuses to start */
 export function startNodeThread({ log, signal, watchRootSecrets, ...settings }: NodeSettings): Promise<StartedNode> {
   tuneGarbageCollector();
   const worker = new Worker(new URL('./node-thread-main.js', import.meta.url), {

@@ -78,8 +78,8 @@ export class Output {
   }
 
   /**
-   * Wall clock time on the nodes minus log time, the clock with which the leader stamps Raft entries. Stored timestamps
-   * use log time.
+   * The nodes' wall clock time minus log time. Log time is the clock with which the leader stamps Raft entries, and
+   * stored timestamps use it.
    */
   get wallOffsetMs(): number {
     return this.#clock?.wallOffsetMs() ?? 0;

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 const POLL_MS = 250;
 const runner = /^(\S*node\S* )?(\S*\/)?(npm|npx|pnpm|pnpx|yarn|bunx?)(-cli)?(\.[cm]?js)?( |$)/;
 const shell = /^(\S*\/)?(sh|dash|bash|ash|zsh) -c /;
-/** Matches the background operator `&`, but not `&&`, `>&` or `&>`. Background jobs may outlive the runner. */
+/** Matches the background operator `&`, but not `&&`, `>&` or `&>`. Background jobs are meant to outlive the runner. */
 const leavesRunning = /(^|[^&>])&($|[^&>])/;
 
 interface ProcessInfo {

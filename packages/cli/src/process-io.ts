@@ -92,7 +92,7 @@ function spawnNode(args: readonly string[]): NodeProcess {
   const program = process.argv[1] ?? '';
   const child = spawn(process.execPath, [...process.execArgv, program, ...args], {
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-    // HOLDFAST_* variables are meant for a standalone node, not for the children of `dev`.
+    // HOLDFAST_* variables are meant for a standalone node, not for the local cluster that `holdfast dev` spawns here.
     env: Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('HOLDFAST_'))),
   });
   const result: NodeProcess = {

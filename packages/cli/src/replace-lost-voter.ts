@@ -7,8 +7,8 @@ const AGAIN_MS = 1_000;
 
 /**
  * Lets a node that joined without data replace the voter of the same name, once that voter is down. This is safe where
- * names are unique, as for the pods of a StatefulSet, because the old voter cannot return. Resolves when nothing is
- * left to do, or `signal` aborts.
+ * only one process at a time has a name, as in a StatefulSet, because the old voter cannot return. Resolves when
+ * nothing is left to do, or `signal` aborts.
  */
 export async function replaceLostVoter(
   io: Io,

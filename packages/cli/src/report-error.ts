@@ -146,7 +146,7 @@ function ofOther(error: unknown): Report {
   };
 }
 
-/** Avoids `instanceof NodeFailed`, so that only `dev` loads that class's module. */
+/** Avoids `instanceof NodeFailed`, so that only `holdfast dev` loads that class's module. */
 function isNodeFailed(error: unknown): error is NodeFailed {
   return error instanceof Error && error.name === 'NodeFailed' && 'exitCode' in error;
 }

@@ -21,7 +21,7 @@ export class StopSignals {
     // Checked now, because a closed terminal is no longer reported as a TTY.
     const hasTerminal = isatty(0);
     process.on('SIGINT', () => {
-      // Ctrl-C reaches the children of `dev` too; their parent decides when they stop.
+      // Children of `holdfast dev`, which have an IPC channel, get Ctrl-C too, but their parent decides when they stop.
       if (!process.channel) this.#requestStop('SIGINT', exitCodes.interrupted);
     });
     process.on('SIGTERM', () => this.#requestStop('SIGTERM', exitCodes.terminated));

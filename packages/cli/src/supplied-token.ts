@@ -12,7 +12,7 @@ import { usageError } from './parse.ts';
 import { scopeOf } from './quota-options.ts';
 import { readToken } from './token-file.ts';
 
-/** Reads a token file. Accepts only the format of `token generate`, as a handpicked secret could be guessed offline. */
+/** Accepts only the format of `token generate`, because a handpicked secret could be guessed offline from its hash. */
 export async function readSuppliedToken(path: string, name: string, warn: (text: string) => void): Promise<Uint8Array> {
   const hint = 'write one into it with: holdfast token generate NAME';
   const token = await readToken(path, warn, hint);

@@ -80,7 +80,10 @@ function isDenied(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EACCES';
 }
 
-/** The hint for an unreadable token file. Clients are not told to chown it, because the node would then lose access. */
+/**
+ * The hint for an unreadable token file. Clients are not told to chown it, because a node that shares the file would
+ * lose access.
+ */
 function accessHint(isClient: boolean): string {
   if (isClient) return 'run the command with sudo, or specify a token file that this user can read';
   // The hint uses the numeric ID, because a container's user may have no name on the host.

@@ -1,7 +1,7 @@
 /** Finds the environment variables that look like settings, but are not. */
 import type { Io } from './io.ts';
 
-/** Variables that cause no warning, because client commands, HAProxy, install scripts or tests use them. */
+/** These cause no warning. They are for client commands, HAProxy, install scripts or tests in the same environment. */
 const forOtherPrograms = /^HOLDFAST_(NODE|TOKEN_FILE|REDIS_URL|MONITOR_TOKEN|VERSION|TEST_\w+)$/;
 /** Matches the variables, as `NAME=value`, that Kubernetes sets for each Service whose name begins with holdfast. */
 const serviceLink = /^\w+_(SERVICE_(HOST|PORT)\w*=|PORT_\d+_(TCP|UDP|SCTP)\w*=|PORT=(tcp|udp|sctp):)/;

@@ -16,7 +16,7 @@ const NOTICE_AFTER_MS = 500;
 export interface InputOptions {
   /** Return the bytes without parsing them as JSON. */
   readonly raw?: boolean | undefined;
-  /** Suppresses notices, because stderr is reserved for one JSON document. */
+  /** Suppresses notices, because --json reserves stderr for a JSON error report. */
   readonly json?: true | undefined;
 }
 

@@ -31,7 +31,7 @@ export interface DrainPorts {
   readonly sleep: (durationMs: number) => Promise<void>;
 }
 
-/** Asks each voter about itself, because only the node itself knows for certain whether it is drained. */
+/** Asks each voter directly, because only it knows for certain whether it is drained (marked as about to stop). */
 export async function survey(ports: DrainPorts, targetPeerId: string): Promise<Survey> {
   const status = await statusOf(ports.client);
   const voters = status.nodes.filter(({ role }) => role === 'leader' || role === 'follower');

@@ -10,7 +10,7 @@ class ReaderGone extends Error {}
 
 /** Ends early if nobody reads stdout any more. @returns how many collections changed while they were read */
 export async function writeJsonLines(io: Io, reader: SessionReader, wallOffsetMs: () => number): Promise<number> {
-  // Show progress only if stderr is a terminal and stdout is redirected. Scripts expect nothing but JSON on stderr.
+  // Show progress only if stderr is a terminal and stdout is redirected. Scripts parse stderr as a JSON error report.
   const progress = new ProgressLine(io, io.stderr.isTTY && !io.stdout.isTTY);
   const write = async (text: string): Promise<void> => {
     io.stdout.write(escapeUnicodeControls(text));

@@ -84,7 +84,7 @@ export function withStartOptions(command: Command): Command {
 function addOptions(command: Command): Command {
   return (
     command
-      // Not a required option: commander would report it missing before it reports a misspelled flag.
+      // Avoids `requiredOption`, with which Commander would report a missing --data before a misspelled flag.
       .option('--data <dir>', 'data directory (required)', dataPath)
       .option(
         '--listen <host:port>',

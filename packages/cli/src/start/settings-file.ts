@@ -7,7 +7,7 @@ const forFirstStart = ['HOLDFAST_JOIN', 'HOLDFAST_EXPECT'];
 
 export interface SettingsFile {
   readonly path: string;
-  /** Its contents when the node started. */
+  /** The file's contents when the node started. */
   readonly text: string;
 }
 

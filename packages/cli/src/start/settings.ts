@@ -31,8 +31,8 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
       holdUpgrade: options.holdUpgrade,
       slowNodePolicy: options.slowNodePolicy,
       name: options.name,
-      // The systemd unit sets --default-host to the host name, which is still `localhost` if DHCP had not yet named the
-      // host. In that case, look the name up again.
+      // systemd sets --default-host to the host name when it loads the unit, possibly before DHCP names the host. So if
+      // it is `localhost`, look the name up again.
       defaultHost: /^localhost(\.|$)/.test(options.defaultHost ?? '') ? hostname() : options.defaultHost,
       backend: options.backend,
       compression: options.compression,
