@@ -13,7 +13,7 @@ import type {
 import type { Principal } from '../principal.ts';
 import type { RequestDescription } from './recorder.ts';
 
-/** The internal commands of the Redis front end. */
+/** The internal write commands into which Redis commands are translated for the Raft leader. */
 export type RedisCommand = ExecuteCommand | EffectsCommand | RefreshCommand | FlushCommand;
 
 /** The proxy queries that go to `ProxyHandler`: all but `redis-get`, which the request service answers itself. */
@@ -62,7 +62,7 @@ export interface ProxiedWrite {
 export interface ProxyHandler {
   /** The command to propose in place of a write. @throws {RequestError} VALIDATION, FORBIDDEN */
   commandOf(principal: Principal, write: ProxyWrite): ProxiedCommand | Promise<ProxiedCommand>;
-  /** Starts a write once the queue of slow and large writes admits it, or refuses it through `handBack`. */
+  /** Starts a write, queuing it first if needed to throttle slow and large writes, or refuses it through `handBack`. */
   schedule(connection: ProxyConnection, write: ProxiedWrite): void;
   respond(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object>;
   /**

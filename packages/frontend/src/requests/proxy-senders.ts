@@ -4,8 +4,9 @@ import { proposalValidity, renewalMs, Sender } from './late-writes.ts';
 import type { PauseWatch } from './pause-watch.ts';
 
 /**
- * Tracks which writes the clients behind one proxy connection still wait for. The proxy reports an abandoned write by
- * canceling it, by sending a `lowestUnanswered` above the write's sequence number, or by disconnecting.
+ * Tracks which writes the clients behind one proxy connection still wait for. As with the node's own Redis clients,
+ * only those writes may be proposed. The proxy reports an abandoned write by canceling it, by sending a
+ * `lowestUnanswered` above the write's sequence number, or by disconnecting.
  */
 export class ProxySenders {
   readonly #pauses: PauseWatch;
@@ -28,8 +29,8 @@ export class ProxySenders {
       validity: (atMs, leaderSinceMs = nowMs) => {
         if (this.#awaited.get(number) !== sender || sequence < this.#lowestUnanswered) return 'never';
         if (sender.awaitsCatchUp(atMs)) return 'later';
-        // The client's waiting time decides when a write may be proposed. A leader change restarts it, so that the new
-        // leader gets the write at once.
+        // A write is held back while its age is near a common client timeout, in case the client gives up. A leader
+        // change resets that age, so that the new leader gets the write at once.
         const validity = proposalValidity(Math.max(nowMs, leaderSinceMs), atMs);
         if (validity !== nowMs + timeouts.firstValidityMs || unreadMs > timeouts.gaveUpMs) return validity;
         // The write may have sat unread for `unreadMs` while this process was paused and the client's timeout ran. Let

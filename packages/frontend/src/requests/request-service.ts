@@ -243,7 +243,8 @@ export class RequestService {
         else this.#member.local.submitQuery(query, timeoutMs, submission, number);
       } else if (definition?.kind === 'write') {
         const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
-        // A native client deletes by filter by listing the matches and sending `delete-unchanged`, so audit that write.
+        // A native client lists a filter's matches itself, so this write is all that the node sees of a deletion by
+        // filter.
         if (command.type === 'delete-unchanged') this.audit.deletionByFilter(client.principal);
         if (sequence < 1 || lowestUnanswered < 1) {
           throw invalid(

@@ -106,7 +106,8 @@ class RetriedRequest implements ReplyTarget {
   #resume(mustRefuse: boolean): void {
     const nowMs = this.#service.clock.monotonicMs();
     const hasStarted = this.#ticket !== undefined;
-    // Time spent on hold after a process pause does not count against the timeout of a write that has yet to start.
+    // After a process pause, writes wait while the node finds out which clients have disconnected. That wait does not
+    // count against the timeout of a write that has yet to start.
     if (!hasStarted) this.#deadlineMs += nowMs - this.sinceMs;
     // Refuse only a write that has not started. Any other may have been applied, so its outcome would be unknown.
     if (mustRefuse && !hasStarted && !this.#outgoing.isLate(nowMs)) this.#finish(resumed);

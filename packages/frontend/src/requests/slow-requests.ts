@@ -2,8 +2,8 @@
 import { type Answers, definitionOf, definitionOfCode, type Operation, type Request } from '@holdfast/protocol';
 
 /**
- * A proxy's batches of Redis commands. Their operation definitions declare no keys, because each command is authorized
- * separately.
+ * A proxy's batches of Redis commands access sessions, but their operation definitions declare no keys, because each
+ * command is authorized separately.
  */
 function isRedisBatch(operation: string): boolean {
   return operation === 'redis-read' || operation === 'redis-write';

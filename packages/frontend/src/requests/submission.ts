@@ -40,7 +40,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
   failureIn: ViewQuery['failureIn'];
   /** The number of client commands in the request. */
   commands = 1;
-  /** How many of `commands` are reads. */
+  /** How many of a batch's `commands` are reads, which the metrics count as `get`. */
   reads = 0;
   isProxied = false;
   caller: Principal | undefined;

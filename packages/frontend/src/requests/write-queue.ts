@@ -24,7 +24,7 @@ const OVERHEAD_BYTES = 512;
  * allows for latency that varies under load.
  */
 const MARGIN_SAMPLES = 5;
-/** Load shedding assumes at least this timeout, because a request carries only the remainder of its client's timeout. */
+/** The least timeout reported to the load shedder. A write's `timeoutMs` is only the time that its client had left. */
 const defaultTimeoutMs = new Threshold('frontend.defaultTimeoutMs', timeouts.requestMs, [20, 200]);
 
 const full: Failure = { code: 'OVERLOADED', problem: 'this node has too many waiting writes' };

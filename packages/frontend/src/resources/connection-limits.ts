@@ -53,7 +53,7 @@ interface Bound {
 export class ConnectionLimits {
   /** Limits unfinished handshakes on the port that peers and native clients connect to. */
   readonly handshakesMax: number;
-  /** Limits the established connections of peers and native clients together. It exceeds the limit for clients alone. */
+  /** Limits all established connections to the port of peers and native clients. It exceeds the limit for clients alone. */
   readonly connectionsMax: number;
   readonly #ports: ConnectionLimitsPorts;
   /** Descriptors that the listeners share. */

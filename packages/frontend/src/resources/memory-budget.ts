@@ -14,7 +14,10 @@ const SHRINK_AT = 0.75;
 const DISCONNECT_AT = 0.8;
 const REFUSE_AT = 0.85;
 const ACCEPT_BELOW = 0.8;
-/** Above this share of the limit, `measureFreeBytes` returns 0, and `CLIENT_SHARE_MIN` is divided by 4. */
+/**
+ * Above this share of the limit, `measureFreeBytes` leaves nothing for large reads, and `CLIENT_SHARE_MIN` is divided
+ * by 4.
+ */
 const CRITICAL_AT = 0.88;
 /**
  * Client buffers may total this share of the limit without any client being disconnected. This allowance lets a node

@@ -27,7 +27,7 @@ export interface Operation<P extends Parameters = Parameters, B = unknown> {
 /** A parsed and validated request. */
 export interface Call<P extends Parameters, B> {
   readonly requester: Requester;
-  /** The session ID from the path; empty if the path has none. */
+  /** The session ID, given in the path or as `?id=`. Empty if `path` has no `{id}`. */
   readonly id: string;
   readonly query: Values<P>;
   readonly body: B;

@@ -6,7 +6,7 @@ import { runConditionally } from './conditions.ts';
 import type { Call, Operation } from './operation.ts';
 import { integer, type Parameter, type Parameters, readQuery, text } from './parameter.ts';
 
-/** Stands in the path for a session ID that a URL path cannot hold, such as `..`: `/v1/sessions/-?id=..`. */
+/** A placeholder for a session ID that a URL path cannot hold, such as `..`: `/v1/sessions/-?id=..`. */
 const ID_IN_QUERY = '-';
 
 const timeout: Parameter<number> = {
@@ -53,7 +53,6 @@ export function routeOf(operation: Operation, backend: HttpBackend): Route {
   };
 }
 
-/** @throws {RequestError} VALIDATION if both the path and the query give an ID */
 function idOf(inPath = '', inQuery: string | undefined): string {
   if (inQuery === undefined) return inPath;
   if (inPath === ID_IN_QUERY) return inQuery;

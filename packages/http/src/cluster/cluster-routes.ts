@@ -6,7 +6,7 @@ import { ref } from '../openapi/schema.ts';
 import { OverviewFeed } from './overview-feed.ts';
 import { slowLogOperation } from './slow-log-route.ts';
 
-/** Routes for the cluster overview, once or streamed every second, and for the slow log. */
+/** Routes that return the cluster overview, stream it every second, and return the slow log. */
 export function clusterRoutes(backend: HttpBackend): readonly Route[] {
   const feed = new OverviewFeed(backend);
   return [

@@ -31,7 +31,6 @@ export async function callApi(path: string, options: RequestInit = {}): Promise<
   );
 }
 
-/** Converts any error to a form that the page can display. */
 export function apiErrorOf(error: unknown): ApiError {
   if (error instanceof ApiError) return error;
   return new ApiError({ code: 'INTERNAL', message: error instanceof Error ? error.message : String(error) });

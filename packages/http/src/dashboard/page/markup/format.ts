@@ -13,7 +13,7 @@ export function count(value: number): string {
   return whole.format(value);
 }
 
-/** Formats a rate, with one decimal below ten per second. */
+/** Formats a rate. Rates below ten get one decimal place. */
 export function rate(perSecond: number): string {
   return perSecond > 0 && perSecond < 9.95 ? perSecond.toFixed(1) : whole.format(perSecond);
 }
