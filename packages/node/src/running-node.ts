@@ -23,8 +23,8 @@ export interface RunningNode {
 /** A node in the application's own process. */
 export interface EmbeddedNode extends ServingNode {
   /**
-   * Replaces the root secrets, which the `token` and `nextToken` options set at startup. Connections that authenticated
-   * with any other root secret are closed.
+   * Replaces the root secrets (the full-access credentials), which the `token` and `nextToken` options set at startup.
+   * Connections that authenticated with any other root secret are closed.
    * @throws {RequestError} VALIDATION for an empty secret, or if the node was started without one
    */
   setRootSecrets(current: Uint8Array, next?: Uint8Array): void;
@@ -35,7 +35,7 @@ export interface ServingNode extends RunningNode {
   client(options?: EmbeddedClientOptions): Client;
 }
 
-/** One incarnation of a node, from start to stop. A node restarts in-process to rebuild a damaged engine. */
+/** One run of a node, from start to stop. A node restarts in-process to rebuild a damaged storage engine. */
 export interface NodeIncarnation extends RunningNode {
   readonly endpoint: LocalEndpoint;
 }

@@ -1,3 +1,3 @@
-/** What the simulator needs to run a node on its own platform: `@holdfast/node/simulated`. Not a stable interface. */
+/** `@holdfast/node/simulated` runs a node on a simulated clock, disk and network. Not a stable interface. */
 export { startNodeOn } from './node.ts';
 export type { Instruments, MemberInternals, Platform } from './platform.ts';

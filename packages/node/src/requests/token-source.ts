@@ -31,7 +31,8 @@ export function tokenSourceOf({ replica }: MemberContext, failover: Failover): T
       if (token === undefined || confirmed === undefined || confirmed.valid.has(idOf(token))) return token;
       // The replica has this token, but the last `sync` did not list it. Either it was created since, or the replica
       // has not applied its revocation yet. Hide it until a `sync` lists it.
-      // Monitoring must work even if syncs fail, so accept a monitor token that arrived after the last `sync` began.
+      // Monitoring must work even if syncs fail, so accept a token with the `monitor` role that reached the replica
+      // after that `sync` began.
       return token.role === 'monitor' && !confirmed.before.has(idOf(token)) ? token : undefined;
     },
     nowMs: () => replica.clusterClock.nowMs(),

@@ -1,4 +1,7 @@
-/** A response starts with its status. A failure is `['refused', failure, keyInUseAt]`, and is thrown when it is read. */
+/**
+ * A response starts with its status. Decoding `['refused', failure, keyInUseAt]` throws the failure, or a
+ * `KeyInUseError` if `keyInUseAt` holds an address.
+ */
 import { decodeFailure, encodeFailure, failureOf, RequestError } from '@holdfast/protocol';
 import { added, bytes, mapped, members, message, type Part, shortText, variants } from './schema.ts';
 

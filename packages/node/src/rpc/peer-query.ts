@@ -170,8 +170,8 @@ export class PeerQueries {
 
 /**
  * Asks all known members whether an unknown caller is a member, since the entry that added it may not be in the local
- * log yet. One confirmation suffices, unless it comes from a member whose configuration is older than ours. The caller
- * is then a provisional member until the local log catches up.
+ * log yet. One confirmation suffices, unless it comes from a member whose configuration is older than ours. A confirmed
+ * caller counts as a member until the local log catches up and decides.
  */
 export function confirmByMembers(
   queries: PeerQueries,

@@ -28,6 +28,6 @@ export interface Protocol<Request, C extends Callers = 'anyone'> extends Endpoin
   readonly streamsMax: number;
   /** Whether a caller beyond `streamsMax` receives OVERLOADED. Otherwise its stream is reset. */
   readonly reportsOverload?: boolean;
-  /** The frame that reports an error to the caller. If it is undefined, the stream is reset. */
+  /** Encodes an error for the caller. Returning undefined resets the stream instead. */
   readonly refuse: (error: unknown) => Uint8Array | undefined;
 }

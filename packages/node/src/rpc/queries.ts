@@ -90,12 +90,15 @@ export const queries = {
   facts: query(2_000, empty, members({ json: text })),
   /** Tests whether large packets pass in both directions. */
   echo: query(2_000, members({ padding: bytes }), members({ padding: bytes })),
-  /** Tells the peer that `echo` queries to it time out. The peer answers whether its own `echo` to a third member works. */
+  /**
+   * Reports that the sender's `echo` queries to the peer time out. The peer answers whether it can `echo` a third
+   * member.
+   */
   'packet-loss': query(4_000, members({ isOutOfService: boolean }), members({ hasWorkingPath: boolean })),
   slowlog: query(1_000, members({ limit: integer, token: parts.textOrNull, reset: boolean }), members({ json: text })),
   /** A join, forwarded to the leader. */
   'allocate-member': query(12_000, joinRequest, mapped(bytes, joinReply.encode, joinReply.decode)),
-  /** Tells the peer to send its clients elsewhere, because it is about to be stopped. */
+  /** Tells a peer that is about to be stopped to send its clients elsewhere. */
   drain: query(4_000, members({ forMs: integer }), empty),
   /** Returns the peer's Redis address, so that the sender can move its clients there before it stops. */
   'redis-port': query(1_000, empty, otherPort),

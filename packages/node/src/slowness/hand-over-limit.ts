@@ -7,10 +7,11 @@ const PAUSE_MS = 2_500;
 
 /**
  * Limits how often slow leaders transfer leadership, cluster-wide: each new leader may become slow too, and writes wait
- * during each transfer. Members share the transfer times in their pings, so a restart does not reset the limit.
+ * during each attempt. Members share the transfer times in their pings, so restarting one member does not reset the
+ * limit.
  */
 export class HandOverLimit {
-  /** When the latest transfers were attempted, on the cluster-wide clock of the Raft log, newest first. */
+  /** When the latest transfers were attempted, newest first, on the clock that all members share. */
   timesMs: readonly number[] = [];
 
   merge(timesMs: readonly number[]): void {

@@ -17,12 +17,12 @@ const DISTANCE_SECONDS = 60;
 const JITTER_FACTOR = 1.5;
 
 export interface PingReport {
-  /** The sender's fsync latency. */
+  /** The responder's fsync latency. */
   readonly diskMs: number;
-  /** The sender's ping delay to each peer; see `JITTER_FACTOR`. */
+  /** The responder's ping delay to each peer; see `JITTER_FACTOR`. */
   readonly delays: readonly { readonly nodeId: NodeId; readonly delayMs: number }[];
   readonly canLead: boolean;
-  /** How often the sender wants all members to ping. */
+  /** How often the responder wants all members to ping. */
   readonly intervalMs: number;
   /** When slow leaders last tried to transfer leadership, on the cluster-wide clock, newest first. */
   readonly handOversAtMs: readonly number[];
@@ -96,7 +96,7 @@ export class Pinger {
     this.#stream.send(ping, {});
   }
 
-  /** Call it every second. It advances the windows, and opens the stream if there is none. */
+  /** Call it every second. It starts a new second of samples, and opens the stream if there is none. */
   endSecond(): void {
     this.delays.endSecond();
     this.#shortestMs = [Number.POSITIVE_INFINITY, ...this.#shortestMs].slice(0, DISTANCE_SECONDS);

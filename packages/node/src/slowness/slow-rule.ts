@@ -37,7 +37,7 @@ export interface OwnWaits {
    * leadership and clients would have the same work.
    */
   readonly busyLagMs: number;
-  /** A node that was slow stays slow until its latency falls below half the threshold, so that the verdict does not flap. */
+  /** A node that was slow stays slow until the mean excess falls below 0.5, so that the verdict does not flap. */
   readonly wasSlow: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Fetches entries that were compacted out of this node's log from another member. */
+/** Asks other members for entries that were compacted out of this node's log. */
 import { RequestError } from '@holdfast/protocol';
 import { gap } from '@holdfast/replica';
 import type { LogEntry } from '@holdfast/sessions';

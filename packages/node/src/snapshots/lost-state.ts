@@ -16,7 +16,7 @@ interface LostStatePorts {
   readonly host: Host;
   readonly clock: Clock;
   readonly log: Logger;
-  /** The `--join` addresses, which may lead to members. */
+  /** The `--join` addresses, which are probed for members that have moved. */
   readonly join: readonly string[];
   readonly signal?: AbortSignal | undefined;
 }

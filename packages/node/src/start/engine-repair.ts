@@ -6,7 +6,7 @@ import { StorageError } from '@holdfast/storage';
 import { EmbeddedClients } from '../clients/embedded-client.ts';
 import type { NodeIncarnation, ServingNode } from '../running-node.ts';
 
-/** If the engine needs more repairs than this within the span, the disk is unreliable and the node fails. */
+/** If the engine needs more repairs than this within `REPAIRS_SPAN_MS`, the disk is unreliable and the node fails. */
 const REPAIRS_MAX = 3;
 const REPAIRS_SPAN_MS = 600_000;
 /** How often a node with a full disk tries to restart. */
@@ -116,7 +116,7 @@ class EngineRepairs {
     }
   }
 
-  /** Whether a restart can fix this failure without exceeding `REPAIRS_MAX`. If so, logs the restart. */
+  /** Allows and logs a restart for a full disk, or for engine damage. Only damage counts toward `REPAIRS_MAX`. */
   allowsRestart(failure: Error): boolean {
     if (isFull(failure)) {
       this.#log(

@@ -24,8 +24,8 @@ export async function identify(context: StartContext, known: NodeRecord | undefi
   const listen = host.address ?? defaults.listen;
   if (known !== undefined) {
     await refuseRivalRecovery(clock, known, config.join, host, directory);
-    // Skip this check if the nodes bootstrap together (`--expect`). Every node then lists all nodes in `--join`, so a
-    // single node that belongs to another cluster would keep all the others from restarting.
+    // Skip `refuseOtherCluster` if the nodes bootstrap together (`--expect`). Every node then lists all nodes in
+    // `--join`, so a single node that belongs to another cluster would keep all the others from restarting.
     if (config.expect === undefined) await refuseOtherCluster(context, known);
     const record = {
       ...known,

@@ -22,7 +22,7 @@ export class KeyProbe {
     this.#peerId = peerId;
   }
 
-  /** Must be called as soon as this process listens. */
+  /** Must be called as soon as this process listens. Until then, a probe would mistake it for another process. */
   serveOn(host: Host): void {
     serveProbe({ host, clock: this.#platform.clock }, protocol, this.#processId);
   }

@@ -77,8 +77,8 @@ export class SelfReplacement {
   }
 
   /**
-   * Returns the recorded loss if peers have found that this data directory was rolled back to an older state. Such a
-   * directory opens without errors, so the record is the only local evidence.
+   * Returns the loss that `note` saved if peers have found that this data directory was rolled back to an older state.
+   * Such a directory opens without errors, so there is no other local evidence.
    */
   async reportedLoss(): Promise<DataLoss | undefined> {
     const { disk, directory } = this.#ports;
@@ -129,7 +129,8 @@ export class SelfReplacement {
 
   async #begin({ nodeId }: NodeRecord, loss: DataLoss): Promise<Replacement> {
     const { disk, directory, clock, randomBytes } = this.#ports;
-    // Release 0.3.0 expects the former node ID in the nonce, and may resume this join after a downgrade.
+    // The nonce identifies the new data directory in the join request. Release 0.3.0 expects the former node ID in it,
+    // and may resume this join after a downgrade.
     const nonce = `${Buffer.from(randomBytes(16)).toString('hex')}-was-${nodeId}`;
     return beginReplacement(disk, directory, { ...loss, nonce, wallMs: clock.wallMs() });
   }

@@ -23,7 +23,7 @@ export function createResources({ clock, process }: Platform, config: NodeConfig
   });
 }
 
-/** The maximum size of the session cache. Under memory pressure, the node shrinks the cache. */
+/** The maximum size of the cache of sessions (stored values). Under memory pressure, the node shrinks the cache. */
 export function sessionCacheBytes({ process }: Platform, config: MemoryConfig): number {
   const limitBytes = limitOf(process, config);
   if (config.sessionMemoryBytes !== undefined) {

@@ -13,7 +13,7 @@ const PROMOTION_WAIT_MS = 5_000;
 
 export interface ServingPorts {
   readonly clock: Clock;
-  /** Resolves to whether something was committed through this node, and applied here, within the time. */
+  /** Proposes an entry. Resolves to whether it was committed, and applied on this node, within `timeoutMs`. */
   readonly commit: (timeoutMs: number) => Promise<boolean>;
   readonly isVoter: () => boolean;
   /** Called every few seconds during a long wait, so that the node does not appear to hang. */
