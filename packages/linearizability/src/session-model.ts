@@ -10,7 +10,7 @@ import type { KeyHistory, PreparedOperation } from './key-history.ts';
 
 /** `writer` of a state without a session. */
 const ABSENT = -1;
-/** `writer` of a session whose value no operation read or expected. The search treats all those values as equal. */
+/** `writer` of a session whose value no operation returned and no `cas` expected. All such values count as equal. */
 const UNSEEN = -2;
 
 /** One state of a session. States that are equal are the same object. */

@@ -8,14 +8,14 @@ import { SessionModel, type Tolerance } from './session-model.ts';
 export interface SmallestViolation {
   /** The operations whose responses contradict each other. */
   readonly certain: readonly Operation[];
-  /** Writes that may have produced the values that `certain` observed. Nothing is assumed about their outcome. */
+  /** The remaining writes, which may have produced the values that `certain` observed. See `weaken` for their outcomes. */
   readonly assumed: readonly Operation[];
   readonly key: KeyHistory;
   /** The longest valid partial linearization; undefined if an observed value was never written. */
   readonly furthest: PartialOrder | undefined;
 }
 
-/** Search budgets for one shrinking attempt, and for all attempts together (a fraction of a second). */
+/** How many search states one shrinking attempt may visit, and all attempts together (a fraction of a second). */
 const CONFIGURATIONS_OF_ONE = 3_000;
 const CONFIGURATIONS_OF_ALL = 60_000;
 

@@ -50,9 +50,9 @@ export class TriedConfigurations {
   }
 
   /**
-   * Records the current configuration. Returns false if an earlier one covers it, that is, allowed all of its moves. A
-   * covering configuration has the same required operations and session, and an expiry interval at least as wide. It
-   * has also used at most as many optional operations from each group.
+   * Records the current configuration. Returns false if an earlier one covers it, that is, allowed every continuation
+   * that it allows. A covering configuration has the same required operations and session, and at least the same
+   * possible expiry times. It has also used at most as many optional operations from each group.
    *
    * @param added the number of ordered operations from each group of optional operations
    */

@@ -36,7 +36,7 @@ export interface ReplicaGauges {
   readonly sessions: number;
   /** The size of all session data, before compression. */
   readonly sessionBytes: number;
-  /** The size and limit of the session cache. Other sessions are read from the storage engine. */
+  /** The size and limit of the session cache. Uncached sessions are read from the storage engine. */
   readonly sessionMemoryBytes: number;
   readonly sessionMemoryBytesMax: number;
   /** The records of deleted keys on this node. `storedBytes` is their size before compression. */
@@ -68,7 +68,10 @@ export interface MemberGauges extends ReplicaGauges {
   /** The backup interval; undefined if it is unknown or there is no schedule. */
   readonly backupEveryMs: number | undefined;
   readonly refusesStores: boolean;
-  /** This node's wall clock minus the cluster's time. Undefined while the node is not serving or has no leader. */
+  /**
+   * This node's wall clock minus the cluster's replicated clock. Undefined while the node is not serving or has no
+   * leader.
+   */
   readonly clockErrorMs: number | undefined;
   /** The access tokens that have an expiry time. */
   readonly tokens: readonly TokenLifetime[];

@@ -21,10 +21,10 @@ export class Meters {
   readonly writeParts = new WriteParts();
   /** Times the log's fsyncs. No write is acknowledged before its fsync. */
   readonly logSyncs: Stopwatch;
-  /** How long each batch of changes took to reach the storage engine. */
+  /** How long each flush to the storage engine took, excluding throttling pauses. */
   readonly engineWrites = new Durations();
   readonly eventLoop: EventLoopMeter;
-  /** Expired sessions removed by cleanups that this node proposed. */
+  /** Expired sessions removed by log entries that this node proposed. */
   expiredSessions = 0;
   /** How often this node campaigned. */
   elections = 0;

@@ -54,7 +54,10 @@ const fieldTypes = {
   slowWaitMs: 'number',
   /** The node is still slow. */
   slowNow: 'boolean',
-  /** The node runs with `--slow-node-policy avoid`, so it sends leadership and clients away while it is slow. */
+  /**
+   * The node runs with `--slow-node-policy avoid`: while slow, it transfers leadership and advises clients to use other
+   * nodes.
+   */
   slowAvoided: 'boolean',
 
   /** The latest report of the off-site backup job; see `OffsiteReports`. */
@@ -72,7 +75,7 @@ const fieldTypes = {
   /** The names of the members that keep the cluster from its next state machine version. */
   upgradeWaitsFor: 'strings',
 
-  /** This node's wall clock minus the cluster's time. */
+  /** This node's wall clock minus the cluster's replicated clock. */
   clockErrorMs: 'number',
   /**
    * These fields describe a restart of the whole cluster. They are set if the downtime expired many sessions, or if it
@@ -102,7 +105,7 @@ const fieldTypes = {
   diskReserveDisabled: 'boolean',
   cleanupDisabled: 'boolean',
   electionTimeoutMs: 'number',
-  /** The limits set by `--redis-cache`, in a form that members can compare. */
+  /** The limits of the Redis databases used as LRU caches, in a form that members can compare. */
   redisCaches: 'string',
 
   /** The shares of the last ten seconds in which the main thread was busy, ran on a core, and executed slow commands. */
@@ -160,7 +163,10 @@ export function reloadProblems(info: NodeInfo): [file: string, problem: string |
 export class InfoSources {
   readonly #sources = new Map<string, () => NodeInfo>();
 
-  /** Replaces an earlier source of the same name, as after an in-process restart. `read` must be cheap. */
+  /**
+   * Registers a supplier of fields, replacing any of the same name, as after an in-process restart. `read` must be
+   * cheap.
+   */
   provide(source: string, read: () => NodeInfo): void {
     this.#sources.set(source, read);
   }

@@ -4,7 +4,10 @@ export class CommandStats {
   calls = 0;
   /** The total time from reading each command to having its reply. */
   totalMs = 0;
-  /** Commands refused before execution, such as for a wrong number of arguments. They do not count as calls. */
+  /**
+   * Commands refused before execution, such as for their argument count or the connection's state. They do not count as
+   * calls.
+   */
   rejected = 0;
   failed = 0;
 
@@ -23,7 +26,7 @@ export class RedisMeter {
   errorReplies = 0;
   /** The rate between the last two calls of `sample`. */
   commandsPerSecond = 0;
-  /** Keys evicted from `--redis-cache` databases while this node was the leader. */
+  /** Keys evicted from databases used as LRU caches while this node was the leader. */
   evictedKeys = 0;
   receivedBytes = 0;
   sentBytes = 0;

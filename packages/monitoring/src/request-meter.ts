@@ -22,7 +22,7 @@ export function isErrorCode(failureCode: FailureCode | undefined): boolean {
   return failureCode !== undefined && !normalFailures.has(failureCode);
 }
 
-/** At most this many tokens get counters of their own. Further tokens share the name `(other)`. */
+/** At most this many access tokens get counters of their own. Further tokens share the name `(other)`. */
 const TOKENS_MAX = 1_000;
 
 /** How often an operation had this outcome since the start. */

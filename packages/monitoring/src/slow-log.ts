@@ -10,8 +10,8 @@ export const slowReasons: readonly SlowReason[] = ['execution', 'size', 'latency
  */
 export const SLOW_ENTRIES_MAX = 128;
 /**
- * The limit on new `size` and `latency` entries per second, for each token and reason. `execution` entries are too rare
- * to need a limit.
+ * The limit on new `size` and `latency` entries per second, for each token and reason. `execution` entries need no
+ * limit, because only so many slow executions fit into a second.
  */
 const PER_SECOND_MAX = 5;
 const LARGE_BYTES = 256 * 1_024;
@@ -30,7 +30,7 @@ export interface SlowRequest extends Pick<SlowEntry, 'atMs' | 'protocol' | 'oper
 /** An entry, before it is given the name of its node. */
 export type SlowRecord = Omit<SlowEntry, 'node'>;
 
-/** The slow, large and delayed requests of one node. A request that is none of these costs two comparisons. */
+/** Logs one node's requests that are large, slow to execute or answered late. Any other request costs two comparisons. */
 export class SlowLog {
   /** A request that takes this long in total is logged. */
   latencyMs = 100;
@@ -125,7 +125,6 @@ export class SlowLog {
   }
 }
 
-/** Describes a command and its sender, for use in a message. */
 export function subjectOf({ script, operation, key, token, address }: SlowRecord): string {
   const what = script === null ? operation : `script ${script}`;
   return `${what}${key === null ? '' : ` on ${key}`} (token ${token}, client ${address})`;

@@ -2,7 +2,7 @@ import type { SlowPhases } from '@holdfast/protocol';
 import type { EventLoopMeter } from './event-loop-meter.ts';
 import type { Stopwatch } from './stopwatch.ts';
 
-/** The node's running totals at one moment. */
+/** The event loop's total idle time as of `atMs`. */
 export interface Mark {
   readonly atMs: number;
   readonly idleMs: number;

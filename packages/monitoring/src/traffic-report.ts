@@ -1,4 +1,4 @@
-/** Sums client traffic statistics by access token and host, and selects the busiest. */
+/** Sums the client traffic of connections, intervals and nodes by access token and host, and selects the busiest. */
 import type { ClientTraffic, TokenTraffic } from '@holdfast/protocol';
 
 /** Stands for the hosts that have no row of their own. */

@@ -3,7 +3,10 @@ import { isUp, isVoter, type JudgedCluster, type JudgedNode } from './cluster.ts
 import { isIsolated } from './network.ts';
 import { duration, milliseconds } from './wording.ts';
 
-/** A clock error this large causes a warning. One wrong clock affects log timestamps and TLS, not session expiry. */
+/**
+ * A clock error this large causes a warning. One wrong clock affects log timestamps and TLS. Sessions expire by the
+ * cluster's time, which follows the majority of the clocks.
+ */
 const CLOCK_OFF_MS = 1_000;
 /** The threshold for a client's clock is higher, because that comparison includes the latency of a reply. */
 const CLIENT_CLOCK_OFF_MS = 3_000;
@@ -63,7 +66,10 @@ function clusterTimeOff(aheadMs: number): TitledFinding {
   return warning('cluster-time-off', "the cluster's time is out of sync", text);
 }
 
-/** Warns if no majority of the voters' clocks agrees, in which case nobody can tell which clock is wrong. */
+/**
+ * Warns if no majority of the voters' clocks agrees. The cluster's time may then follow a wrong clock, which makes a
+ * correct one look wrong.
+ */
 function disagreement(cluster: JudgedCluster): TitledFinding[] {
   const voters = cluster.nodes.filter(isVoter);
   const errorsMs = voters.filter(isUp).flatMap((node) => errorMsOf(node, cluster) ?? []);

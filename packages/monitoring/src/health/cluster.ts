@@ -10,7 +10,7 @@ export interface JudgedCluster {
   readonly nodes: readonly JudgedNode[];
   /** Why the reporting node would refuse to store a session now. */
   readonly storeRefusal?: string | undefined;
-  /** The tokens that expire; undefined if unknown. */
+  /** The access tokens that expire; undefined if unknown. */
   readonly tokens?: readonly TokenLifetime[];
   readonly quotas?: readonly QuotaInfo[];
   readonly offsiteBackup?: OffsiteBackup | null;

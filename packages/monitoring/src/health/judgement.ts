@@ -58,7 +58,6 @@ export function judge(cluster: JudgedCluster): Health {
   };
 }
 
-/** Adds a warning if the client's clock differs from the cluster's time. */
 export function withClientClock(
   { verdict, checks }: Health,
   clientAheadMs: number,

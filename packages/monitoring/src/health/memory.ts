@@ -3,7 +3,10 @@ import { bad, type Check, notice, type TitledFinding, warning } from './check.ts
 import type { JudgedNode } from './cluster.ts';
 import { percent } from './wording.ts';
 
-/** A node without a memory budget causes a warning above this share of its machine's or container's memory. */
+/**
+ * Without a memory budget, nothing keeps a node within its machine's or container's memory. Usage above this share of
+ * that memory causes a warning.
+ */
 const UNMANAGED_SHARE_MAX = 0.9;
 /**
  * If tombstones exceed this share of used memory, a low-memory finding names them as the cause. That is rare with the

@@ -9,7 +9,6 @@ const causes: Readonly<Record<SlowCause, { part: string; advice: string; command
   network: { part: 'network', advice: 'Check its link for packet loss and saturation.', command: null },
 };
 
-/** Warns of the nodes that are much slower than their peers because of `cause`. */
 export function slowNodes(nodes: readonly JudgedNode[], cause: SlowCause): TitledFinding[] {
   const { part, advice, command } = causes[cause];
   return nodes

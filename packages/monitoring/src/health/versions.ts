@@ -2,7 +2,7 @@ import { type Check, type TitledFinding, warning } from './check.ts';
 import { isUp, type JudgedCluster } from './cluster.ts';
 import { listed, names } from './wording.ts';
 
-/** Below this state machine version, which is that of 0.2.0, most Redis writes are refused. */
+/** Most Redis writes are refused below this state machine version, which release 0.2.0 uses. */
 const FULL_SERVICE_VERSION = 3;
 const SHOWN_HOSTS_MAX = 5;
 

@@ -10,8 +10,8 @@ import { names } from './wording.ts';
 const FAILURES_MIN = 3;
 const FAILED_SHARE = 0.01;
 /**
- * With this many writes in progress, the cluster is reported as being at capacity. A single native client can reach
- * this threshold, because by default it keeps up to 1,024 requests in flight.
+ * With this many writes in progress, the cluster is reported as being at capacity. One instance of Holdfast's native
+ * client library can reach this threshold, because by default it keeps up to 1,024 requests in flight.
  */
 const SATURATED_WRITES = 512;
 const CLIENTS = 'holdfast clients';
