@@ -5,7 +5,7 @@ import { Durations } from './durations.ts';
  * a log entry are timed once, from the arrival of the first.
  */
 export class WriteParts {
-  /** The wait before the proposal to Raft: for the end of the event loop turn, and for earlier entries. */
+  /** The time until the write is proposed to Raft. It waits for the event loop turn to end, and behind earlier entries. */
   readonly waiting = new Durations();
   /** The round trip to the voters that form a quorum with this node. */
   readonly network = new Durations();

@@ -8,7 +8,10 @@ import type { Codec } from '@holdfast/storage';
 /** `listen` defaults to loopback, at the node's port plus 1,000. */
 type NodeHttpSettings = Omit<HttpSettings, 'listen'> & { readonly listen?: string };
 
-/** The reloaded root secrets, or the reason why the reload failed. `doctor` shows that reason until a reload succeeds. */
+/**
+ * The reloaded root secrets, or the reason why the reload failed. `holdfast doctor` shows that reason until a reload
+ * succeeds.
+ */
 export type SecretsReload =
   | { readonly secrets: readonly [current: Uint8Array, next?: Uint8Array] }
   | { readonly problem: string };
@@ -275,7 +278,6 @@ function checkBytes(option: string, bytes: number | undefined, min: number, hint
   if (!isWhole(bytes, min)) throw invalid(`invalid ${option}: ${bytes} bytes`, hint);
 }
 
-/** Whether an option is omitted, or is an integer from `min` to `max`. */
 function isWhole(value: number | undefined, min: number, max = Number.MAX_SAFE_INTEGER): boolean {
   return value === undefined || (Number.isSafeInteger(value) && value >= min && value <= max);
 }

@@ -18,7 +18,7 @@ export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored'
   readonly listener: ClientListener;
   /** The request service that all listeners share. This member registers itself there to handle the requests. */
   readonly requests: RequestService;
-  /** The members from this node's stored record, used until the replicated state catches up. */
+  /** The member list saved in this node's data directory, used until the replicated state catches up. */
   readonly knownMembers: readonly Member[];
   /** The log index of the configuration that listed `knownMembers`. */
   readonly knownAtIndex: number;

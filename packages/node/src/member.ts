@@ -179,7 +179,7 @@ export class Member {
     return this.#cluster.majority.isCutOff;
   }
 
-  /** The current time on the cluster-wide clock of the Raft log. */
+  /** The current time on the cluster-wide clock that timestamps Raft log entries. */
   get timeMs(): number {
     return this.#replica.clusterClock.nowMs();
   }
@@ -189,7 +189,7 @@ export class Member {
     return this.timeMs + this.#replica.clusterClock.wallOffsetMs;
   }
 
-  /** Serves an embedded client. */
+  /** Serves an in-process client. */
   acceptClient(channel: Channel): void {
     this.#clients.native.accept(channel);
   }

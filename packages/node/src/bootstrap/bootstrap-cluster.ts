@@ -39,8 +39,8 @@ export async function bootstrapCluster(
   checkExpect(expect, names);
   const { peerId } = host;
   const kept = await directory.readAgreement();
-  // Ignore a stored agreement to form a cluster unless it lists this node's current peer ID and nonce. If either has
-  // changed, this counts as a different node.
+  // Ignore a stored agreement to form a cluster unless it lists this node's current peer ID and nonce (its data
+  // directory's ID). If either has changed, this is a different node, on which the others do not rely.
   const agreement = kept?.founders.some((initialMember) => isSame(initialMember, { ...own, peerId })) ? kept : null;
   const machineVersion = (instruments?.storage?.versions ?? builtInVersions).max;
   const self = { ...own, peerId, machineVersion, agreement };

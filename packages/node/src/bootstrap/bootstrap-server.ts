@@ -18,10 +18,7 @@ export interface BootstrapServerPorts {
   readonly state: () => BootstrapState;
 }
 
-/**
- * Reports this node's state to nodes that are looking for a cluster. Runs until the process ends, even after the
- * bootstrap.
- */
+/** Reports this node's state to nodes that are looking for a cluster. Runs until `host` closes, even after the bootstrap. */
 export function startBootstrapServer({ host, clock, token: currentToken, state }: BootstrapServerPorts): void {
   new RpcServer(bootstrapProtocol, {
     host,

@@ -67,8 +67,9 @@ async function pollNode(endpoint: string, ports: PollNodesPorts): Promise<PollRe
     return { problem: 'the remote node uses a different token' };
   } catch (error) {
     if (!(error instanceof RequestError)) return { problem: problemOf(error) };
-    // During a rotation, this node may have only the next root secret, which joins accept but polls do not. So if the
-    // poll is refused, check whether the remote node is a member, through which this node could still join.
+    // While the cluster's token is being rotated, this node may have only the new one, which members accept for joins
+    // but not for polls. So if the poll is refused, check whether the remote node is a member, through which this node
+    // could still join.
     const member =
       error.code === 'NOT_AUTHORISED' ? await identifyPeer(endpoint, { host, clock, clusterId: '' }) : undefined;
     return member ?? { problem: describe(error.failure) };

@@ -112,7 +112,7 @@ function positionOf(
   return found.agreement.clusterId === clusterId && !found.agreement.isWithdrawn ? 'agrees' : 'left';
 }
 
-/** A wiped node has a new nonce and counts as a different node, even if it kept its key. */
+/** A wiped node has a new nonce (its data directory's ID) and counts as a different node, even if it kept its peer ID. */
 export function isSame(
   left: Pick<InitialMember, 'peerId' | 'nonce'>,
   right: Pick<InitialMember, 'peerId' | 'nonce'>,

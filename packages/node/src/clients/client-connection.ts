@@ -58,7 +58,7 @@ const REQUEST_OVERHEAD_BYTES = 512;
 
 export interface ClientConnectionPorts extends HandshakePorts {
   readonly clock: Clock;
-  /** Runs a callback after the pending events, so that their replies share one frame. */
+  /** Runs a callback after the I/O events that are ready now, so that the replies they produce share one frame. */
   readonly soon: (run: () => void) => void;
   readonly log: Logger;
   readonly requests: RequestService;
@@ -298,8 +298,8 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
 
   /**
    * Chooses a request's write queue. The node divides its write capacity among queues, normally one per connection. A
-   * proxy carries many Redis connections and needs more than one share. So while its queue is full, each further write
-   * gets a new queue.
+   * proxy carries many Redis connections, each entitled to a share. So while the proxy's own share is used up, each
+   * further write gets a new queue.
    */
   #queueOf({ extensions }: AcceptedClient, { sequence }: WireRequest): WriteQueue {
     const needsOwnShare = extensions.proxy !== undefined && sequence > 0 && !this.#writes.hasCapacity;

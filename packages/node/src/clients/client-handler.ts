@@ -36,7 +36,7 @@ export class ClientHandler {
   readonly #connections = new Set<ClientConnection>();
   readonly #slots: ListenerSlots;
   #isSlow = false;
-  /** Set while the node is drained. */
+  /** Set while clients are advised to leave (see `drain`). */
   #drainTimer: Timer | undefined;
   #advice: Advice | null = null;
   #isClosed = false;

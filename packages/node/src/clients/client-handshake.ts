@@ -103,7 +103,7 @@ export class ClientHandshake {
     else this.#basic(hello, transcript);
   }
 
-  /** The client authenticates first, and learns nothing about the members or the secret until it has. */
+  /** The client authenticates first. Only then does it get the member list and the node's own auth code. */
   #extended(hello: Hello, transcript: HandshakeTranscript): void {
     const { clusterId, nodeNonce: nonce } = transcript;
     this.#channel.send(encodeChallenge({ clusterId, nonce }));
@@ -146,7 +146,7 @@ export class ClientHandshake {
 
   /**
    * The handshake of clients before 0.2.0. The node must prove that it knows a secret before it learns which one the
-   * client has, so only the current root secret can be used.
+   * client has, so only the cluster's current root secret works, and access tokens do not.
    */
   #basic(hello: Hello, transcript: HandshakeTranscript): void {
     const { clusterId, nodeNonce: nonce } = transcript;

@@ -22,7 +22,6 @@ export class ClientListener {
     this.#problem = waiting === undefined ? STARTING : `${STARTING}: ${waiting}`;
   }
 
-  /** Passes all further connections to `serve`. */
   open(serve: (channel: Channel) => void): void {
     this.#serve = serve;
   }

@@ -39,7 +39,7 @@ function failureIn(check: () => void): Failure | undefined {
 
 /**
  * Encodes a response for a client with this frame limit. A list or watch page can exceed the limit only if it holds a
- * single oversized session. That session is then sent without its data, so that the client can reach the next page.
+ * single oversized item. That item is then sent without its data, so that the client can reach the next page.
  * @throws {RequestError} TOO_LARGE for any other oversized response
  */
 export function encodeResponseWithin(frameBytesMax: number, operation: Operation, response: object): Uint8Array {

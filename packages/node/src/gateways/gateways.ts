@@ -225,7 +225,7 @@ export class Gateways {
       setRootSecrets: this.#setRootSecrets,
       stop: async () => {
         await this.#closeRedis();
-        // End pending requests' retries and event streams now, while their clients can still be answered.
+        // Stop retrying requests, and end event streams, while their clients can still be answered.
         this.requests.close();
         // HTTP closes last, so that it can report that the node is stopping.
         await node.stop().finally(() => this.#closeRest());
@@ -266,7 +266,7 @@ export class Gateways {
     return reachedAt(address, redis.advertise ?? nodeAddress);
   }
 
-  /** The address that Sentinels report if this node is the master. Null while it is out of service. */
+  /** The address that Sentinels report if this node is the master. Null unless it is ready for Redis clients. */
   #masterAddress(nodeAddress: string): string | null {
     if (this.#redis === undefined || this.#health() !== 'ready') return null;
     const { address } = this.#redis;

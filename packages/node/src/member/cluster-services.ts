@@ -20,7 +20,7 @@ export class ClusterServices {
   readonly check: ConsistencyCheck;
   readonly administration: Administration;
 
-  /** @param drainHere takes this node out of load balancing */
+  /** @param drainHere directs clients and load balancers away from this node for `forMs` */
   constructor(
     { parts, replica, log, canLead }: MemberContext,
     network: PeerNetwork,

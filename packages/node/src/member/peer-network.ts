@@ -71,7 +71,6 @@ export class PeerNetwork {
     }));
   }
 
-  /** The other members. */
   peers(): NodeId[] {
     const self = this.#context.parts.identity.nodeId;
     return this.directory.members().flatMap(({ nodeId }) => (nodeId === self ? [] : [nodeId]));
@@ -116,8 +115,9 @@ export class PeerNetwork {
   }
 
   /**
-   * Handles a peer's refusal of this node. If the peer says that this node is a copy, has outdated data or was removed,
-   * the node may have to stop. After any other refusal, it just keeps redialing.
+   * Handles a peer's refusal of this node's connection. If the peer says that this node is already connected from
+   * another process, has outdated data or was removed, the node may have to stop. After any other refusal, it just
+   * keeps redialing.
    */
   #onRefused(by: NodeId, refusal: PeerRefusal): void {
     if (refusal === 'DUPLICATE') this.#onDuplicate(by);
