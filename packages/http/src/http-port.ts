@@ -1,4 +1,4 @@
-/** The HTTP port of a node: probes, metrics, sessions, and the dashboard. */
+/** The HTTP port of a node: health probes, metrics, the session API, and the dashboard. */
 import { createServer, type Server } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
 import type { Socket } from 'node:net';

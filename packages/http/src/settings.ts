@@ -11,7 +11,10 @@ export interface HttpSettings {
   /** PEM file with the TLS certificate and its chain; requires `keyFile`. Default: no TLS. */
   readonly certificateFile?: string | undefined;
   readonly keyFile?: string | undefined;
-  /** PEM file with CA certificates. Clients then need a certificate that one of them has issued, except for probes and metrics. */
+  /**
+   * PEM file with CA certificates. Clients then need a certificate that one of them has issued, except for `/livez`,
+   * `/readyz` and `/metrics`.
+   */
   readonly clientCaFile?: string | undefined;
   /** Interval between checks for a renewed certificate, which is loaded without a restart. Default 10,000. */
   readonly certificateCheckMs?: number | undefined;

@@ -124,7 +124,6 @@ export function quote(value: string): string {
   return JSON.stringify(value);
 }
 
-/** Nanoseconds as milliseconds, to the microsecond. */
 function ms(timeNs: number): string {
   return (timeNs / 1_000_000).toFixed(3);
 }

@@ -1,4 +1,7 @@
-/** `skv-history/1`: one JSON object a line; a header, then operations, faults and final states in any order. */
+/**
+ * The history file format `skv-history/1` has one JSON object per line: a header, then operations, injected faults and
+ * final replica states in any order.
+ */
 import {
   type FinalState,
   type History,

@@ -1,4 +1,4 @@
-/** What happened in a run, as its clients saw it. Times are nanoseconds on one monotonic clock, the harness's. */
+/** What happened in a test run, as its clients saw it. Times are nanoseconds on the test harness's monotonic clock. */
 
 /**
  * - `ok`: completed, with the result in `output`. Includes conflicts and missing sessions.
@@ -66,7 +66,10 @@ export interface GetOperation extends Call {
 export interface DeleteOperation extends Call {
   readonly op: 'delete';
 }
-/** Restarts the time to live. Creates a revision only if `ttlMs` differs from the session's current time to live. */
+/**
+ * Restarts the time to live. Creates a revision only if `ttlMs` is set and differs from the session's current time to
+ * live.
+ */
 export interface TouchOperation extends Call {
   readonly op: 'touch';
   readonly ttlMs?: number | null;

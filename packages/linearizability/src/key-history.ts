@@ -41,7 +41,7 @@ export interface PreparedOperation {
   readonly revisionAtMost: number | null;
 }
 
-/** `sees` of an operation that read and expected nothing. */
+/** The value of `sees` for an operation that neither read nor expected a value. */
 const NOBODY = -3;
 
 /** A response that no order can explain. */

@@ -67,8 +67,8 @@ class Search {
   readonly #following: Int32Array;
   readonly #previous: Int32Array;
   /**
-   * The optional operations, grouped by effect. The members of a group are interchangeable, so the search tries only
-   * the earliest member that is not yet in the order.
+   * The optional operations, grouped by effect. The search tries only a group's earliest member that is not yet in the
+   * order, because it fits wherever a later one would.
    */
   readonly #optional: readonly (readonly PreparedOperation[])[];
   readonly #optionalUsed: number[];
@@ -77,7 +77,7 @@ class Search {
   readonly #readersLeft: Int32Array;
   /**
    * Required operations that have a `revisionAtMost`, an upper bound on the key's revision before they run, sorted by
-   * it. Pruning skips the first `#boundsMet`, which were already ordered when that count advanced.
+   * it. `#lowestBound` scans from index `#boundsMet`, which advances past operations that are already in the order.
    */
   readonly #bounds: readonly PreparedOperation[];
   #boundsMet = 0;

@@ -5,7 +5,10 @@ import type { BufferHolder, MemoryBudget } from '@holdfast/frontend';
 import { limits } from '@holdfast/protocol';
 import { whenEnded } from './ending.ts';
 
-/** The memory charged to an event stream whose reader has stalled: one page of events, both encoded and decoded. */
+/**
+ * The memory charged to a streamed response whose reader has stalled: one batch of session events, both encoded and
+ * decoded.
+ */
 const STALLED_STREAM_BYTES = 2 * limits.eventPageBytesMax;
 /** A streamed response holds its latest chunk in memory three times: as stored, as decoded and as text. */
 const COPIES_PER_CHUNK = 3;

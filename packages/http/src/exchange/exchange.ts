@@ -39,8 +39,8 @@ class HttpSender extends Sender {
 
   override isLate(nowMs: number): boolean {
     // Pass `false` to record an orderly close, not a reset. A disconnected client's writes are dropped after a timeout,
-    // but after an orderly close, progress restarts that timeout. This lets a request with several writes, such as a
-    // bulk deletion, finish.
+    // but after an orderly close, each completed operation restarts that timeout. This lets a request with several
+    // writes, such as a bulk deletion, finish.
     if (!this.#socket.readable) this.onClose(nowMs, false);
     return super.isLate(nowMs);
   }

@@ -29,7 +29,7 @@ export interface Description {
 }
 
 export interface HttpRequest {
-  /** Submits requests with the caller's rights. Not available on routes for `anyone`. */
+  /** Submits operations to the cluster with the caller's rights. Not available on routes for `anyone`. */
   readonly requester: Requester;
   /** The decoded path parameters. */
   readonly parts: Readonly<Record<string, string>>;

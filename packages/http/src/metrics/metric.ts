@@ -56,7 +56,6 @@ export function sample(value: Value, labels: Labels = {}): readonly Sample[] {
   return value === undefined || value === null ? [] : [{ value: Number(value), labels }];
 }
 
-/** `read` returns one histogram, or several with their labels. */
 export function histogram(
   name: string,
   help: string,

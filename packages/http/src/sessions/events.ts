@@ -87,7 +87,6 @@ const lines: Form = {
   failure: (error) => `${JSON.stringify(errorDocument(error))}\n`,
 };
 
-/** The response body, as NDJSON or as server-sent events. */
 export async function* eventStream(
   watch: Pick<WatchApi<unknown>, 'next' | 'return' | 'position'>,
   isLines: boolean,

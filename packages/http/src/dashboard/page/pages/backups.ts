@@ -19,7 +19,7 @@ const commands = [
   ['Restore into an empty cluster', 'holdfast restore ./backup'],
 ] as const;
 
-/** Shows the ages of the off-site copy and each node's last backup, the backup history, and example commands. */
+/** Shows the ages of the off-site copy and each node's last scheduled backup, the backup history, and example commands. */
 export const backupsPage: Page = {
   title: 'Backups',
   draw: ({ overview, nowMs }) => [

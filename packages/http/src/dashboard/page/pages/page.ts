@@ -1,7 +1,7 @@
 import type { ClusterFeed } from '../feeds/cluster-feed.ts';
 import type { Child } from '../markup/vnode.ts';
 
-/** One view of the dashboard. `draw` is called again after every change. */
+/** One view of the dashboard. `draw` is called again whenever the data or the UI state changes. */
 export interface Page {
   readonly title: string;
   readonly draw: (feed: ClusterFeed) => readonly Child[];

@@ -99,7 +99,10 @@ function rowOf(entry: SlowEntry, nowMs: number): Row {
   };
 }
 
-/** Shows the entry's key prefix. If the request was logged for its size, links to the large sessions with that prefix. */
+/**
+ * Shows the entry's key prefix. If the request was logged for its size and used database 0, links to the large sessions
+ * with that prefix.
+ */
 function keyOf({ key, reason, database, sizeBytes }: SlowEntry): Child {
   if (key === null) return '';
   if (reason !== 'size' || database !== 0) return vnode('code', {}, key);

@@ -8,7 +8,7 @@ const typeNames = { hash: 'Hash', set: 'Set', list: 'List', zset: 'Sorted set', 
 
 /**
  * Shows one page of a collection.
- * @param offsets the start of each page up to this one. The Previous button needs them, because page lengths vary.
+ * @param offsets the start of each page up to this one. The Previous button needs them: large members shorten a page.
  */
 export function members(
   { type, count, items, nextOffset }: MemberPage,

@@ -81,7 +81,10 @@ export function verdict(feed: ClusterFeed, isWhole: boolean): Child {
   );
 }
 
-/** While any node is down, adds `--node` with the reachable nodes to a suggested command, so that it can connect. */
+/**
+ * While any node is down, adds `--node` with the reachable nodes to a suggested command. By default, a command connects
+ * to the local node, which may be down.
+ */
 function addressed(text: string, overview: Overview | undefined): string {
   const { nodes = [] } = overview ?? {};
   const up = nodes.filter(({ state }) => state === 'up').map(({ address }) => address);
