@@ -207,7 +207,8 @@ async function start(
   opened.push(() => knownMembers.settled());
   const member = createMember(context, record, ports, stored, knownMembers, gateways);
   gateways.member = member;
-  // Clearing `gateways.member` makes the listeners answer "this node is starting" until the next start attempt sets it.
+  // Clearing `gateways.member` makes the HTTP and Redis ports answer "this node is starting" until the next start
+  // attempt sets it.
   opened.push(() => {
     gateways.member = undefined;
     return member.stop({ abandon: true });

@@ -52,6 +52,7 @@ interface ProcessProbes {
   readonly machineMemoryBytes: () => number;
   /** The name and version of the JavaScript runtime. */
   readonly runtime?: string;
+  /** Called once, if the node has a memory limit. */
   readonly memoryGauge?: (limitBytes: number) => MemoryGauge;
   /** The file descriptor limit, if there is one. */
   readonly descriptorsMax?: () => number | undefined;

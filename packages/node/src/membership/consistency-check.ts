@@ -6,7 +6,10 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 
 const TIMEOUT_MS = 5_000;
-/** How long to wait for the audit of Redis collections. A slower audit keeps running, for the next check to report. */
+/**
+ * How long to wait for the scan for damaged Redis collections. A slower scan keeps running, for the next check to
+ * report.
+ */
 const AUDIT_WAIT_MS = 2_000;
 
 export interface ConsistencyCheckPorts {

@@ -24,7 +24,6 @@ import type { Member } from './member-directory.ts';
 const FRAME_BYTES_MAX = 1_048_576;
 export const CHALLENGE_BYTES = 32;
 
-/** What a joining node says about itself. */
 interface Joiner {
   /** The random ID of the data directory. After a wipe it changes, so the node counts as new. */
   readonly nonce: string;
@@ -120,7 +119,7 @@ export const joinReply = message<JoinReply>(
   ),
 );
 
-/** The first exchange of a join: the existing member proves that it knows the root secret before the joiner does. */
+/** The first exchange of a join: the member proves that it knows the root secret. The joiner's proof comes in the second. */
 export const joinHandshake = {
   request: message<JoinHello>(
     'the join request',

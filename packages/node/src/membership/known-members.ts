@@ -63,7 +63,6 @@ export class KnownMembers {
   }
 }
 
-/** Copies a member without any extra properties. */
 export function memberFields({ nodeId, peerId, address, name }: KnownMember): KnownMember {
   return { nodeId, peerId, address, name };
 }

@@ -103,7 +103,10 @@ export class MajorityWatch {
     this.#timer?.cancel();
   }
 
-  /** Logs replay progress. After a crash under heavy load, replay takes minutes, and a restart would begin it again. */
+  /**
+   * Logs replay progress, so that operators wait. After a crash under heavy load, replay takes minutes, and a restart
+   * would begin it again.
+   */
   #reportProgress(entriesLeft: number): void {
     const { clock, log } = this.#ports;
     if (clock.monotonicMs() - this.#progressLoggedAtMs < PROGRESS_EVERY_MS) return;

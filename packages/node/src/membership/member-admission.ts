@@ -12,8 +12,8 @@ import type { Member, MemberDirectory } from './member-directory.ts';
 
 const TIMEOUT_MS = 5_000;
 /**
- * How long a joiner's name stays reserved. A new node may take the name of a member that is down, and a joiner appears
- * to be down until it has connected.
+ * How long a joiner's name stays reserved. Until it has connected, a joiner looks like a member that is down, whose
+ * name a second joiner could take.
  */
 const CONNECT_WITHIN_MS = 3_000;
 
@@ -85,7 +85,10 @@ export class MemberAdmission {
     };
   }
 
-  /** Refuses a joiner that does not support the cluster's state machine version: it could not install a snapshot. */
+  /**
+   * Refuses a joiner that does not support the cluster's state machine version: it would fail at its first snapshot,
+   * and remain in the configuration as a learner.
+   */
   #refuseOutdated({ machineVersion = 0 }: JoinRequest): void {
     const { version } = this.#ports.machine();
     if (machineVersion >= version) return;

@@ -65,7 +65,8 @@ export class MemberDirectory {
 
   /**
    * Adds a member that the local replicated state lacks, but that another member saw at `configurationIndex`.
-   * @returns false for a removed ID, another peer's ID, a configuration older than ours, or at `PROVISIONAL_MAX`
+   * @returns false if its node ID is removed or belongs to another peer, if our configuration is newer, or at
+   *   `PROVISIONAL_MAX`
    */
   addProvisional(member: Member, configurationIndex: number): boolean {
     if (this.#removed.has(member.nodeId)) return false;

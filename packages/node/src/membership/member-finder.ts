@@ -31,7 +31,6 @@ export interface MemberFinderPorts {
   /** Addresses at which members were found before. */
   readonly remembered: readonly string[];
   readonly resolveAddress: ResolveAddress;
-  /** Called with each address at which a member was found. */
   readonly onFound: (address: string) => void;
   /** Called if the member at `address` has run `holdfast recover`, which has excluded this node from the cluster. */
   readonly onSuperseded: (address: string) => void;
@@ -39,9 +38,9 @@ export interface MemberFinderPorts {
 }
 
 /**
- * All nodes may restart at new addresses, in any order, and even swap addresses. While a member is missing, this node
- * probes every address that is configured, remembered, or reported by a connected member. If the responder
- * authenticates with a member's key, Raft reconnects to it, and the handshake tells it this node's address.
+ * All nodes may restart at new addresses, in any order, and even swap addresses. While a member is missing (not
+ * connected), this node probes every address that is configured, remembered, or reported by a connected member. If the
+ * responder authenticates with a member's key, Raft reconnects to it, and the handshake tells it this node's address.
  *
  * No node needs to know every new address. If A can find B, and B can find C, then A learns C's address from B.
  */

@@ -20,8 +20,8 @@ const WAYS_TO_UPGRADE =
   'Either upgrade the cluster one release at a time, through 0.6.0, or stop all members and then start them with this release';
 
 /**
- * Whether the target lacks the ping protocol, and so predates 0.6.0. Call it only for a target that already serves the
- * other member protocols. A node that is still starting serves none of them, and would look old.
+ * Whether the target lacks the ping protocol, and so predates 0.6.0. Call it only for a target that already serves Raft
+ * or peer queries. A starting node enables these and ping together, and would look old until then.
  * @throws {TransportError} if the target was not reached
  */
 export async function isOldMember(ports: ClientPorts, target: Target): Promise<boolean> {
@@ -55,7 +55,7 @@ export function refuseOldCallers(
   log: Logger,
 ): void {
   new RpcServer(
-    // Encode the refusal without its `keyInUseAt` field, which old releases would reject.
+    // Encode the refusal by hand, because the current format has a third field, which old releases reject.
     {
       ...joinProtocol,
       id: '/holdfast/join/1',

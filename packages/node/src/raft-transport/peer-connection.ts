@@ -186,7 +186,6 @@ export class PeerConnection {
     this.#ports.onMessages(this.#member.nodeId, decoded.messages, decoded.header);
   }
 
-  /** Checks that the messages are from this peer and for this node. */
   #check(header: PeerFrameHeader, messages: readonly Message[]): void {
     if (header.epoch !== this.#ports.epoch) throw new PeerError('REFUSED', `unexpected recovery epoch ${header.epoch}`);
     for (const { type, from, to } of messages) {

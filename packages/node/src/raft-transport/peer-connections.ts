@@ -60,7 +60,10 @@ export interface PeerConnectionsOptions extends Pick<PeerConnectionPorts, 'isOld
   readonly directory: MemberDirectory;
   /** This node's status for the header of every frame, such as its clock readings and its acknowledged term and index. */
   readonly frameInfo: () => FrameInfo;
-  /** Whether that node has announced that it is blocked by long work. It is then not disconnected for being silent. */
+  /**
+   * Whether that node has announced that it is blocked by long work. It is then not disconnected for being silent,
+   * because a long election timeout permits stalls that exceed the limit on silence.
+   */
   readonly isStalled?: (nodeId: NodeId) => boolean;
   readonly log: Logger;
   /**
@@ -142,9 +145,9 @@ export class PeerConnections {
   }
 
   /**
-   * Sends one frame per peer and lane, or more above the frame limit. Messages that cannot be queued are dropped and
-   * reported to `onUnreachable`.
-   * @throws {RangeError} for a message that is addressed to a storage thread, or larger than a frame
+   * Sends one frame per peer and lane, or several if the messages do not fit in one. Messages that cannot be queued are
+   * dropped and reported to `onUnreachable`.
+   * @throws {RangeError} for a message that is addressed to Raft's local storage, or larger than a frame
    */
   send(messages: readonly Message[]): void {
     this.#options.tap?.sent(messages);

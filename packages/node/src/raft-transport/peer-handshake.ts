@@ -42,7 +42,8 @@ const refusals = [
   'REMOVED',
   // The dialer was removed, but a majority has not persisted that yet. It keeps running, as its vote may be needed.
   'LEAVING',
-  // The dialer's boot counter is outdated: it is an earlier process, or runs on an old copy of its data directory.
+  // The dialer's count of its starts is lower than one seen before: it is an earlier process, or runs on an old copy of
+  // its data directory.
   'STALE_BOOT',
   // The dialer's disk has lost data that it acknowledged, so the node must be replaced.
   'ROLLED_BACK',

@@ -68,7 +68,6 @@ export class PeerLane {
     return this.#state === 'open';
   }
 
-  /** Dials now, unless the lane is dialing or open. */
   connect(): void {
     if (this.#state === 'idle' || this.#state === 'waiting') void this.#dial();
   }
@@ -105,7 +104,6 @@ export class PeerLane {
     this.#release();
   }
 
-  /** Cancels the timer, the dial and the channel, and returns to `idle`. */
   #release(reason = new PeerError('CLOSED', 'the connection is closed')): void {
     this.#attempt += 1;
     this.#state = 'idle';

@@ -27,7 +27,7 @@ export type StoppedNodeOptions = Pick<NodeConfig, 'dataDirectory' | 'encryptionK
 
 interface RecoverOptions extends StoppedNodeOptions {
   readonly dropSessions: boolean;
-  /** The first log entry to drop. */
+  /** Drops the log entries from this index on. */
   readonly until?: number | undefined;
   /** Accepts a damaged directory: drops unreadable data, and truncates the log at the first entry that cannot apply. */
   readonly salvage?: boolean;
@@ -69,7 +69,7 @@ export function recoverNode(options: RecoverOptions): Promise<RecoveryOutcome> {
   });
 }
 
-/** Checks that the previous release can run a directory. @throws {RequestError} */
+/** Checks that the previous release can start from this data directory. @throws {RequestError} */
 export function downgradeNode(options: StoppedNodeOptions): Promise<DowngradeOutcome> {
   return withDirectory(options, ({ ports, record }) => downgrade(ports, record));
 }

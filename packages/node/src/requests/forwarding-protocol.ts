@@ -46,7 +46,7 @@ export interface ForwardedRequest {
   readonly operationCode: number;
   readonly body: Uint8Array;
   readonly timeoutMs: number;
-  /** When a write's timeout began, on the cluster-wide clock of the Raft log. */
+  /** When a write's timeout began, on the cluster-wide clock that timestamps log entries. */
   readonly sinceLogTimeMs?: number | null | undefined;
   /** Restricts a query to the keys that the client's token may access. */
   readonly scope?: Scope | null | undefined;
@@ -98,7 +98,8 @@ export function encodeRequest(clusterId: string, number: number, request: Forwar
 /**
  * Decodes a forwarded request and submits it to `sink`.
  * @param sinceMsOf converts the start of a write's timeout to this node's clock. It returns undefined just after a
- *   pause of this process. The write is then refused, because its client may have given up during the pause.
+ *   pause of this process. The write is then refused and must be resent, because only the forwarding node knows whether
+ *   its client still waits.
  * @throws for a malformed frame, or one from another cluster or recovery epoch
  */
 export function submitRequest(

@@ -40,8 +40,8 @@ export interface ForwardingPorts {
 
 /**
  * Keeps a connection to one peer, for forwarding client requests while the local replica is unavailable, and serves the
- * requests that other members forward. A follower's proposals and ReadIndex requests reach the leader as Raft messages
- * instead.
+ * requests that other members forward. This is separate from Raft's own forwarding of proposals and ReadIndex requests
+ * to the leader.
  */
 export class Forwarding {
   readonly #ports: ForwardingPorts;
@@ -65,7 +65,7 @@ export class Forwarding {
     this.#ports.host.handle(forwardingProtocol.id, (channel) => this.#serve(channel));
   }
 
-  /** Tries the next peer unless there is a connection. Never rejects. */
+  /** Dials the next peer in rotation, unless there is a usable connection. Never rejects. */
   async connect(): Promise<void> {
     if (this.sink !== undefined) return;
     this.#connecting ??= this.#dial().finally(() => {
