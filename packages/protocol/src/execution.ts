@@ -70,8 +70,8 @@ export interface LeaderView {
    */
   readonly recordsMisses?: boolean;
   /**
-   * How busy the log is: the bytes of writes ahead of this request, whether logged or only computed. Writes computed
-   * while the request was queued count even after they are applied.
+   * The bytes of writes ahead of this request, logged or not yet logged. Writes executed since the leader's request
+   * queue was last empty count even after they are applied.
    */
   backlogBytes?(): number;
   /** Why the active state machine version cannot write this ID; undefined if it can. */
@@ -113,7 +113,7 @@ export interface ViewQuery {
   readonly stale: boolean;
   /** The number of client commands in the query, for metrics. */
   readonly commands: number;
-  /** The bytes that this connection's previous query read, from which the node predicts the size of this one. */
+  /** Shared by one connection's queries. The node records here how much each read, to predict the size of the next. */
   readonly history?: { readBytes: number | undefined };
   /** Set if the query calls only `readValue` or `tryReadValue`, and only for these sessions. */
   readonly ids?: readonly string[];

@@ -33,8 +33,8 @@ export function isValueTooLarge(failure: Failure): boolean {
 }
 
 /**
- * The error for a client ID whose creation time is ahead of log time. A client can get such a time from a newly started
- * node with a wrong clock.
+ * The state machine's error for a client ID whose creation time is ahead of the log's timestamps. A client can get such
+ * a time from a newly started node with a wrong clock.
  */
 export function createdInFuture(aheadMs: number): Failure {
   return {

@@ -5,7 +5,7 @@
  */
 export const sinceVersion = {
   // Version 2, release 0.1.0.
-  /** The `persist` operation. */
+  /** The `persist` operation, which removes a session's TTL. */
   persist: 2,
 
   // Version 3, release 0.2.0.
@@ -32,13 +32,13 @@ export const sinceVersion = {
   exactText: 4,
   /** Quotas and eviction. */
   quotas: 4,
-  /** The `refresh` operation, which logs a Redis `EXPIRE` itself instead of its effects. */
+  /** The `refresh` operation, which logs a standalone Redis `EXPIRE` as a command instead of as its effects. */
   refresh: 4,
   /** `revoke-sessions` exists, and `delete-by-user` no longer stops at a byte limit. */
   atomicRevocation: 4,
   /** The data that one command reads and writes is limited. Earlier versions measure it, but enforce no limit. */
   workBudget: 4,
-  /** A session tracks the revision of each changed field, except for fields with names over `limits.fieldBytesMax`. */
+  /** A session no longer tracks the revisions of fields with names over `limits.fieldBytesMax`. */
   boundedFields: 4,
   /** Access counts and times are stored in their own table instead of in the session records. */
   accessTable: 4,
@@ -71,7 +71,7 @@ export const sinceVersion = {
   steppedMerge: 5,
   /**
    * During a restore, or after a recovery dropped damaged sessions, a client may write or delete a session that exists
-   * only in a backup. This leaves a special tombstone, so that a restore does not revive the session.
+   * only in a backup. This leaves a tombstone under a reserved ID, so that a restore does not revive the session.
    */
   missedWrites: 5,
   /** Snapshots may contain the storage engine's raw blocks instead of individual rows. */
@@ -84,7 +84,7 @@ export const sinceVersion = {
    * sending data, to lower the revision after which deleted sessions stay deleted.
    */
   mergeRule: 6,
-  /** Every member serves the operations of Redis proxies. */
+  /** Every member accepts requests from proxies, which serve Redis clients without holding a replica. */
   proxies: 6,
   /** The state records the latest backward jump of the nodes' wall clocks, and when it happened. */
   stepBack: 6,

@@ -80,7 +80,7 @@ export function versionOfBatch(payload: Uint8Array): number {
   return ((payload[2] ?? 0) << 8) | (payload[3] ?? 0);
 }
 
-/** Writes the log time into a batch in place. The leader does this just before appending it. */
+/** Writes the entry's timestamp into a batch in place. The leader does this just before appending it. */
 export function stampTime(payload: Uint8Array, timeMs: number): void {
   if (payload.length < BATCH_HEAD_BYTES) throw damaged('it is shorter than its header');
   new DataView(payload.buffer, payload.byteOffset, payload.byteLength).setFloat64(TIME_OFFSET, timeMs);

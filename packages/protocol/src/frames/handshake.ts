@@ -167,7 +167,7 @@ export function decodeStall(bytes: Uint8Array): number {
   return durationMs;
 }
 
-/** Why a node asks clients to prefer another node. `full`: only the connection slots reserved for operators are left. */
+/** Why a node asks clients to prefer another node. `full`: this connection occupies a slot reserved for operators. */
 export type Advice = 'slow' | 'draining' | 'full';
 
 /** Null withdraws the advice. Only for a client that sent the extension `adviceNotices`. */

@@ -1,6 +1,6 @@
 /**
- * The envelopes of requests, between client and node and inside log entries. The client encodes a body once, and nodes
- * pass it on unchanged. The envelopes have a custom binary layout.
+ * The binary envelopes of requests, between client and node and inside log entries. The client encodes a body once, as
+ * msgpack, and nodes pass it on unchanged. "Log time" is the clock that timestamps log entries.
  */
 import type { Failure } from '../errors.ts';
 

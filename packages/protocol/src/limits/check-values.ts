@@ -8,7 +8,6 @@ import { excerpt, utf8Bytes } from '../bytes/text.ts';
 import { invalid, type RequestError, tooLarge } from '../errors.ts';
 import { limits } from './limits.ts';
 
-/** @throws {RequestError} VALIDATION, TOO_LARGE */
 export function checkId(id: string): void {
   checkText(id, 'the session id', limits.idBytesMax);
 }

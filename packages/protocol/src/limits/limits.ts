@@ -4,7 +4,7 @@ import { sinceVersion } from '../machine-versions.ts';
 export const limits = {
   /** A session ID in UTF-8: enough for a binary Redis key of 32 KiB. Stored formats have 16 bits for its length. */
   idBytesMax: 44 * 1_024,
-  /** The ID of a session that has a user. It is shorter, because the user's index record lists up to 1,000 IDs. */
+  /** The ID of a session that has a user. The limit is lower, because one record lists up to 1,000 of a user's IDs. */
   userSessionIdBytesMax: 512,
   /** Encoded session data. Raw bytes are measured without their 5-byte msgpack header. */
   valueBytesMax: 8 * 1_048_576,
@@ -12,7 +12,7 @@ export const limits = {
   valueItemsMax: 1_048_576,
   /** The number of top-level fields or elements in data over 1 MiB. Changing one field rewrites the whole value. */
   largeValueMembersMax: 65_536,
-  /** The members of one Redis hash, set, list or sorted set, or the rows of one stream. */
+  /** The members of one Redis hash, set, list or sorted set, or a stream's entries and consumer group records. */
   collectionMembersMax: 10_000_000,
   collectionBytesMax: 1_024 * 1_048_576,
   /**
@@ -47,13 +47,11 @@ export const limits = {
   eventPageBytesMax: 1_048_576,
   /** How long a node keeps a watcher waiting for the next event. */
   watchWaitMsMax: 60_000,
-  /** The length of a list cursor. */
   cursorBytesMax: 2_048,
   /** The length of a node name, address, peer ID or nonce. */
   nameBytesMax: 512,
   /** Requests or replies in one frame, commands in one batch. */
   itemsPerFrameMax: 65_535,
-  /** The longest timeout that a request may specify. */
   timeoutMsMax: 3_600_000,
   /** The length of a field name that a command sets, removes or compares. */
   fieldBytesMax: 512,
@@ -66,7 +64,7 @@ export const limits = {
   txnOperationsMax: 128,
   /** The highest per-user session limit, and the most sessions of a user that one command deletes. */
   sessionsPerUserMax: 1_000,
-  /** Ids in one delete, expire or access command. */
+  /** IDs in one command that deletes or expires sessions, or records their reads. */
   idsPerCommandMax: 1_000,
   /**
    * Once a `delete`, `expire` or `delete-unchanged` has removed this much data, it stops and reports how many IDs are
@@ -87,7 +85,7 @@ export const limits = {
    * Before state machine version 4, the cluster also refuses all of its writes then, except the oldest pending one.
    */
   clientKeptBytesMax: 1_048_576,
-  /** A client id is remembered at least this long after its last write (log time). */
+  /** A client ID is remembered at least this long after its last write, by the log's timestamps. */
   clientIdleMs: 10 * 60_000,
   /** Before state machine version 4, the cluster remembers this many client IDs, and refuses further ones. */
   clientsMax: 100_000,
@@ -98,7 +96,7 @@ export const limits = {
   backupHoldsMax: 8,
   /** Concurrent chunk reads of one backup, from state machine version 3 on. */
   backupReadsMax: 8,
-  /** How long the log is retained for the next incremental backup (log time). */
+  /** How long the log is retained for the next incremental backup, by the log's timestamps. */
   backupHoldMs: 24 * 3_600_000,
 } as const;
 
