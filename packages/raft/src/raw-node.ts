@@ -64,8 +64,8 @@ export class RawNode {
   #previousSoftState: SoftState;
 
   /**
-   * @param saved state from `save` to resume from; requires the same configuration and log contents
-   * @throws {RangeError} if the configuration or stored state is invalid
+   * @param saved state from `save` to resume from; requires the same `config` and log contents
+   * @throws {RangeError} if `config` or the stored state is invalid
    */
   constructor(config: RaftConfig, saved?: SavedRawNode) {
     this.#core = new Core(checkConfig(config));
@@ -128,7 +128,7 @@ export class RawNode {
     if (this.isLeader) broadcastHeartbeat(this.#core);
   }
 
-  /** Processes a message from a peer or a response from a storage thread. */
+  /** Processes a message from a peer, or one of the `responses` of a storage message. */
   step(message: Message): StepProblem | undefined {
     const isFromThread = message.from < 0;
     if (isLocal(message.type) && !isFromThread) return 'local-message';
@@ -275,8 +275,8 @@ export class RawNode {
   }
 
   /**
-   * Returns the node's state as plain data, excluding its configuration and log contents. Nodes with equal state,
-   * configuration and log behave identically. For model checking and tests.
+   * Returns the node's state as plain data, excluding its `RaftConfig` and log contents. Nodes with equal state,
+   * `RaftConfig` and log behave identically. For model checking and tests.
    */
   save(): SavedRawNode {
     return { core: this.#core.save(), hardState: this.#previousHardState, softState: this.#previousSoftState };

@@ -45,7 +45,8 @@ function isConfirmedByRequester(core: Core, { from }: ReadRequest): boolean {
 
 /**
  * Sends heartbeats to just enough peers for a majority, choosing those that responded first last time. Heartbeats are
- * the main cost of a linearizable read. If a chosen peer is silent, the next periodic heartbeat reaches all peers.
+ * the main cost of a linearizable read, because each wakes two nodes. If a chosen peer is silent, the next periodic
+ * heartbeat reaches all peers.
  */
 function requestConfirmation(core: Core): void {
   const { tracker, reads } = core;

@@ -70,7 +70,7 @@ export function onSnapshotDone(core: Core, snapshot: SnapshotMeta): void {
   core.log.appliedTo(Math.max(snapshot.index, core.log.applied), 0);
 }
 
-/** @returns whether the leader must now propose leaving a joint configuration with `autoLeave` */
+/** @returns whether the leader must now propose leaving joint consensus, because `autoLeave` is set */
 export function onApplyDone(core: Core, { entries }: Message): boolean {
   const last = entries.at(-1);
   if (last === undefined) return false;

@@ -68,7 +68,6 @@ export class Tracker {
     this.#votes.clear();
   }
 
-  /** Only a voter's first response counts. */
   recordVote(id: NodeId, granted: boolean): void {
     if (!this.#votes.has(id)) this.#votes.set(id, granted);
   }

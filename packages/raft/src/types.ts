@@ -95,8 +95,8 @@ export interface Message {
    */
   readonly logTerm: Term;
   /**
-   * A log index. In MsgHeartbeat, it is instead the leader's lease: the milliseconds in which the follower must not
-   * vote.
+   * A log index. In MsgHeartbeat, it is instead how many milliseconds the follower must refuse to vote, to protect the
+   * leader's lease.
    */
   readonly index: LogIndex;
   readonly entries: readonly Entry[];

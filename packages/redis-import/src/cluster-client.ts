@@ -43,7 +43,6 @@ export async function currentPosition(client: ClusterClient): Promise<EventCurso
   return (await client.execute<'watch'>({ type: 'watch', from: null, filter: {}, waitMs: 0 }, requestOptions)).next;
 }
 
-/** Resolves to undefined if the request fails with this code. */
 export async function ignoring<T>(code: FailureCode, request: Promise<T>): Promise<T | undefined> {
   try {
     return await request;

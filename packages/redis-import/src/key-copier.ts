@@ -124,7 +124,7 @@ export class KeyCopier {
     );
   }
 
-  /** Writes a key. If a partly upgraded cluster refuses a hash or set as a collection, stores it as a single value. */
+  /** Writes a key. If a partly upgraded cluster cannot store a hash or set member by member, stores it as a single value. */
   async #writeInAnyForm(id: string, found: SourceKey, isFirstCopy: boolean): Promise<WriteResult> {
     try {
       return await this.#writer.write(id, found, isFirstCopy);

@@ -5,7 +5,10 @@ import type { NotedKeys } from '../key-notes.ts';
 import { FINISHED_JOBS_MAX } from './key-sample.ts';
 
 export interface SourceFinding {
-  /** `problem`: it will not work. `warning`: it works differently, or may not work. `unknown`: the server hides it. */
+  /**
+   * `problem`: a feature will not work in Holdfast. `warning`: it works differently, or may not work. `unknown`: Redis
+   * hides the necessary information.
+   */
   readonly level: 'problem' | 'warning' | 'unknown';
   readonly code: string;
   readonly text: string;

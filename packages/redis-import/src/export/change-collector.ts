@@ -16,7 +16,7 @@ export class ChangeCollector {
   readonly #filters: readonly EventFilter[];
   /** Oldest change first. */
   readonly #pending = new Map<string, Change>();
-  /** All earlier events have been seen. */
+  /** All events before this cursor have been seen. */
   #position: EventCursor = { revision: 0, order: 0 };
   #queue: Promise<unknown> = Promise.resolve();
   #isClosed = false;

@@ -14,7 +14,6 @@ export interface Expiring {
   readonly expiresAt: number | null;
 }
 
-/** A key with the commands that build its value. */
 export type Entry = Expiring & { readonly commands: readonly RedisCommand[] };
 type Send = (commands: readonly RedisCommand[]) => Promise<readonly RedisReply[]>;
 
@@ -35,7 +34,7 @@ export class KeyWriter {
   readonly #prefix: Buffer;
   readonly #clock: RedisClock;
 
-  /** @param prefix a key prefix that the Redis user may write */
+  /** @param prefix the prefix for temporary keys, which Redis's ACL must allow */
   constructor(connection: RedisConnection, cluster: ClusterClient, prefix: Buffer) {
     this.#connection = connection;
     this.#cluster = cluster;
@@ -109,7 +108,8 @@ export class KeyWriter {
   }
 
   /**
-   * Runs a transaction. If Redis disconnects, as it does for an oversized value, the error names the likely key.
+   * Runs a transaction. If Redis disconnects, as it does for an oversized value, the error names the key with the
+   * largest value.
    * @param stagedKey the real key, which errors name instead of its staging key
    */
   async #transaction(commands: readonly RedisCommand[], stagedKey?: Buffer): Promise<readonly RedisReply[]> {

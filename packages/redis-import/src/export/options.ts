@@ -8,7 +8,7 @@ export interface ExportOptions extends MigrationOptions {
   readonly replace?: boolean | undefined;
   /** Lets `replace` overwrite and delete streams too. */
   readonly replaceStreams?: boolean | undefined;
-  /** Skips the check that warns if `replace` would delete most of the target's keys. */
+  /** Skips the check that warns if `replace` would delete most of the selected keys in a target database. */
   readonly allowMassDelete?: boolean | undefined;
   /** Called before the first write, with any mass deletion warning. Rejecting cancels the export. */
   readonly confirm?: ((massDeletion: string | undefined) => Promise<void>) | undefined;

@@ -19,7 +19,8 @@ import { StreamGuard } from './stream-guard.ts';
 import { TargetGuard } from './target-guard.ts';
 
 /**
- * Without `follow`, aborting `options.signal` makes the export reject with the abort reason.
+ * Aborting `options.signal` makes the export reject with the abort reason. With `options.follow`, which copies changes
+ * continuously, it finishes normally instead.
  * @throws {RequestError | RedisUnavailable | RedisFull} keys copied so far are kept
  */
 export async function runExport(client: ClusterClient, options: ExportOptions): Promise<ExportReport> {
@@ -60,7 +61,8 @@ export async function runExport(client: ClusterClient, options: ExportOptions): 
       }
       return await new Exporter(context, connection).run();
     } finally {
-      // Record in Redis that only this export wrote to it. If that fails, the next export merely needs --replace.
+      // Record in Redis that only this export wrote to it. If that fails, the next export merely needs --replace to
+      // overwrite the keys.
       if (hasStarted) await guard.leaveReceipt(connection, streams.ownsAll).catch(() => {});
       connection.close();
     }

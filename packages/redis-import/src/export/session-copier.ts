@@ -66,8 +66,8 @@ export class SessionCopier {
   }
 
   /**
-   * Deletes the Redis keys that have no session, and gives the other keys their session's expiry. A session may expire
-   * after this sweep but before it is copied, and its old key must then expire too.
+   * Deletes the Redis keys that have no session, and gives the other keys their session's expiry. Otherwise a session
+   * that expires after this sweep, but before it is copied, would leave its old key behind.
    */
   async sweep(database: number, keys: readonly Buffer[]): Promise<void> {
     const { reader, streams, outcomes, warn } = this.#context;
@@ -148,8 +148,8 @@ export class SessionCopier {
   }
 
   /**
-   * Omits the writes that would delete or overwrite a stream that an application wrote to Redis. The cluster's copy of
-   * such a stream may be outdated.
+   * Omits the writes that would delete a stream that an application wrote to Redis, or replace it with the cluster's
+   * copy, which may be outdated.
    */
   async #skipProtected(reads: readonly Read[]): Promise<Read[]> {
     const { streams, notes, warn } = this.#context;
@@ -194,7 +194,6 @@ export class SessionCopier {
     unlabeled.set(database, key, isLabeled ? 'user, tags and lifetime dropped' : undefined);
   }
 
-  /** Selects each database in turn, and yields its keys. */
   async *#byDatabase<T extends RedisKey>(keys: readonly T[]): AsyncGenerator<T[]> {
     for (const database of new Set(keys.map((key) => key.database))) {
       if (!(await this.#connection.select(database))) throw missingDatabase(this.#connection.address, database);

@@ -80,7 +80,7 @@ export class SessionReader {
     }
   }
 
-  /** Undefined if counting would take a scan. */
+  /** Undefined unless the scope is everything, because counting a subset would take a scan. */
   async count(): Promise<number | undefined> {
     if (!isEverything(this.#scope)) return undefined;
     return (await this.#client.execute<'count'>({ type: 'count', filter: {} }, requestOptions)).count;

@@ -1,7 +1,7 @@
 /**
  * Protects streams that applications wrote to the target, because users may have left their job queues in Redis. An
- * export deletes a stream, or overwrites it with another stream, only if a run of the same export wrote it.
- * `replaceStreams` turns this protection off.
+ * export deletes a stream, or overwrites it with another stream, only if an export of the same cluster and scope wrote
+ * it. `mayReplace` turns this protection off.
  */
 import type { RedisConnection } from '../redis/connection.ts';
 import { scanKeys } from '../redis/scan.ts';
@@ -10,7 +10,7 @@ import { databasesIn, type Scope } from '../scope.ts';
 import type { TargetGuard } from './target-guard.ts';
 
 export class StreamGuard {
-  /** The IDs of the keys whose latest copy by this run was a stream. */
+  /** The IDs of the sessions that this run last wrote to Redis as streams. */
   readonly written = new Set<string>();
   readonly #guard: TargetGuard;
   readonly #mayReplace: boolean;

@@ -1,6 +1,6 @@
 /**
  * Detects other clients' writes, flushes and evictions on the target. It compares the server's command statistics with
- * the export's own count, so it stores no keys.
+ * the export's own write count, so it needs no marker keys in Redis.
  */
 import { createHash } from 'node:crypto';
 import { invalid } from '@holdfast/protocol';
@@ -85,7 +85,7 @@ export class TargetGuard {
     if (ownsStreams) await connection.tryCall(['SCRIPT', 'LOAD', this.#receipt('streams')]);
   }
 
-  /** Whether an earlier run called `leaveReceipt`, and Redis's write count was still the same at the last `check`. */
+  /** Whether a run with the same `exportName` left a receipt, and Redis's write count was unchanged at the last `check`. */
   async hasReceipt(connection: RedisConnection, subject: 'export' | 'streams' = 'export'): Promise<boolean> {
     const reply = await connection.tryCall(['SCRIPT', 'EXISTS', sha1(this.#receipt(subject))]);
     return this.blindSpots.size === 0 && Array.isArray(reply) && reply[0] === 1;
