@@ -4,12 +4,15 @@ import type { RequestIdentity } from './frames/wire.ts';
 import type { Operation, Query } from './operations/table.ts';
 
 /**
- * Whether a write may be proposed or forwarded now. A number: yes, and the proposal expires at that monotonic time.
+ * Whether a write may be proposed or forwarded now. A number: yes, and it may enter the log until that monotonic time.
  * `later`: not until it is known whether the client is still waiting. `never`: the write must not be sent again.
  */
 export type WriteValidity = number | 'later' | 'never';
 
-/** The client that sent a write. It limits when the write may be proposed, since the client may give up and move on. */
+/**
+ * The client that sent a write. It limits when the write may be proposed, since the client may give up and continue
+ * through another node.
+ */
 export interface WriteSender {
   /** @param leaderSinceMs when this node learned of the leader that gets the proposal */
   validity(nowMs: number, leaderSinceMs?: number): WriteValidity;

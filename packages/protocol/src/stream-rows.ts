@@ -12,7 +12,7 @@
  * | 3c + 5  | owned    | ID   |                                                                    |
  *
  * `g` is the number of a group, and `c` that of a consumer. An ID takes 16 bytes, and -1 stands for null. Numbers have fixed
- * widths, so that updating a row never makes the stream grow.
+ * widths, so that updating a number never makes the stream grow.
  */
 import { encodeArray, readLength, scan } from './bytes/pack.ts';
 import { textOfBytes } from './bytes/text.ts';
@@ -27,10 +27,10 @@ export type StreamId = bigint;
 export const STREAM_ID_MAX: StreamId = 2n ** 128n - 1n;
 
 export const streamLimits = {
-  /** The fields and values of one entry, as stored. */
+  /** Limits the encoded size of one entry's fields and values. */
   entryBytesMax: limits.valueBytesMax,
   entryFieldsMax: 65_536,
-  /** The name of a group or consumer. */
+  /** Limits group and consumer names. */
   nameBytesMax: 1_024,
 } as const;
 
@@ -109,7 +109,7 @@ export function streamRank(rows: Pick<Collection, 'countBelow'>, section: number
 }
 
 /**
- * Whether an effect records a consumer's read or claim, and adds no entry. Such writes may exceed a quota by 10%. They
+ * Whether a write records a consumer's read or claim, and adds no entry. Such writes may exceed a quota by 10%. They
  * add rows to the stream, so without this allowance consumers could never drain a queue that has filled its quota. All
  * replicas must decide this identically.
  */

@@ -11,7 +11,10 @@ export const timeouts = {
   electionMs: 500,
   electionMsMax: 4_000,
 
-  /** The default request timeout of native clients, proxies and HTTP. It also caps a single attempt of a write. */
+  /**
+   * The default request timeout of native clients, proxies and HTTP. It also caps each attempt of a write, unless a
+   * native client sets its own timeout.
+   */
   requestMs: 5_000,
   /** The timeout of a Redis command that is sent directly to a node, without a proxy. */
   redisMs: 3_000,
@@ -26,7 +29,10 @@ export const timeouts = {
   failoverMs: 2_000,
   /** A proposal that is still unapplied after this long may have been lost, and is sent again. */
   resendMs: 1_000,
-  /** Each layer waits this much longer than the one below, so that the lower layer's more specific error arrives first. */
+  /**
+   * A caller waits up to this much longer than the timeout that it passes on, so that the callee's more specific error
+   * arrives first.
+   */
   replyMarginMs: 300,
 
   /**
@@ -55,7 +61,7 @@ export const timeouts = {
 
   /** How long a node or proxy accepts an access token after the leader last confirmed that it is valid. */
   tokenGraceMs: 10_000,
-  /** While tokens are in use, a node confirms them this often, and waits this long for the confirmation. */
+  /** While tokens are in use, a node confirms them every `tokenRefreshMs`, and waits up to `tokenSyncMs` for the leader. */
   tokenRefreshMs: 2_000,
   tokenSyncMs: 2_000,
 
@@ -73,15 +79,15 @@ export const timeouts = {
     watchRetryMs: 50,
     retryMsMax: 1_000,
     /**
-     * The range of the backoff for background dials. Every `balanceMs`, the client considers changing nodes to spread
-     * load or reduce latency.
+     * The range of the backoff for dials that no request waits for. Every `balanceMs`, the client considers changing
+     * nodes to spread load or reduce latency.
      */
     redialMsMin: 1_000,
     redialMsMax: 60_000,
     balanceMs: 50_000,
     /**
-     * A node is probed once a write or lookup has waited `probeAfterMs`, or a watch or scan has waited `streamProbeMs`.
-     * The probe times out after `probeMs`.
+     * The client probes a node's liveness once a write or lookup has waited `probeAfterMs`, and every `streamProbeMs`
+     * while a watch or scan waits. The probe times out after `probeMs`.
      */
     probeAfterMs: 100,
     streamProbeMs: 300,

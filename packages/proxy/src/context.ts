@@ -24,9 +24,9 @@ export interface ProxySettings {
   /** The listening socket was inherited, so clients may have connected, and given up, before this process started. */
   readonly inheritsListener?: boolean | undefined;
   readonly log: Logger;
-  /** Returns the access token to use for clients on this host that send no password. */
+  /** Returns the current access token for clients on this host that send no password. */
   readonly localToken?: (() => Uint8Array) | undefined;
-  /** Why the local token's file cannot be reloaded, for the metrics. */
+  /** Why `localToken` cannot be reloaded from its file. The metrics report the failure. */
   readonly localTokenProblem?: () => string | undefined;
 }
 

@@ -59,7 +59,7 @@ export type TxnResult = {
   };
 }[PartDefinition['type']];
 
-/** An upper bound on one operation's result in the response that is cached for retries. */
+/** The most bytes that one operation's result adds to the response, which the cluster caches for retries. */
 const CACHED_RESULT_BYTES = 2_048;
 
 export const txnOperation: Part<TxnOperation> = { write: writeOperation, read: readOperation };

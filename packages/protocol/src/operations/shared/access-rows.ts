@@ -2,7 +2,7 @@ import { plainBytes, setText } from '../../bytes/in-place.ts';
 import { readText } from '../../bytes/layout.ts';
 import { malformed } from '../../bytes/pack.ts';
 
-/** New access statistics for one session. They are ignored if the session has been recreated since `createdRevision`. */
+/** New reads of one session. They are ignored if the session has been recreated since `createdRevision`. */
 export interface Access {
   readonly id: string;
   readonly createdRevision: number;
@@ -56,7 +56,7 @@ export class AccessRows {
     return rows;
   }
 
-  /** The offset at which the row ends and the next one begins. */
+  /** The offset at which the row's ID ends and the next row begins. */
   after(row: AccessRow): AccessRow {
     return row + at.id + this.view.getUint16(row + at.idBytes);
   }

@@ -22,7 +22,10 @@ export interface FieldChanges {
 
 export const fieldValues: Part<readonly FieldValue[]> = nested(each(members({ field: text, value: bytes })));
 
-/** Whether the number and names of the fields fit one command. If not, the caller must `store` the whole data. */
+/**
+ * Whether the field count and name lengths are within one command's limits. If not, the caller must rewrite the whole
+ * session.
+ */
 export function fitsOneCommand({ set = {}, unset = [] }: FieldChanges): boolean {
   const names = [...Object.keys(set), ...unset];
   if (names.length > limits.fieldsPerCommandMax) return false;

@@ -8,11 +8,9 @@ export interface UserLimit {
   readonly whenFull: 'reject' | 'drop-oldest';
 }
 
-/** The user and tags of a session. */
 export interface Labels {
   readonly user: string | null;
   readonly tags: readonly string[];
-  /** The limit on `user`'s live sessions; null for none. */
   readonly userLimit: UserLimit | null;
 }
 

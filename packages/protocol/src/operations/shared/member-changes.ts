@@ -22,12 +22,12 @@ export interface CollectionEffect {
   readonly kind: CollectionKind;
   /**
    * The collection's ID before this effect; null if it is new. If it differs from `store.id`, the effect is a rename,
-   * and another effect in the same command must delete or overwrite the old ID.
+   * and another effect committed atomically with it must delete or overwrite the old ID.
    */
   readonly source: string | null;
   /** The size of the pages that store the members. Applies only to a new collection. */
   readonly pageBytes: number;
-  /** The `data` of this command holds the encoded member changes. */
+  /** The collection's ID and metadata. `store.data` holds the encoded member changes. */
   readonly store: StoreCommand;
 }
 

@@ -1,8 +1,8 @@
 /**
  * Sessions and metadata in responses. They are most of a node's output, so they have a custom binary layout.
  *
- * The head holds these f64 values: createdAt, lastAccessedAt, expiresAt, TTL in ms, size in bytes, access count,
- * revision, lifetime in ms. A metadata response has neither ID nor data.
+ * From byte 7, the head holds these f64 values: createdAt, lastAccessedAt, expiresAt, TTL in ms, size in bytes, access
+ * count, revision, lifetime in ms. A metadata response has neither ID nor data.
  */
 
 import { readInteger } from '../../bytes/layout.ts';

@@ -21,12 +21,11 @@ export interface SessionMetadata {
 
 export interface Session {
   readonly id: string;
-  /** One msgpack value. The cluster parses it only for operations on individual fields. */
+  /** One msgpack value. Among native operations, only those on individual fields interpret it. */
   readonly data: Uint8Array;
   readonly metadata: SessionMetadata;
 }
 
-/** The encoding of metadata in lists and events. */
 export const metadata: Part<SessionMetadata> = members({
   createdAt: integer,
   lastAccessedAt: integer,
