@@ -29,7 +29,7 @@ export const systemClock: Clock = {
   },
 };
 
-/** Schedules the next slice of a long job that has yielded with a delay of 0. Pending connections are accepted first. */
+/** Runs a timer with a delay of 0, which long jobs use to yield. Pending network connections are accepted first. */
 function nextSlice(run: () => void): Timer {
   let isCancelled = false;
   const handle = setTimeout(afterAccepts, 0, () => {

@@ -15,8 +15,8 @@ export function knownKinds(): readonly CollectionKind[] {
 }
 
 /**
- * Runs synchronous code while decoders accept only the collection kinds of this state machine version. A log entry with
- * a newer kind must fail at the same point, and with the same message, as on an older node.
+ * Runs synchronous code while decoders accept only the collection kinds of the given state machine version. A log entry
+ * with a newer kind must fail at the same point, and with the same message, as on an older node.
  */
 export function withKindsOf<T>(version: number, run: () => T): T {
   const previous = known;
@@ -48,11 +48,14 @@ export type MemberChange =
   | { readonly type: 'insert'; readonly rank: number; readonly value: Uint8Array }
   | { readonly type: 'remove'; readonly from: number; readonly to: number };
 
-/** A private copy-on-write view of a collection. It is valid until the next command is applied, and returns copies. */
+/**
+ * A private copy-on-write view of a collection, valid until the state machine applies its next command. The members
+ * that it returns are copies.
+ */
 export interface Collection {
   readonly kind: CollectionKind;
   readonly size: number;
-  /** The collection's size as one MessagePack value. For a stream, it is an upper bound. */
+  /** The collection's size if it were encoded as one MessagePack value. For a stream, it is an upper bound. */
   readonly sizeBytes: number;
   has(name: Uint8Array): boolean;
   find(name: Uint8Array): CollectionMember | undefined;

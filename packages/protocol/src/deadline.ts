@@ -1,6 +1,6 @@
 import { RequestError } from './errors.ts';
 
-/** Options to pass to each request of a call, so that none outlasts the call's deadline. */
+/** Options to pass to each request made inside `withDeadline`, so that none outlasts the deadline. */
 export interface CallOptions {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;

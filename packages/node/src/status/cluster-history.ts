@@ -9,7 +9,7 @@ import { RateHistory } from './rate-history.ts';
 import { SAMPLE_EVERY_MS, SampleRing } from './sample-ring.ts';
 import { Since } from './since.ts';
 
-/** A learner within this many entries of the commit index counts as caught up. */
+/** A learner within this many entries of the commit index counts as ready for promotion to voter. */
 const CAUGHT_UP_ENTRIES = 64;
 /** A disk counts as slow from this p99 fsync latency, at which users notice the delay of writes. */
 const SLOW_FSYNC_MS = 250;

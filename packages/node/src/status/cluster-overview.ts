@@ -178,7 +178,7 @@ export class ClusterOverview {
     const { lag, disk } = nodeStatus(node, raft.commitIndex);
     const isSelf = member.nodeId === self.nodeId;
     const { roundTripMs, clockOffsetMs } = isSelf ? here : distance(member.nodeId);
-    // The last report of a node that is down is stale.
+    // Ignore the last report of a node that is down, because it is stale.
     const now = isUp ? report : undefined;
     const metrics = now?.metrics;
     return {

@@ -35,7 +35,6 @@ export class ClusterView {
     this.#ports = ports;
   }
 
-  /** The status that this node reports about itself. */
   descriptor(): NodeDescriptor {
     const { self, raft, machine, clock, diskState, backupStatus } = this.#ports;
     return {

@@ -23,7 +23,7 @@ export interface MemberMeterPorts {
   readonly isServing: () => boolean;
 }
 
-/** Takes the measurements that need their own timers, and provides the member's gauges. */
+/** Periodically measures the event loop delay and the round trip to a quorum, and provides this node's gauges. */
 export class MemberMeter {
   readonly #ports: MemberMeterPorts;
   #probeTimer: Timer | undefined;
@@ -79,8 +79,8 @@ export class MemberMeter {
   }
 
   /**
-   * How far this node's wall clock is ahead of the cluster's. Undefined while the node is not serving or has no leader,
-   * because it may then have missed a correction of the cluster's clock.
+   * How far this node's wall clock is ahead of the wall time that the cluster agrees on. Undefined while the node is
+   * not serving or has no leader, because it may then have missed a jump of that time.
    */
   #clockErrorMs(): number | undefined {
     const { clock, replica, isServing } = this.#ports;

@@ -22,7 +22,7 @@ const GARBAGE_SHARE = 1 / 16;
  */
 const REUSING_GARBAGE_SHARE = 1 / 8;
 const GROWTH_SHARE = 1 / 128;
-/** While memory use is below this share of the limit, no collection is forced. */
+/** While memory use is below this share of the limit, V8's own collections suffice and none is forced. */
 const COLLECT_FROM = 0.5;
 /**
  * While memory use is below this share of the limit, forced collections are rate-limited. Large replies could otherwise
@@ -39,7 +39,7 @@ const SMALL_LIMIT_BYTES = 1_024 * 1_048_576;
  * memory has grown by `GARBAGE_SHARE / 2` of the limit.
  */
 const RELEASE_FROM = 0.65;
-/** An estimate of the memory outside V8, such as the storage engine's buffers and the compression threads. */
+/** An estimate of the memory allocated outside V8 after startup, such as for storage buffers and compression threads. */
 const NATIVE_BYTES = 48 * 1_048_576;
 
 type Collect = (options?: { readonly type: 'minor' }) => void;

@@ -7,7 +7,7 @@ import type { Gossip } from '@holdfast/transport';
 import type { Member, MemberDirectory } from '../membership/member-directory.ts';
 import { choice, integer, members, message, nested, orNull, shortText, versioned } from '../rpc/schema.ts';
 
-/** Longer backup problems and warnings are truncated. */
+/** The length to which a backup's `problem` and `warning` texts are truncated. */
 const PROBLEM_LENGTH_MAX = 500;
 const PUBLISH_EVERY_MS = 1_000;
 /** A change triggers a publication no sooner than this long after the previous publication. */
@@ -51,12 +51,12 @@ export interface NodeDescriptorsOptions {
   readonly clusterId: string;
   readonly clock: Clock;
   readonly directory: MemberDirectory;
-  /** This node's descriptor as of now. */
   readonly own: () => NodeDescriptor;
   readonly isPeerConnected: (nodeId: NodeId) => boolean;
   /**
-   * Whether the member's Raft connection belongs to a process with a different boot counter. The gossip then comes from
-   * a second process with the member's private key, and is ignored so that it cannot change the member's address.
+   * Whether the member's Raft connection belongs to a process whose boot counter differs from the gossiped
+   * `bootCounter`. The gossip then comes from a second process with the member's private key, and is ignored so that it
+   * cannot change the member's address.
    */
   readonly isOtherProcess: (nodeId: NodeId, bootCounter: number) => boolean;
 }

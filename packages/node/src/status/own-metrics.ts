@@ -7,7 +7,7 @@ export interface ProcessInfo {
   /** `host:port` of the HTTP listener; null without one. */
   readonly http: () => string | null;
   readonly memoryBytes: () => number;
-  /** Whether a TCP connection to `host:port` succeeds. Never rejects. Default: addresses are not probed. */
+  /** Whether a TCP connection to `host:port` succeeds. Never rejects. If absent, live peers' addresses are not checked. */
   readonly canConnect?: (address: string) => Promise<boolean>;
   /** The backup interval; undefined without a schedule. */
   readonly backupEveryMs: number | undefined;

@@ -19,7 +19,10 @@ interface Polled {
   last?: { readonly info: NodeInfo; readonly atMs: number };
 }
 
-/** Polls the other members' `NodeInfo` with members-only queries. It is not gossiped, as it includes security settings. */
+/**
+ * Polls the other members' `NodeInfo`. It includes security settings, so it is fetched with queries that only members
+ * may send, and is not gossiped.
+ */
 export class PeerInfo {
   readonly #ports: PeerInfoPorts;
   #polled = new Map<NodeId, Polled>();

@@ -13,7 +13,6 @@ export class Since {
     return this.#sinceMs.get(nodeId) ?? null;
   }
 
-  /** Forgets the nodes that fail the predicate. */
   keep(isMember: (nodeId: NodeId) => boolean): void {
     for (const nodeId of this.#sinceMs.keys()) if (!isMember(nodeId)) this.#sinceMs.delete(nodeId);
   }

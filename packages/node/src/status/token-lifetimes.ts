@@ -1,7 +1,7 @@
 import type { TokenLifetime } from '@holdfast/monitoring';
 import type { Clock, Replica } from '@holdfast/replica';
 
-/** The tokens that expire, with their times converted from cluster time to this node's wall clock. */
+/** The access tokens that expire, with their times converted from the cluster's clock to this node's wall clock. */
 export function tokenLifetimes(replica: Pick<Replica, 'machine' | 'clusterClock'>, clock: Clock): TokenLifetime[] {
   return replica.machine.tokens.list().flatMap(({ name, createdAt, expiresAt }) => {
     if (expiresAt === null) return [];

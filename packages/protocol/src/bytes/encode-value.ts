@@ -12,8 +12,9 @@ const packer = new Packer({ useRecords: false, moreTypes: false, encodeUndefined
 /** The most fields that msgpackr can encode from a plain object. A larger object must be passed as a Map. */
 const OBJECT_FIELDS_MAX = 0xffff;
 /**
- * The nesting levels that are encoded directly. A deeper subtree is embedded as bytes in a wrapper object. Two levels
- * are reserved: one for that wrapper, and one for the session's own map if the value is stored as a field.
+ * The nesting levels that are encoded directly. A deeper subtree is embedded as bytes in a wrapper object. Servers
+ * refuse more than `valueDepthMax` levels, of which two are reserved: one for that wrapper, and one for the enclosing
+ * map if the value is stored as a field.
  */
 const LEVELS_MAX = limits.valueDepthMax - 2;
 
@@ -35,7 +36,6 @@ export function encodeValue(value: unknown, name?: string): Uint8Array {
   }
 }
 
-/** Why a value is refused. */
 class Unstorable extends Error {
   readonly what: string;
   readonly hint: string;

@@ -79,7 +79,6 @@ export class Fields {
     return this.skipNull() ? null : this.texts(name);
   }
 
-  /** Skips the next value if it is null. */
   skipNull(): boolean {
     if (this.#values[this.#at] !== null) return false;
     this.#at += 1;

@@ -1,6 +1,6 @@
 /**
- * Reads and replaces the top-level fields of a msgpack map with string keys, without decoding the values. Fields that a
- * patch does not name keep their exact bytes.
+ * Reads and replaces the top-level fields of session data that is a msgpack map with string keys, without decoding the
+ * values. Unchanged fields keep their exact bytes.
  */
 
 import { invalid, type RequestError, tooLarge } from '../errors.ts';

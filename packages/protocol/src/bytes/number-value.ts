@@ -1,4 +1,7 @@
-/** Encodes and decodes msgpack numbers without a library, because an increment must give the same bytes on every node. */
+/**
+ * Encodes and decodes msgpack numbers without a library, because incrementing a stored number must give the same bytes
+ * on every node.
+ */
 import { Unpacker } from './unpack.ts';
 
 /** Decodes a msgpack number. Returns undefined for other types, and for integers outside the safe range. */

@@ -33,7 +33,6 @@ function encodedBytesMax(values: readonly Packed[]): number {
   return sizeBytes;
 }
 
-/** How large a decoded value may become. */
 export interface PackLimits {
   /** The maximum nesting depth; the outermost array counts as 1. */
   readonly depthMax: number;

@@ -8,7 +8,7 @@ import { Packr } from 'msgpackr/pack';
 
 const SHARED_BYTES = 8_192;
 const SHARED_BYTES_MAX = 262_144;
-/** msgpackr changes buffers when fewer bytes than these are left. */
+/** Extra space in a large result's own buffer, because msgpackr replaces a buffer that is nearly full. */
 const SLACK_BYTES = 4_096;
 
 export class Packer {

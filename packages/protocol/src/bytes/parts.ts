@@ -146,7 +146,7 @@ function body<T>(part: Part<T>, packLimits?: PackLimits): Codec<T> {
   };
 }
 
-/** Higher than the default, because pages of sessions and events hold many small values. */
+/** Higher than `decodeArray`'s default limits, because responses that list sessions or events hold many small values. */
 const responseLimits: PackLimits = { depthMax: 5, itemsMax: limits.listLimitMax * 32 };
 
 export function response<A extends object>(parts: { readonly [K in keyof A]-?: Part<A[K]> }): Codec<A> {
