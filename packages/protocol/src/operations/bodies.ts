@@ -57,7 +57,6 @@ export function decodeQuery(operationCode: number, body: Uint8Array): Query {
   return definition.request.decode(body, `the ${definition.type} query`) as Query;
 }
 
-/** Refuses a query that is invalid or exceeds a limit. */
 export function checkQuery(query: Query): void {
   definitionOf(query.type).check?.(query);
 }

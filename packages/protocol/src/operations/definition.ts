@@ -14,7 +14,7 @@ interface Definition<R extends { readonly type: string }, A> {
 /** The right that an operation requires of the caller's role. Each level includes those listed before it. */
 export type AccessLevel = 'monitor' | 'read' | 'write' | 'admin';
 
-/** The rules by which the request service authorizes an operation. */
+/** The rules by which a node authorizes an operation. */
 interface Protected<R> {
   readonly access: AccessLevel | ((request: R) => AccessLevel);
   /**

@@ -31,7 +31,6 @@ const byCode: (AnyDefinition | undefined)[] = [];
 for (const definition of definitions) byCode[definition.code] = definition;
 const byType = new Map(definitions.map((definition) => [definition.type, definition]));
 
-/** The number that stands for each operation on the wire and in the log. */
 export const operationCodes = Object.fromEntries(definitions.map(({ type, code }) => [type, code])) as {
   readonly [T in OperationType]: number;
 };
@@ -60,7 +59,7 @@ export function isQueryCode(operationCode: number): boolean {
   return byCode[operationCode]?.kind === 'query';
 }
 
-/** Whether a request is a client's or the cluster's own write, as opposed to a query. */
+/** Whether a request is a write, by a client or the cluster. Writes go through the log. */
 export function isWrite(request: Request | Command): request is Command {
   return definitionOf(request.type).kind !== 'query';
 }
@@ -72,8 +71,8 @@ export function needsSpace(operationCode: number): boolean {
 }
 
 /**
- * The first state machine version that can run a command. Returns 1 for queries and unknown codes, which other checks
- * refuse.
+ * The first state machine version that can run a command. Returns 1 if the code is not a command's; other checks refuse
+ * that.
  */
 export function versionNeededBy(operationCode: number, body: Uint8Array): number {
   const definition = byCode[operationCode];
@@ -123,7 +122,7 @@ export function isClusterQuery(query: Query): query is ClusterQuery {
 
 const proxyTypes: ReadonlySet<string> = new Set([...proxyWrites, ...proxyQueries].map(({ type }) => type));
 
-/** Whether the operation is one of those defined for Redis proxies. */
+/** Whether this is a Redis proxy's operation, which a node's Redis front end handles instead of its replica. */
 export function isProxyRequest(request: AnyRequest): request is ProxyWrite | ProxyQuery {
   return proxyTypes.has(request.type);
 }

@@ -1,4 +1,7 @@
-/** The operations for restoring sessions from a backup. */
+/**
+ * The operations for restoring sessions from a backup. The commit blocks the cluster while it applies the chunks,
+ * before state machine version 3 or if a merge into existing sessions skips `restore-copy`.
+ */
 
 import {
   boolean,
@@ -190,7 +193,7 @@ export interface RestoreOutcome {
   readonly skippedDeleted: number;
   /** The revision of every restored session. While staging, it is 0 if the commit will block the cluster. */
   readonly revision: number;
-  /** Disk damage has destroyed the record of changes made after `backup`, so restoring that backup could undo them. */
+  /** Records of changes since `backup` were lost to disk damage or overflow, so restoring it could undo those changes. */
   readonly isInDoubt?: boolean;
   /** Nonzero while sessions lost to disk damage await a restore. Only backups below this revision can contain them. */
   readonly salvageRevision?: number;

@@ -7,7 +7,7 @@ export interface SlowLogQuery {
   readonly type: 'slowlog';
   /** The number of entries to return for each `SlowReason`: execution time, size and latency. */
   readonly limit: number;
-  /** Selects only requests made with this access token. */
+  /** Selects only requests made with the access token of this name. */
   readonly token: string | null;
   /** Empties the slow log of every reachable node, after reading it. */
   readonly reset: boolean;

@@ -34,7 +34,7 @@ const VALID_MS_MAX = 3_650 * 86_400_000;
 interface TokenRights {
   readonly name: string;
   readonly role: (typeof tokenRoles)[number];
-  /** With both null, the token is valid for all keys of all databases. */
+  /** If `prefix` and `db` are null, the token is valid for all keys of all databases. */
   readonly prefix: string | null;
   readonly db: number | null;
 }

@@ -39,7 +39,7 @@ export interface ExecuteCommand {
 /** An unconditional change of one key. */
 export type Effect = SessionEffect | CollectionEffect;
 export type SessionEffect = Extract<TxnOperation, { type: 'store' | 'touch' | 'persist' | 'delete' }>;
-/** Why a key changed, where keyspace notifications depend on it. */
+/** The reasons for a key's change that affect its keyspace notification. */
 export type ChangeCause = 'rename_from' | 'rename_to' | 'flush';
 
 export interface Effects {
@@ -109,7 +109,7 @@ const cachedOutput: Part<Uint8Array | null> = {
   read: bytesOrNull.read,
 };
 
-/** Asserts that an effect changes no collection. Only the leader's executor may produce collection effects. */
+/** Asserts that an effect proposed without `execute` changes no collection. Only the leader may compute such changes. */
 export function sessionEffect(effect: Effect): SessionEffect {
   if (effect.type === 'collection') throw new Error('a change to a tree was proposed directly');
   return effect;

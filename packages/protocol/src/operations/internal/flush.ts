@@ -3,7 +3,7 @@ import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
 
-/** Records a Redis flush, so that a restore does not revive the flushed sessions. Other commands delete the live ones. */
+/** Records a Redis flush, so that a restore does not revive the flushed sessions. It deletes nothing itself. */
 export interface FlushCommand {
   readonly type: 'flush';
   /** Null for all databases. */

@@ -39,6 +39,6 @@ export const evict = systemWrite({
   code: 146,
   since: sinceVersion.quotas,
   request: request<EvictCommand>('evict', { prefix: text, db: integer, ids: each(text, 'id') }),
-  /** `left` counts trailing IDs left unprocessed, because the command reached its limit of removed data. */
+  /** `left` counts trailing IDs left unprocessed, because one command may remove only a limited number of bytes. */
   answer: response<{ readonly evicted: number; readonly left: number }>({ evicted: integer, left: integer }),
 });

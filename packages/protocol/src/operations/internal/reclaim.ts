@@ -2,7 +2,7 @@ import { boolean, integer, request, response } from '../../bytes/parts.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 
-/** Frees pages that deleted or trimmed collections have left behind. */
+/** Frees the B-tree pages that deleted or trimmed Redis collections have left behind. */
 export interface ReclaimCommand {
   readonly type: 'reclaim';
   /** Approximately how many pages the command may touch. */

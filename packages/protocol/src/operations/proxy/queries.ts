@@ -68,7 +68,7 @@ export interface ProxyMessage extends SubscriptionName {
 export interface MessagePage {
   /**
    * The number of the first message, counted from 0 per stream. A stream is a node's feed of pub/sub messages to a
-   * proxy. Null: the requested stream is unknown.
+   * proxy. Null: this connection has no such stream.
    */
   readonly first: number | null;
   readonly messages: readonly ProxyMessage[];
@@ -90,7 +90,7 @@ export interface StreamPosition {
 }
 
 export interface StreamPage {
-  /** The page number, which starts at 0 when a stream begins or resumes. Null: the requested stream is unknown. */
+  /** The page number, which starts at 0 when a stream begins or resumes. Null: this connection has no such stream. */
   readonly number: number | null;
   /** Messages may have been lost. */
   readonly hasGap: boolean;

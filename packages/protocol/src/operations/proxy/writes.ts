@@ -49,7 +49,7 @@ export interface RedisFlushCommand {
   readonly ids: readonly string[];
 }
 
-/** Announces a `FLUSHDB`, so that a restore in progress does not bring the keys back. It deletes nothing. */
+/** Precedes the `redis-flush` batches, so that a restore in progress does not bring the keys back. It deletes nothing. */
 export interface RedisBeginFlushCommand {
   readonly type: 'redis-begin-flush';
   /** Null for all databases. The node limits the flush to keys that the caller may access. */

@@ -20,8 +20,8 @@ export const deleteByUser = write({
   request: request<DeleteByUserCommand>('delete-by-user', { user: text }),
   check: ({ user }) => checkText(user, 'the user', limits.userBytesMax),
   /**
-   * `left` counts the user's sessions that remain, because they did not fit into the per-user index or the command
-   * reached its limit of removed data. The caller must find them with `list` and delete them.
+   * `left` counts the user's sessions that remain, because they exceeded `limits.sessionsPerUserMax` or, before state
+   * machine version 4, a limit on deleted bytes. The caller must find them with `list` and delete them.
    */
   answer: response<Deleted>({ deleted: integer, left: integer }),
 });

@@ -24,7 +24,7 @@ export interface ListQuery {
   readonly filter: ListFilter;
   /** Maximum number of items. A page is also limited to `listPageBytesMax`. */
   readonly limit: number;
-  /** The cursor of the previous page, or null for the first page. */
+  /** The cursor returned with the previous page, or null for the first page. */
   readonly cursor: string | null;
   /** Whether sessions come with their data. Default false. */
   readonly withData?: boolean;
