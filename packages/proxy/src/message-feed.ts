@@ -18,13 +18,13 @@ const RETRY_MS = 100;
 /** Subscription changes are split into requests of about this size. */
 const UPDATE_BYTES = 262_144;
 const OVERHEAD_BYTES = 64;
-/** The longest that writes wait for a new subscription to reach the node. */
+/** The longest that this token's writes and publishes wait for a new subscription to reach the node. */
 const SUBSCRIBING_MS = 1_000;
 
 const pushNames = { named: 'message', patterns: 'pmessage', shard: 'smessage' } as const;
 
 interface FeedPorts extends ProxyContext {
-  /** Only subscribers that authenticated with the feed's token. */
+  /** Returns only the subscribers that authenticated with the feed's token. */
   subscribersOf(kind: SubscriptionKind, name: string): Subscriber[];
   names(kind: SubscriptionKind): Iterable<string>;
   onGap(problem: string): void;
@@ -88,7 +88,10 @@ export class MessageFeed {
     if (isNew) queued.subscribing ??= this.#holdWrites();
   }
 
-  /** Resolves once every reachable node knows the subscription changes so far. This wait does not delay later changes. */
+  /**
+   * Resolves once every reachable node knows the subscription changes so far, or sending them has failed. This wait
+   * does not delay later changes.
+   */
   announce(): Promise<unknown> {
     const queued = this.#queueUpdate();
     queued.announced ??= this.#lastUpdate.then(async () => {

@@ -12,7 +12,10 @@ const OVERHEAD_BYTES = 256;
 const UNAWAITED_BYTES_MAX = 64 * 1_048_576;
 
 interface PublisherPorts extends ProxyContext {
-  /** Pending while a new subscription is on its way to the node. Batches wait for it, so that the subscriber gets them. */
+  /**
+   * Pending while a new subscription of this token is on its way to a node. Batches wait for it, so that the new
+   * subscriber receives them.
+   */
   subscribing(): Promise<void> | undefined;
 }
 

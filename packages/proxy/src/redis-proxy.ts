@@ -20,7 +20,7 @@ import { RemoteMessages } from './remote-messages.ts';
 import { Upstreams } from './upstreams.ts';
 
 const CONNECT_RETRY_MS = 1_000;
-/** The interval at which the metrics' time windows advance. See `Meters.turn`. */
+/** How often the sliding windows of the latency and traffic metrics advance. */
 const METER_TURN_MS = 10_000;
 const PROBE_MS = 1_000;
 const noPeers = { reachable: () => [], request: () => Promise.reject(new Error('a proxy has no peers')) };

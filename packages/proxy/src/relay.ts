@@ -70,7 +70,7 @@ function settle(outgoing: OutgoingRequest, { type }: Request, response: Promise<
   );
 }
 
-/** Translates an internal command into an operation that clients may send. Other requests pass unchanged. */
+/** Translates the front end's internal write commands into requests of Holdfast's client protocol. */
 function publicFormOf(request: Request | RedisCommand): Request {
   if (request.type === 'execute') return { type: 'redis-write', units: request.input };
   if (request.type === 'refresh') return { type: 'redis-expire', id: request.id, ttlMs: request.ttlMs };

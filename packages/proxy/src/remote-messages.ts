@@ -1,6 +1,6 @@
 /**
- * Publish and subscribe through the nodes. Subscribers keep their connections when the proxy changes its node, so they cannot
- * notice a gap. The proxy therefore counts and logs each possible loss.
+ * Publish and subscribe through the nodes. Subscribers stay connected when the proxy fails over to another node, so
+ * they cannot notice lost messages. The proxy therefore counts and logs each possible loss.
  */
 import { waitAtMost } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
@@ -31,7 +31,6 @@ export class RemoteMessages {
     this.#port = port;
   }
 
-  /** The subscribers of a channel or pattern have changed. */
   onSubscription(kind: SubscriptionKind, name: string): void {
     for (const feed of this.#feeds.values()) feed.note(kind, name);
   }
@@ -42,7 +41,7 @@ export class RemoteMessages {
     await (this.#feeds.get(upstream) ?? this.#newFeed(upstream)).announce();
   }
 
-  /** Pending while a new subscription is on its way to a node through `upstream`. */
+  /** Pending while a new subscription is on its way to a node through `upstream`. Writes and publishes wait for it. */
   subscribing(upstream: Upstream): Promise<void> | undefined {
     return this.#feeds.get(upstream)?.subscribing;
   }

@@ -29,7 +29,7 @@ const tooOld: Failure = {
 };
 const changedRights: Failure = { code: 'NOT_AUTHORISED', problem: 'the rights of the token have changed', hint: '' };
 
-/** The password went unchecked: a node without a root secret accepts any password from a proxy on its own host. */
+/** The password went unchecked: a node with no authentication configured accepts any password from its own host. */
 export const needsNoPassword: Failure = { code: 'NOT_AUTHORISED', problem: 'the node has no root secret', hint: '' };
 
 export interface UpstreamOptions {
@@ -125,7 +125,11 @@ export class Upstream {
     return ageMs < graceMs.value && !this.isClusterTooOld && !this.ended.aborted;
   }
 
-  /** Sends a request, and retries it until its timeout. A write keeps its request ID. @throws {RequestError} */
+  /**
+   * Sends a request, and retries it until its timeout. Retries of a write reuse its request ID, so it is applied at
+   * most once.
+   * @throws {RequestError}
+   */
   async request<R extends Request>(request: R, options: RequestOptions = {}): Promise<Answers[R['type']]> {
     if (this.isClusterTooOld && request.type !== 'redis-status')
       throw new RequestError({ code: 'NOT_READY', problem: describe(tooOld) });

@@ -138,7 +138,7 @@ export class WriteFence {
   };
 }
 
-/** Adds a dummy listener. Without one, the signal rebuilds its listener map for each write, leaving long-lived garbage. */
+/** The dummy listener stops the signal from rebuilding its listener map for each write, which leaves long-lived garbage. */
 function reusableController(): AbortController {
   const controller = new AbortController();
   controller.signal.addEventListener('abort', () => {});

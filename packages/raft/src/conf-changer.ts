@@ -35,7 +35,6 @@ export class ConfChanger {
     this.#lastIndex = lastIndex;
   }
 
-  /** Chooses between a simple change, entering a joint configuration and leaving one. */
   change({ transition, changes }: ConfChange): Configuration {
     if (transition === 'auto' && changes.length === 0) return this.leaveJoint();
     if (transition === 'auto' && changes.length === 1) return this.simple(changes);
@@ -64,7 +63,6 @@ export class ConfChanger {
     return finish(draft);
   }
 
-  /** Ends a joint configuration: only the new voters count. */
   leaveJoint(): Configuration {
     const draft = this.#draft();
     if (draft.votersOutgoing.size === 0) throw new ConfChangeProblem("can't leave a non-joint config");

@@ -48,7 +48,7 @@ export interface RaftConfig {
    * policy and `electionTicks`. Default `readIndex`.
    */
   readonly readPolicy?: 'readIndex' | 'lease';
-  /** Measures leases with a clock instead of ticks. A follower then grants leases regardless of its own `readPolicy`. */
+  /** Measures leases with a clock instead of ticks. A follower then grants leases on request, whatever its `readPolicy`. */
   readonly leaseTiming?: LeaseTiming;
   /**
    * Skips the ReadIndex heartbeat round when the requesting voter and the leader form a quorum, as in a three-node

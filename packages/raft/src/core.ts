@@ -51,7 +51,7 @@ export class Core {
   lead: NodeId = NONE;
   state: StateType = 'StateFollower';
 
-  /** Ticks since the last message from the leader (follower), or since the last quorum check (leader). */
+  /** Ticks since the election timer was reset. On a leader, it times quorum checks and leadership transfers. */
   electionElapsed = 0;
   heartbeatElapsed = 0;
   randomizedElectionTicks = 0;
@@ -106,7 +106,7 @@ export class Core {
     return own !== undefined && !own.isLearner && this.log.unstable.snapshot === undefined;
   }
 
-  /** Whether this node has heard from a leader within the election timeout (thesis §4.2.3). */
+  /** Whether `checkQuorum` is on and this node has heard from a leader within the election timeout (thesis §4.2.3). */
   get isBoundToLeader(): boolean {
     return this.config.checkQuorum && this.lead !== NONE && this.electionElapsed < this.config.electionTicks;
   }

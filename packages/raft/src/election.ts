@@ -11,10 +11,9 @@ export type Campaign = 'pre-election' | 'election' | 'transfer';
 /** Batch size for scanning the log for configuration changes. */
 const SCAN_BYTES = 1_048_576;
 
-/** Starts a campaign, unless this node may not become leader now. */
 export function startCampaign(core: Core, campaign: Campaign): void {
   if (core.state === 'StateLeader' || !core.isPromotable || hasUnappliedConfChange(core)) return;
-  // While this node has promised not to vote, to protect the leader's lease, it may not vote for itself either.
+  // A promise not to vote protects the leader's read lease, so it also forbids voting for oneself.
   if (campaign !== 'transfer' && core.promise.isBinding) return;
   runCampaign(core, campaign);
 }
@@ -49,7 +48,7 @@ function runCampaign(core: Core, campaign: Campaign): void {
   const index = core.log.lastIndex();
   const logTerm = core.log.lastTerm();
   for (const id of core.tracker.voterIds()) {
-    // The candidate's own vote also counts only once it is durable.
+    // The candidate sends itself its vote, so that it counts only once durable, like any other.
     if (id === core.id) core.send(isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp', id, { term });
     else core.send(isPreVote ? 'MsgPreVote' : 'MsgVote', id, { term, index, logTerm, context });
   }

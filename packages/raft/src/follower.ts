@@ -23,8 +23,8 @@ export function stepFollower(core: Core, message: Message): StepProblem | undefi
       if (core.lead !== NONE) core.send('MsgTransferLeader', core.lead, { from: message.from });
       return;
     case 'MsgForgetLeader':
-      // Forgetting the leader would let this node vote before its election timeout. Without `leaseTiming`, the leader's
-      // read lease relies on that timeout, so the message is ignored.
+      // If read leases are measured in ticks (no `leaseTiming`), this node refuses votes for a whole election timeout
+      // anyway, so forgetting the leader would not speed up an election.
       if (core.config.readPolicy !== 'lease' || core.config.leaseTiming !== undefined) core.lead = NONE;
       return;
     case 'MsgTimeoutNow':

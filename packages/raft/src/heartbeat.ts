@@ -3,8 +3,9 @@ import type { NodeId } from './types.ts';
 
 /** Sends every peer a heartbeat with the commit index and the newest open ReadIndex round. */
 export function broadcastHeartbeat(core: Core): void {
-  // To renew the lease, open a ReadIndex round without a read. Once a quorum confirms the round, the lease is extended
-  // to the end time computed here.
+  // To renew the leader's read lease, open a ReadIndex round without a read. Responses echo the round's ID, which tells
+  // when their heartbeat was sent. Once a quorum confirms the round, the lease is extended to the end time computed
+  // here.
   if (core.lease.isWanted) core.reads.open(undefined, 0, core.lease.nextEnd());
   for (const id of core.tracker.progress.keys()) if (id !== core.id) sendHeartbeat(core, id);
 }

@@ -1,6 +1,5 @@
 import type { LogIndex } from './types.ts';
 
-/** Limits on the unacknowledged appends to one peer. */
 export interface InflightLimits {
   readonly messagesMax: number;
   readonly bytesMax: number;

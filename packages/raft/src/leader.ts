@@ -126,7 +126,7 @@ function onSnapshotStatus({ reject }: Message, progress: Progress): void {
   if (progress.state !== 'StateSnapshot') return;
   if (reject) progress.pendingSnapshot = 0;
   progress.becomeProbe();
-  // Pause appends until the peer acknowledges the snapshot or, if the transfer failed, responds to a heartbeat.
+  // Pause appends until the peer acknowledges the snapshot or responds to a heartbeat.
   progress.isFlowPaused = true;
 }
 

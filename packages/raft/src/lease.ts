@@ -8,7 +8,7 @@ import type { CheckedConfig, LeaseTiming } from './config.ts';
 
 /** The lease lasts this share of the time for which followers refuse to vote. The remainder allows for clock drift. */
 const LEASE_SHARE = 0.8;
-/** A lease with `leaseTiming` is renewed for this many ticks after the last read that needed it. */
+/** With `leaseTiming`, renewals stop this many ticks after the last read that needed the lease. */
 const IDLE_TICKS = 20;
 
 /** The leader's read lease. It is timed from when the heartbeat was sent, because the responses may be arbitrarily late. */
@@ -24,8 +24,8 @@ export class Lease {
   constructor({ readPolicy, leaseTiming, electionTicks }: CheckedConfig) {
     this.#isEnabled = readPolicy === 'lease';
     this.#timing = leaseTiming;
-    // The lease must end before the followers' election timeout. Subtract one tick, because a follower may tick right
-    // after the heartbeat arrives, and 10% for clock drift.
+    // A tick-based lease must end before the followers' election timeout. Subtract one tick, because a follower may
+    // tick right after the heartbeat arrives, and 10% for clock drift.
     const lengthTicks = electionTicks - 1 - Math.floor(electionTicks / 10);
     this.#length = leaseTiming === undefined ? lengthTicks : LEASE_SHARE * leaseTiming.promiseMs;
   }
@@ -150,8 +150,8 @@ export class VotePromise {
   }
 
   /**
-   * A starting node refuses votes as if it had just received a heartbeat, because it may have granted a lease before it
-   * stopped. Without `leaseTiming`, only a node with the `lease` read policy and a stored term (`hasTerm`) does so.
+   * Promises are not persisted, so a starting node refuses votes as if it had just made one. Without `leaseTiming`,
+   * only a node with the `lease` read policy and a stored term (`hasTerm`) does so.
    */
   onStart(hasTerm: boolean): void {
     const { leaseTiming } = this.#config;
