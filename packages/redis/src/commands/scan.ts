@@ -10,7 +10,7 @@ interface ScanOptions extends Search {
   readonly count: number;
 }
 
-/** @param subject with `members` (HSCAN and the like), a key precedes the cursor, and TYPE is not allowed */
+/** @param subject `members` for HSCAN, SSCAN and ZSCAN, which take a key before the cursor and have no TYPE option */
 export function optionsIn(args: readonly Buffer[], subject: 'keys' | 'members' = 'keys'): ScanOptions {
   const options = { ...everything, count: 10 };
   for (let at = subject === 'keys' ? 2 : 3; at < args.length; at += 2) {

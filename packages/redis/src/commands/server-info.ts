@@ -153,7 +153,7 @@ export function isWanted(title: string, args: readonly Buffer[]): 'requested' | 
   return (names.length === 0 || names.includes('default')) && title !== 'Commandstats' ? 'default' : undefined;
 }
 
-/** A token restricted to a key prefix gets no Keyspace section, because the totals cover all keys. */
+/** A token restricted to a database or key prefix gets no Keyspace section, because the totals cover all keys. */
 function wantsKeyspace({ principal }: Requester, args: readonly Buffer[]): ReturnType<typeof isWanted> {
   return principal.scope === undefined ? isWanted('Keyspace', args) : undefined;
 }

@@ -32,7 +32,10 @@ async function run({ requester, port }: ClientSession, args: readonly Buffer[]):
   return entries.slice(0, count === -1 ? undefined : count).map(replyOf);
 }
 
-/** The client name field holds the token's name. Details for which Redis has no field are added as a last argument. */
+/**
+ * The client name field holds the name of the client's access token. Details for which Redis has no field are added as
+ * a last argument.
+ */
 function replyOf(entry: SlowEntry): Reply {
   const { id, atMs, durationMs, operation, script, key, address, token, phases } = entry;
   const details = {

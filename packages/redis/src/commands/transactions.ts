@@ -39,7 +39,7 @@ const discard: ConnectionCommand['run'] = (session) => {
   return ok;
 };
 
-/** The state that WATCH records. It is the same on every node, so it survives a proxy's failover. */
+/** The state that WATCH records. It is the same on every node, so it stays valid when a proxy switches nodes. */
 export function watchedIn(view: StateView, ids: readonly string[]): Answers['redis-watch'] {
   const expiries = ids.map((id) => {
     const found = view.read(id, false);

@@ -56,7 +56,6 @@ export interface ClientSession extends TrackedClient {
   readonly waiter: Waiter | undefined;
   /** The client or the node is closing the connection. */
   readonly isEnding: boolean;
-  /** The number of subscribed channels and patterns. */
   subscriptions: number;
   /**
    * Set if the client has asked to be redirected by a MOVING push before this node stops. `database` was the selected

@@ -70,7 +70,8 @@ export class ClientSocket {
   }
 
   get isCongested(): boolean {
-    // Checked several times per command. Only a write can cause congestion, so the stream is rarely consulted.
+    // Checked several times per command. Only a write can cause congestion, so a false result is cached until the next
+    // write.
     this.#mayBeCongested &&= this.unsentBytes > UNSENT_BYTES_MAX;
     return this.#mayBeCongested;
   }

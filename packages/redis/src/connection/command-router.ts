@@ -231,7 +231,6 @@ export class CommandRouter {
     );
   }
 
-  /** Reads no further request until `work` has settled. */
   #pauseFor(work: Promise<unknown>): void {
     this.#pauses += 1;
     const resume = (): void => {

@@ -45,7 +45,6 @@ export function authorize(command: Command, args: readonly Buffer[], session: Cl
   }
 }
 
-/** Whether the command is AUTH, or HELLO with AUTH. */
 export function bringsPassword(args: readonly Buffer[]): boolean {
   const [name, ...rest] = args.slice(0, 7).map((arg) => arg.toString('latin1', 0, 6).toLowerCase());
   return name === 'auth' || (name === 'hello' && rest.includes('auth'));

@@ -25,7 +25,7 @@ const openCommands = new Threshold('redis.openCommands', 1_024, [1, 4]);
 /** When more than `BUSY_UNITS` commands are pending across all connections, each connection stops reading at this many. */
 const OPEN_MAX_WHEN_BUSY = 16;
 const BUSY_UNITS = 32_768;
-/** With little memory, `BUSY_UNITS` is lowered to one command per 32 KiB of the budget. A command takes about 1 KiB. */
+/** `BUSY_UNITS` is capped at one command per 32 KiB of the node's memory budget. A command takes about 1 KiB. */
 const BUSY_UNITS_PER_BYTE = 1 / 32_768;
 /** A connection also stops reading beyond this many bytes of pending requests and replies. */
 const OPEN_BYTES_MAX = 8 * 1_048_576;
@@ -35,7 +35,7 @@ const OPEN_BYTES_MAX = 8 * 1_048_576;
  */
 const ABANDONED_PER_TURN = 64;
 /**
- * A socket read this large indicates a bulk load, so the time until then does not count as waiting for replies. A
+ * A socket read this large shows that the client is still sending a bulk load, and is not yet waiting for replies. A
  * client that closes after a long wait is assumed to have timed out, and its pending writes are dropped.
  */
 const BULK_READ_BYTES = 16_384;

@@ -34,7 +34,10 @@ export class Transaction {
   /** Set by EXEC. */
   watched: readonly WatchedKey[] = [];
   sizeBytes = 0;
-  /** Connection commands, by position. They run once, on this node, after the commit. */
+  /**
+   * Connection commands, by position. They run once, on this node, after the commit. Some, such as SELECT, run when
+   * queued, and only their reply is deferred.
+   */
   readonly #deferred = new Map<number, Deferred>();
   #count = 0;
   #abort: Abort | undefined;
@@ -86,7 +89,7 @@ export class Transaction {
       : result;
   }
 
-  /** Runs the deferred commands, and merges their replies with those of the calls. */
+  /** Runs the deferred commands, and merges their replies with `results`, the replies to `calls`. */
   async finish(results: readonly Reply[], clock: Clock): Promise<Reply> {
     const replies: (Reply | Promise<Reply>)[] = [];
     let publishing: Promise<Reply> | undefined;

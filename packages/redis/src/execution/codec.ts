@@ -21,9 +21,9 @@ const packLimits = { depthMax: 5, itemsMax: Number.MAX_SAFE_INTEGER };
  * allows the longest command, or many watched keys.
  */
 const clientPackLimits = { ...packLimits, itemsMax: 1.5 * ARGUMENTS_MAX };
-/** An argument of at least this size, such as a script, is sent once per request, and then referenced by number. */
+/** An argument of at least this size, such as a script, is sent as a number when the same `Buffer` recurs in a request. */
 const NUMBERED_BYTES_MIN = 256;
-/** The MessagePack header of an output that has nothing but outcomes. */
+/** The first byte of a MessagePack output that omits `tookMs` and all later fields. */
 const ARRAY_OF_ONE = 0x91;
 const writer = new ReplyWriter();
 
@@ -107,7 +107,7 @@ function readUnits(fields: Fields, requester: Requester, commandOf: CommandOf): 
 }
 
 /**
- * @param tookMs the execution time as an integer, or 0 unless it was slow
+ * @param tookMs the execution time as an integer if it was slow, and otherwise 0
  * @param isWritten whether the commands changed the state
  */
 export function encodeOutput(
@@ -148,8 +148,8 @@ export function decodeOutput(output: Uint8Array): Outcome[] {
 }
 
 /**
- * Encodes the leader's refusal to log an unexpectedly large result. Nothing was written, and the sender queues the
- * request again as a large write of `resultBytes`.
+ * Encodes the leader's refusal of a write whose Raft entry would be unexpectedly large: about `resultBytes`. Nothing
+ * was written. The sender queues the request again, behind other large writes.
  */
 export function encodeDeferral(tookMs: number, resultBytes: number): Uint8Array {
   return encodeArray([[], tookMs, [], resultBytes]);

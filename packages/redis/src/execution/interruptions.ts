@@ -4,10 +4,13 @@ import { ReplyError } from '../protocol/reply.ts';
 /** Unlike other errors, an abort discards the earlier writes of its transaction or script. */
 export class Abort extends ReplyError {}
 
-/** A time limit was exceeded. A local read is then repeated on the leader, which can allow it more time. */
+/**
+ * A time limit was exceeded. A local read is then repeated on the leader, which can allow it more time after warning
+ * its followers that heartbeats may pause.
+ */
 export class WorkTimeExceeded extends Abort {}
 
-/** Stops a write that turns out to be large. The sending node or proxy queues it again as a write of `sizeBytes`. */
+/** Stops a write that turns out to be large (`sizeBytes`). The sending node or proxy queues it behind other large writes. */
 export class AdmissionNeeded extends Abort {
   readonly sizeBytes: number;
 
@@ -18,7 +21,7 @@ export class AdmissionNeeded extends Abort {
 }
 
 export interface Listing {
-  /** Identifies the search, so that its result can be reused. */
+  /** Equal searches have the same name, so that a result can be reused. */
   readonly name: string;
   readonly prefixes: readonly string[];
   readonly matches: (id: string) => boolean;

@@ -15,11 +15,11 @@ export class Key {
   isValueChanged = false;
   expiresAt: number | null = null;
   areTimesChanged = false;
-  /** The key was deleted at some point, so the deletion is logged even if the key is set again. */
+  /** The key was deleted at some point. If it is set again, the Raft entry deletes it and creates a new key. */
   isEnded = false;
-  /** A write found the key missing. That is logged as a deletion, so that a pending restore from backup skips the key. */
+  /** A write found the key missing. The Raft entry deletes it anyway, so that a pending restore from backup skips it. */
   isMissed = false;
-  /** The key was overwritten, so it loses the user, tags and lifetime that were read. */
+  /** The key was overwritten, so it does not keep the `user`, `tags` and `lifetimeMs` of `loaded.metadata`. */
   isReplaced = false;
   labels: Pick<SessionMetadata, 'user' | 'tags' | 'lifetimeMs'> | undefined;
   cause: ChangeCause | undefined;

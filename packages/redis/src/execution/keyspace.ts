@@ -36,7 +36,7 @@ const BULK_BYTES = 262_144;
 export interface ExecutionEnvironment {
   /** The Raft tick. A longer tick extends the time limit of scripts. */
   readonly tickMs?: number | undefined;
-  /** The page size of new collections. Tests lower it, so that small collections span several pages. */
+  /** The page size of new collections. All their size thresholds derive from it, so tests lower it. */
   readonly collectionPageBytes?: number | undefined;
   /** The memory budget's limits on the values that a command or transaction reads, and on its reply. */
   readonly valueBytesMax?: ValueLimits | undefined;
@@ -187,7 +187,6 @@ export class Keyspace {
     this.#publications.push(publication);
   }
 
-  /** Returns the messages published since the last call. */
   takePublications(): readonly Publication[] | undefined {
     const publications = this.#publications;
     this.#publications = undefined;
@@ -227,8 +226,8 @@ export class Keyspace {
     const key = this.#key(id);
     this.noteIfMissing(id);
     if (!this.has(id)) return false;
-    // The deleted value counts as memory in use, because the change event for watchers carries it. A paged collection
-    // does not count, because the state machine limits the size of its event.
+    // The deleted value counts as memory in use, because the deletion emits a change event that carries it. A paged
+    // collection does not count, because the state machine limits the size of its event.
     if (key.value === undefined && key.loaded?.collectionKind === undefined)
       this.#memory.countDeleted(key.loaded?.metadata.sizeBytes ?? 0);
     this.#remove(key);
@@ -236,7 +235,7 @@ export class Keyspace {
     return true;
   }
 
-  /** While a restore from backup is pending, logs a missing key as deleted, so that it is not restored. */
+  /** While a restore from backup is pending, records a missing key as deleted, so that it is not restored. */
   noteIfMissing(id: string): void {
     if (this.view.leader?.recordsMisses && !this.has(id)) this.#key(id).isMissed = true;
   }
@@ -293,7 +292,7 @@ export class Keyspace {
     const { kind, size, sizeBytes } = value.collection;
     if (changedMembers.isExceededBy(size * treesOf(value))) throw pastMemberLimit();
     if (sizeBytes > limits.commandBytesMax) throw pastByteLimit();
-    // Sorting the members into insertion order cannot be interrupted, so warn the followers that heartbeats may pause.
+    // `value.members` sorts into insertion order without yielding, so warn the followers that heartbeats may pause.
     if (size >= BULK_MEMBERS) requestStall(this.view);
     const copy = new PagedValue(this.view.newCollection(kind), null);
     this.set(to, copy, expiresAt);
@@ -390,7 +389,7 @@ export class Keyspace {
     return data;
   }
 
-  /** A renamed session's user, tags and lifetime. Renaming resets its creation time, so it gets the remaining lifetime. */
+  /** A renamed key's user, tags and lifetime. Renaming resets its creation time, so it gets the remaining lifetime. */
   #labelsOf(metadata: SessionMetadata | undefined): Key['labels'] {
     if (metadata === undefined) return undefined;
     const { user, tags, lifetimeMs, createdAt } = metadata;

@@ -87,7 +87,6 @@ export function entryReply({ id, fields }: StreamRow<'entry'>): Reply {
 
 type Subcommands = Readonly<Record<string, Pick<KeyCommand, 'arity' | 'run'> & { readonly usage: string }>>;
 
-/** Defines a command whose key follows a subcommand. */
 export function withSubcommands(subcommands: Subcommands): Pick<KeyCommand, 'arity' | 'keys' | 'run'> {
   const help = Object.entries(subcommands).map(([name, { usage }]) => `${name} ${usage}`);
   const run: KeyCommand['run'] = (keyspace, call) => {

@@ -31,7 +31,7 @@ interface Source {
 const optionValues: Readonly<Record<string, number>> = { BLOCK: 1, COUNT: 1, GROUP: 2, NOACK: 0 };
 const IN_XREADGROUP = ' in XREADGROUP with GROUP option';
 
-/** Parses the options instead of searching for STREAMS, which may also name a group or consumer. */
+/** Parses the options instead of searching for STREAMS, because a group or consumer may have that name. */
 function keyPositions(args: readonly Buffer[]): number[] {
   for (let at = 1; at < args.length; at += 1) {
     const word = args[at]?.toString('latin1', 0, 8).toUpperCase() ?? '';
