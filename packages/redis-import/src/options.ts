@@ -7,7 +7,7 @@ export type Outcome = 'created' | 'updated' | 'deleted' | 'unchanged' | 'kept';
 
 export interface ImportOptions extends MigrationOptions {
   readonly source: RedisAddress;
-  /** The source's name. Default: detected from the server's IDs and address. */
+  /** The name that identifies this Redis across imports. Default: detected from its run ID, replication IDs and address. */
   readonly sourceName?: string | undefined;
   /** Import even though an application already uses the keys in the cluster. */
   readonly again?: boolean | undefined;

@@ -13,7 +13,7 @@ export class Ownership {
    * `confirm`.
    */
   isVerified: boolean;
-  /** Neither the operator nor a checkpoint says which source this is. */
+  /** True if the operator gave no source name, and the server matches no earlier import. */
   isUnidentified: boolean;
   readonly #lastSeen: SourceIdentity | undefined;
   readonly #names: ReadonlyMap<string, string>;

@@ -66,7 +66,10 @@ function syncWithRetries(context: ImportContext): Promise<SyncResult> {
   return withRetries(options, () => sourceName !== undefined, attempt);
 }
 
-/** The check has its own connection, because some services disconnect a client that sends CONFIG. */
+/**
+ * The compatibility check has its own connection, because some hosted Redis services disconnect a client that sends
+ * CONFIG.
+ */
 async function warnOfFindings({ options, warn }: ImportContext): Promise<void> {
   try {
     // The `no-keys` finding is based on a sample. Omit it: the import scans all keys, and warns if there are none.

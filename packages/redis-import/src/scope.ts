@@ -8,7 +8,6 @@ export interface Scope {
   readonly prefix: Buffer;
 }
 
-/** The serialized form of a `Scope`. */
 export interface StoredScope {
   readonly database: number | null;
   readonly prefix: Uint8Array;

@@ -21,7 +21,10 @@ interface Group {
   readonly missing: Buffer[];
 }
 
-/** Deleting fewer keys than this is always allowed, if the server is verified as the source of the earlier import. */
+/**
+ * Fewer deletions than this are allowed as ordinary logouts, if the server is verified as the source of the earlier
+ * import.
+ */
 const MASS_DELETION_MIN = 10;
 
 export class SyncPlanner {

@@ -124,8 +124,8 @@ export class Synchronizer {
   }
 
   /**
-   * Saves the import's state if it has changed. The position in the cluster's event history alone is saved only
-   * periodically.
+   * Saves the import's state when it changes, but only periodically if just its position in the cluster's event history
+   * has changed.
    */
   async #checkpoint(isOpen: boolean): Promise<void> {
     const { client, scope, applicationWrites } = this.#context;

@@ -16,13 +16,16 @@ export interface OtherPort {
  */
 export type Health = 'ready' | 'draining' | 'no_quorum' | 'not_ready';
 
-/** The node behind the port. It can be called at any time, even while it starts or rebuilds its storage engine. */
+/**
+ * The node or proxy that serves a Redis port. It can be called at any time, even while a node starts or rebuilds its
+ * storage engine.
+ */
 export interface RedisBackend extends Omit<Backend, 'authenticator'> {
   readonly authenticator: Authentication;
   readonly cluster: ClusterAccess;
   readonly shared: SharedState;
   readonly health: () => Health;
-  /** Whether the node has had no leader for longer than a request waits, and reaches too few voters to elect one. */
+  /** Whether the node has had no leader for longer than the request timeout, and reaches too few voters to elect one. */
   readonly isCutOff: () => boolean;
   /** Lists the Redis ports of the other serving nodes. Never rejects. */
   readonly otherPorts: () => Promise<readonly OtherPort[]>;

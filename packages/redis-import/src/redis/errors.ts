@@ -26,7 +26,6 @@ export class RedisFull extends Error {
   readonly hint = 'raise maxmemory, or select fewer keys, then run the command again';
 }
 
-/** Explains why Redis rejected a command that the migration needs. */
 export function commandError(address: string, command: string, { message }: ReplyError): Error {
   const problem = `Redis at ${address} rejected ${command}: ${message}`;
   if (/(^|: )OOM /.test(message)) return new RedisFull(problem);

@@ -46,7 +46,10 @@ export class SourceCollection {
     }
   }
 
-  /** The bytes to digest. They are equal for equal collections, whatever their scan order or storage form. */
+  /**
+   * The bytes that are hashed to detect changes. They are equal for equal collections, whatever their scan order or
+   * storage form.
+   */
   get content(): Uint8Array {
     this.#content ??= this.toValue() ?? this.#hash();
     return this.#content;

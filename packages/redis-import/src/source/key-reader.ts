@@ -1,6 +1,6 @@
 /**
- * Reads keys from Redis and encodes their values for Holdfast. Replies count against the source's `maxmemory` and can
- * cause evictions, so only one batch of bounded size is in flight.
+ * Reads keys from Redis and encodes their values as Holdfast's Redis front end does. Replies count against the source's
+ * `maxmemory` and can cause evictions, so only one batch of bounded size is in flight.
  */
 
 import { isRequestError, limits } from '@holdfast/protocol';

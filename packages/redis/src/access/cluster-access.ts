@@ -33,7 +33,7 @@ export interface ReadPorts {
  */
 export interface ClusterAccess {
   readonly changes: ChangeSource;
-  /** The source of keyspace notifications. Undefined if `changes` delivers them itself. */
+  /** The source of keyspace notifications. Undefined in a proxy, which receives them through `changes`. */
   readonly watcher: Pick<ClientApi, 'watch'> | undefined;
   /** Whether a replica in this process can serve reads now. */
   readonly hasLocalState: boolean;
@@ -46,11 +46,12 @@ export interface ClusterAccess {
 
   /** Returns the revision and expiry times that WATCH records for these keys. */
   watch(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']>;
-  /** The listed sessions for which TYPE replies with `type`. */
+  /** Keeps the items whose Redis type is `type`. */
   ofType(requester: Requester, items: readonly ListItem[], type: string): Promise<readonly ListItem[]>;
   /**
    * Reads the sizes of the keys that blocking pops wait for.
-   * @param newcomers the clients that have just begun to wait; a proxy first subscribes to key changes for them
+   * @param newcomers the clients that have just begun to wait; a proxy first subscribes to key changes, so that they
+   *   miss none
    */
   queueSizes(queues: readonly WaitQueue[], newcomers: readonly Requester[]): Promise<Map<WaitQueue, number>>;
   /** A log index that includes the caller's writes. */

@@ -30,8 +30,9 @@ interface Batch {
 type Values = Answers['redis-get']['values'];
 
 /**
- * Batches a proxy's GETs into `redis-get` requests: one per pipeline, and one for all single GETs of an event loop
- * iteration. The node stops at a key that would delay the others, such as a large one, which is then read separately.
+ * Batches a proxy's GETs into `redis-get` requests: one per pipeline, and one per credential for the single GETs of an
+ * event loop iteration. The node stops at a key that would delay the others, such as a large one, which is then read
+ * separately.
  */
 export class GetBatcher {
   readonly #ports: GetBatcherPorts;

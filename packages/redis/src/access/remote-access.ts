@@ -143,7 +143,7 @@ export class RemoteAccess implements ClusterAccess {
   }
 
   deliver(requester: Requester, publication: Publication): void {
-    // The error can be ignored, because the proxy counts unsent messages itself.
+    // The error can be ignored, because `publish` has already counted and logged the failure.
     this.#messages.publish(requester, publication, false).catch(() => {});
   }
 
@@ -192,7 +192,6 @@ async function callOnNode(
   return new EncodedReply(bytes);
 }
 
-/** The RESP lines of a reply, with their type prefixes. */
 function linesOf({ bytes }: EncodedReply): string[] {
   return Buffer.from(bytes).toString().split('\r\n');
 }

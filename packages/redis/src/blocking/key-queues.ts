@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import { HASHED_LENGTH_MAX } from '@holdfast/protocol';
 import type { BlockingPop } from '../commands/call.ts';
 
-/** The waiters for one key and type. */
 export interface KeyQueue<Waiter> {
   readonly id: string;
   readonly type: BlockingPop['type'];

@@ -1,4 +1,7 @@
-/** Reads the sizes of the keys that blocked clients wait for. It bypasses the log if the local replica can serve. */
+/**
+ * Counts the elements of the keys that blocked clients wait for. This bypasses the Raft log if the node's replica can
+ * serve reads.
+ */
 import type { Requester } from '@holdfast/frontend';
 import type { StateView } from '@holdfast/protocol';
 import { Call } from '../commands/call.ts';

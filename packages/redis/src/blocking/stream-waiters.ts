@@ -10,7 +10,10 @@ import { EncodedReply, isError, type Reply, ReplyError, type Status } from '../p
 import type { Waiter, WaitQueue } from './waiter.ts';
 import { isNull, Waiters } from './waiters.ts';
 
-/** The read-only command that is executed for a blocked client: its XREAD, or `streamProbe`. */
+/**
+ * The read-only command that is executed for a blocked client: its XREAD, or a probe that resolves `$` or counts
+ * undelivered entries.
+ */
 interface Query {
   readonly call: Call;
   /** A hash that is equal for queries that can share a reply: XREADs of the same entries, or probes of the same group. */
