@@ -17,7 +17,7 @@ import type { Promised } from './members/peer-memory.ts';
 import type { ResourceStatus } from './writes/store-gate.ts';
 
 export type PeerErrorCode =
-  /** Bytes that no member of this version sends. */
+  /** The peer sent bytes that are invalid in this version's protocol. */
   | 'MALFORMED'
   /** The peer's identity is wrong, or it is not a member. */
   | 'NOT_A_MEMBER'
@@ -106,7 +106,6 @@ const entryTypes: readonly (EntryType | undefined)[] = ['EntryNormal', 'EntryCon
 const noEntries: readonly Entry[] = [];
 const noMessages: readonly Message[] = [];
 
-/** Bytes a message takes in a frame, to keep frames below their limit. */
 export function encodedMessageBytes(message: Message): number {
   let size = headBytes(message);
   for (const entry of message.entries) size += entry.data.length;

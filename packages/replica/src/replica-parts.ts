@@ -21,7 +21,6 @@ interface ReplicaIdentity {
 /** The transport to the other members, and callbacks to the node that hosts this replica. */
 interface ReplicaPeers {
   readonly send: (messages: readonly Message[]) => void;
-  /** Whether messages to that peer can be sent now. */
   readonly isReachable: (nodeId: NodeId) => boolean;
   /** Fetches a snapshot from another member. The leader is the last resort. */
   readonly fetchState: (wanted: SnapshotWanted) => Promise<IncomingSnapshot>;
@@ -43,8 +42,8 @@ export interface ReplicaSettings {
   /** The time between the leader's sweeps of expired sessions. With 0, sweeps run only on request. */
   readonly cleanupIntervalMs: number;
   /**
-   * Sessions removed per command of an expiry sweep. Also scales the sweep's search size and mass expiry threshold.
-   * Default 100.
+   * Sessions removed per command of an expiry sweep. A sweep looks up ten batches at a time, and enlarges its batches
+   * after `sweepBatchSize ** 2` removals. Default 100.
    */
   readonly sweepBatchSize?: number | undefined;
   /** Enables monitoring of free disk space. Without it, space is assumed to suffice. */

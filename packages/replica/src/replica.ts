@@ -129,7 +129,6 @@ export class Replica {
     return this.#members.membership;
   }
 
-  /** The check that each peer must pass when it connects. */
   get trust(): PeerTrust {
     return this.#members.trust;
   }
@@ -186,7 +185,7 @@ export class Replica {
     return this.#writes.gate.refusal(operationCodes.store);
   }
 
-  /** The leader has announced that a bulk write or a long read blocks it. */
+  /** The leader has announced that it is blocked by a bulk write or a long read. */
   get isLeaderStalled(): boolean {
     return this.#driver.stalls.isActive;
   }
@@ -225,7 +224,11 @@ export class Replica {
     this.#driver.onMessages(from, messages, info);
   }
 
-  /** Opens a snapshot that includes `indexMin`. @throws {PeerError} BUSY @throws {RequestError} TIMEOUT if this node lags */
+  /**
+   * Opens a snapshot that includes `indexMin`, for a peer.
+   * @throws {PeerError} BUSY
+   * @throws {RequestError} TIMEOUT if this node lags
+   */
   serveState(indexMin: LogIndex): Promise<ServedSnapshot> {
     return this.#state.snapshotSender.serve(indexMin);
   }

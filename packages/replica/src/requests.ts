@@ -110,7 +110,8 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
     try {
       return this.#ports.notReady() === undefined ? this.#ports.machine().storedBytes(id) : 0;
     } catch {
-      // Ignore a damaged record: this size only estimates the cost of a write, which reports the damage when applied.
+      // Ignore a damaged record: this size only estimates the cost of a write, and applying that write reports the
+      // damage.
       return 0;
     }
   }

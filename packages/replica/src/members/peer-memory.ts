@@ -92,8 +92,7 @@ export class PeerMemory {
 
   /**
    * Records the acknowledgments in an admitted peer's frame. Frames may be reordered, so older values are ignored.
-   * @param own this node's term and commit index. The index is ignored for a peer in an older term, whose log may
-   *   differ.
+   * @param own this node's state. `own.commit` is ignored for a peer in an older term, whose log may differ.
    */
   heard(nodeId: NodeId, { term, index }: Promised, own: { readonly term: Term; readonly commit: LogIndex }): void {
     const known = this.#peers.get(nodeId);
@@ -112,7 +111,7 @@ export class PeerMemory {
   }
 }
 
-/** Tracks this node's own acknowledgments, from the Raft responses that are released once their log write is durable. */
+/** Tracks this node's own acknowledgments, from the Raft responses that it sends once a log write is durable. */
 export class OwnPromise {
   #term: Term = 0;
   #index: LogIndex = 0;

@@ -5,7 +5,6 @@ import type { SessionMachine } from '@holdfast/sessions';
 export class ChangeReports {
   readonly #machine: () => SessionMachine;
   #observer: ChangeObserver | undefined;
-  /** The last revision reported to the observer. */
   #revision = 0;
 
   constructor(machine: () => SessionMachine) {

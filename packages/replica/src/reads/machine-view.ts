@@ -23,7 +23,10 @@ import type { ReadCounter } from '../maintenance/read-counter.ts';
 import { asFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';
 
-/** Postpones a query whose first value exceeds this event loop iteration's read budget. No read was counted yet. */
+/**
+ * Thrown to postpone a query whose first value must wait, because this event loop iteration has already read too many
+ * bytes. The query has not raised any session's read count yet.
+ */
 export class ValueTooLargeNow {
   readonly sizeBytes: number;
 
@@ -39,9 +42,9 @@ export class MachineView implements QueryView {
   isStallAnnounced?: boolean;
   /** The query treated a session as expired at `nowMs`, although no applied entry's timestamp has reached its expiry. */
   isAheadOfLog = false;
-  /** The total size of the values and pages read so far. */
+  /** The total size of the values and collection pages read so far. */
   readBytes = 0;
-  /** The query read a session that a quota may evict as never read, until this read is replicated. */
+  /** The query was the first to read a session, which a quota may evict as unused until this read is replicated. */
   hasFirstRead = false;
   /** The query is being rerun, so it must not raise read counts again, except for sessions created since its first run. */
   isCounted = false;

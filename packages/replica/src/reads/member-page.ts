@@ -16,7 +16,7 @@ import { openCollection, type SessionMachine, type SessionRecord } from '@holdfa
 
 type Members = Pick<Collection, 'kind' | 'size' | 'range'>;
 
-/** The size limit of a page. A larger member gets a page of its own. */
+/** Limits the size of the collection members in one reply. A larger member is returned alone. */
 const PAGE_BYTES = 1_048_576;
 const empty = new Uint8Array(0);
 

@@ -138,7 +138,7 @@ export class Queries {
     else void serve();
   }
 
-  /** If a lookup finds the engine damaged, the engine stops the node. The read then fails, and is retried elsewhere. */
+  /** Fails the read with a retryable error if its lookup finds the engine damaged. The engine itself stops the node. */
   #serveSafely(read: WaitingRead, serve: () => void): void {
     try {
       serve();
@@ -191,7 +191,10 @@ export class Queries {
     queueMicrotask(() => void this.#passTime());
   }
 
-  /** Logs empty entries to advance log time, and serves the waiting reads. Later arrivals wait for the next entry. */
+  /**
+   * Logs an empty entry to advance log time, and serves the waiting reads. Reads that arrive meanwhile need another
+   * entry, because their sessions may have expired after this one's timestamp.
+   */
   async #passTime(): Promise<void> {
     while (this.#awaitingTime.length > 0) {
       const reads = this.#awaitingTime;

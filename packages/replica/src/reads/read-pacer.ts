@@ -15,7 +15,7 @@ const loadSliceMs = new Threshold('replica.loadSliceMs', 20, [0, 1]);
 /**
  * An event loop iteration of this length counts as slow, as when values come from disk. After one, large reads pause
  * for `min(its duration, PAUSE_MS_MAX)`. Iterations are fast during the pause, which helps heartbeats, handshakes and
- * small requests, because each of them needs several.
+ * small requests, because each of them needs several iterations.
  */
 const slowTurnMs = new Threshold('replica.slowReadTurnMs', 50, [0, 1]);
 const PAUSE_MS_MAX = 250;
@@ -38,7 +38,10 @@ export class ReadPacer {
   readonly #clock: Clock;
   readonly #notReady: () => Failure | undefined;
   readonly #postponed: PostponedRead[] = [];
-  /** The session sizes of postponed reads, so that further reads of those sessions can be postponed without loading them. */
+  /**
+   * The sizes of the sessions whose reads were postponed since the last `#resume`. Further reads of them are postponed
+   * without a lookup, which would load them again if the session cache is too small.
+   */
   readonly #sizesById = new Map<string, number>();
   #spentBytes = 0;
   #loadedMs = 0;

@@ -46,7 +46,7 @@ export interface ReadRoundsPorts {
   /** Requests a read index from Raft. Returns false if there is no leader. */
   readonly readIndex: (context: number) => boolean;
   readonly appliedIndex: () => number;
-  /** Serves a read whose read index is applied. `nowMs` is the leader's clock, sampled after the read began. */
+  /** Serves a read whose read index is applied. `nowMs` is the cluster's clock, sampled after the read began. */
   readonly serve: (read: WaitingRead, nowMs: number) => void;
   /** Called with a round's reads just before they are served, to prefetch their sessions. */
   readonly prepare?: (reads: readonly WaitingRead[]) => void;
@@ -134,7 +134,6 @@ export class ReadRounds {
     if (this.#waiting.length > 0) this.#ports.wake();
   }
 
-  /** Expires reads and resends unconfirmed rounds. */
   onTick(): void {
     const nowMs = this.#ports.nowMs();
     for (const [context, round] of this.#rounds) {

@@ -32,7 +32,7 @@ export class Reads {
       {
         nowMs: () => clock.monotonicMs(),
         readIndex: (context) => driver.readIndex(context),
-        // While the state is being replaced nothing may be read from it.
+        // Serve no reads while a snapshot is replacing the state.
         appliedIndex: () => (state.snapshotReceiver.replacing === undefined ? machine().appliedIndex : -1),
         serve: (read, timeMs) => this.queries.serve(read, timeMs),
         prepare: (reads) => this.queries.prepare(reads),

@@ -26,7 +26,7 @@ interface ViewReadsPorts {
 export interface ViewWaits {
   /** The query found a session expired, but no applied entry's timestamp has reached that expiry yet. */
   readonly forTime?: (read: WaitingRead) => void;
-  /** The query read a session that a quota may evict as never read, until this read is replicated. */
+  /** The query was the first to read a session, which a quota may evict as unused until this read is replicated. */
   readonly forCounts?: (read: WaitingRead, nowMs: number) => void;
 }
 

@@ -26,7 +26,6 @@ export interface WatchesPorts {
 
 const stopping: Failure = { code: 'NOT_READY', problem: 'this node is stopping' };
 
-/** A watch request, with the cursor of its next event. */
 interface Watch {
   readonly query: RequestOf<'watch'>;
   readonly target: ReplyTarget;

@@ -6,8 +6,8 @@ import { openSurvivor } from './survivor.ts';
 
 export interface DowngradeOutcome {
   /**
-   * Whether files were rewritten. Always false, because the previous release can read every file until the state
-   * machine version is switched.
+   * Whether files were rewritten. Always false, because the previous release can read every file until the cluster
+   * switches to the new state machine version.
    */
   readonly changed: boolean;
   readonly machineVersion: number;

@@ -41,7 +41,7 @@ export function checkUntil(until: LogIndex | undefined, appliedIndex: LogIndex, 
 }
 
 /**
- * @param until the first entry that is not applied. Default: all are.
+ * @param until the first entry that is not applied. By default, the whole log is applied.
  * @throws {ApplyFailure} after which the machine is unusable
  */
 export async function replayLog(

@@ -16,14 +16,14 @@ export interface Losses {
   readonly logProblem: string | null;
   /** The dropped sessions and Redis keys. */
   readonly sessions: readonly DroppedSession[];
-  /** The number of further dropped sessions, whose IDs are lost too. They were in `ranges`. */
+  /** The number of further dropped sessions, whose IDs are lost too. They were in the unreadable `ranges`. */
   readonly unidentifiedSessions: number;
   readonly ranges: readonly UnreadableRange[];
   /** Writes that were not replayed, because their outcome is unknown. Their sessions are dropped. */
   readonly uncertainWrites: readonly LoggedWrite[];
   /** The number of lost tombstones, which keep a restore or a delayed write from reviving a deleted session. */
   readonly tombstones: number;
-  /** Lost records of retryable requests, events and read counts. */
+  /** The number of lost internal records: cached replies for retries, events and read counts. */
   readonly systemRecords: number;
   /** A restore was unfinished or is lost, so the operator must run it again. */
   readonly unfinishedRestore: boolean;

@@ -33,8 +33,8 @@ export function newestBackupIndex(machine: SessionMachine): LogIndex {
 
 /**
  * Finds the lost sessions that changed after the newest backup, whose copies in that backup are outdated. Older backups
- * are not trusted for any lost session. Deciding per session would need a tombstone with the revision of each change,
- * but the log does not record revisions.
+ * are not trusted for any lost session. Checking their copies one by one would need the revision of each change, which
+ * the log does not record.
  */
 export function historyOfLost(machine: SessionMachine, log: Log | undefined, all: readonly Salvage[]): LostHistory {
   const salvages = all.filter(hasLostSessions);

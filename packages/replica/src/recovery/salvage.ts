@@ -20,8 +20,8 @@ interface Salvaged {
 
 /**
  * Opens a stopped node's state, replays its log until an entry cannot be applied, and drops damaged records. They are
- * dropped after the replay if possible, because skipping their writes would shift the revisions that later entries
- * depend on.
+ * dropped after the replay if possible, because skipping the writes to them would shift the revisions that later
+ * entries depend on.
  * @throws {StorageError | RequestError}
  */
 export async function salvageSurvivor(

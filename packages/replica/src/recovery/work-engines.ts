@@ -9,7 +9,10 @@ import {
 } from '@holdfast/storage';
 import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
 
-/** The temporary storage engines of `recover --salvage`, kept in `recovery.replay`. They are encrypted if the node is. */
+/**
+ * The temporary storage engines of `recover --salvage`, kept in the directory `recovery.replay`. They are encrypted if
+ * the node's data is.
+ */
 export class WorkEngines {
   readonly #ports: StorageBootPorts;
   readonly #backend: string;
