@@ -35,7 +35,7 @@ const POLL_MS = 20;
  * next command.
  */
 const PAUSE_POLLS = 4;
-/** After this long, a drain also closes busy clients, between pipelines. It is shorter than `MOVING_SECONDS`. */
+/** After this long, a drain also closes busy clients between pipelines, before `MOVING_SECONDS` cuts them off within one. */
 const PAUSE_WAIT_MS = 1_500;
 
 /** Makes the server listen, and resolves to its address. @throws {RequestError} VALIDATION */
@@ -118,7 +118,7 @@ export class RedisPort {
 
   /**
    * Closes the current connections after their replies. Clients that support MOVING get time to move.
-   * @param graceMs in a drain, how long clients may leave by themselves. The rest are then closed between requests.
+   * @param graceMs how long to wait for clients to disconnect by themselves. The rest are then closed between requests.
    */
   async sendClientsAway(graceMs?: number): Promise<void> {
     const connections = [...this.#connections.values()];

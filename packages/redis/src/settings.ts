@@ -19,7 +19,7 @@ export interface RedisSettings {
   readonly sentinelAdvertise?: string | undefined;
   /** The master's name in SENTINEL MASTERS, ROLE and INFO. Default: `mymaster`. */
   readonly sentinelName?: string | undefined;
-  /** Databases with eviction. The leader enforces them, so use the same value on all nodes. Default: no eviction. */
+  /** Databases with eviction. The leader's setting applies, so use the same value on all nodes. Default: no eviction. */
   readonly caches?: readonly CacheSettings[] | undefined;
 }
 

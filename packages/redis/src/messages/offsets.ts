@@ -2,8 +2,8 @@ import type { MessageId } from '@holdfast/protocol';
 
 const PUBLISHERS_MAX = 4_096;
 /**
- * When a proxy resumes its subscriptions, it sends the node its `Offsets`, plus an entry with this publisher name. That
- * entry's `number` is the milliseconds since the proxy subscribed.
+ * No real publisher has this name. When a proxy resumes its subscriptions, it sends the node its `Offsets`, plus an
+ * entry with this name, whose `number` is the milliseconds since the proxy subscribed.
  */
 export const SUBSCRIBED_MS = '';
 

@@ -6,7 +6,10 @@ export const KEY_BYTES_MAX = 32_768;
 /** The most keys in one atomic write. A larger write could block the event loop long enough to cause an election. */
 export const WRITTEN_KEYS_MAX = 25_000;
 export const writtenKeys = new Threshold('redis.writtenKeys', WRITTEN_KEYS_MAX, [2, 6]);
-/** The collection members that one atomic write may change, to bound its blocking time. Removing a range counts as one. */
+/**
+ * How many members of large (tree-backed) collections one atomic write may change, to bound its blocking time. Removing
+ * a range counts as one.
+ */
 export const CHANGED_MEMBERS_MAX = 300_000;
 export const changedMembers = new Threshold('redis.changedMembers', CHANGED_MEMBERS_MAX, [2, 32]);
 export const ARGUMENTS_MAX = 1_048_576;

@@ -58,7 +58,7 @@ export class RequestReader {
     }
     this.#later.push(bytes);
     this.#laterBytes += bytes.length;
-    // Search each chunk only once, because a line may arrive byte by byte.
+    // Search each chunk for a newline only once, because a line may arrive byte by byte.
     this.#hasLaterLine ||= bytes.includes(NEWLINE);
   }
 

@@ -24,7 +24,7 @@ const OVERHEAD_BYTES = 512;
 const OFFSET_BYTES = 128;
 /** Limits pattern matching while `#resume` replays the backlog of recent messages, which blocks the node. */
 const REPLAY_STEPS_MAX = 2 * STEPS_MAX;
-/** Caps the subscriber count that a proxy reports, at a proxy's connection limit. */
+/** The most subscribers that a proxy may report for one subscription. It cannot have more connections. */
 const COUNT_MAX = 10_000;
 
 export const noPage: StreamPage = { number: null, hasGap: false, offsets: [], messages: [], incomplete: 0 };
@@ -120,7 +120,6 @@ export class MessageStream implements BufferHolder, BacklogReader {
     this.#hasGap = true;
   }
 
-  /** Resolves with the next messages, or without any after `waitMs`. */
   async read(waitMs: number, from: StreamPosition | null): Promise<StreamPage> {
     if (from !== null) this.#resume(from);
     await this.#wait(waitMs);
@@ -157,7 +156,10 @@ export class MessageStream implements BufferHolder, BacklogReader {
     this.#wake?.();
   }
 
-  /** Refills the queue with the backlog's messages after the proxy's offsets, which may be ahead of this node. */
+  /**
+   * Refills the queue from the backlog, starting after `offsets`: the last message that the proxy saw from each
+   * publisher. The proxy may be ahead of this node.
+   */
   #resume({ offsets, ageMs }: StreamPosition): void {
     const backlog = this.#backlog;
     for (const message of this.#take(this.#waitingBytes)) if (message.id === undefined) this.#add(message);

@@ -217,8 +217,8 @@ export class ProxyService implements ProxyHandler {
     const now = await this.#view(principal, timeoutMs, 0, ({ revision, nowMs }) => ({ revision, nowMs }));
     if (from === null) return { next: { revision: now.revision + 1, order: 0 }, isCurrent: true, changes: [] };
     const isSwept = !removesExpired || (await state.removeExpired(now.nowMs));
-    // Watch all keys and filter below. A watch takes one ID prefix, but a token's key scope needs two: one for text
-    // keys and one for binary keys.
+    // Watch all keys and filter below. A watch takes one prefix, but a token's key prefix would need two, because text
+    // keys and binary keys are encoded differently.
     const reader = { ...localPrincipal(principal.address), role: 'read' } as const;
     const watch = { type: 'watch', from, filter: { touches: true }, waitMs } as const;
     const { events, next } = await responseTo<Answers['watch']>((target) =>

@@ -17,9 +17,12 @@ import { tookMsOf } from '../execution/codec.ts';
 import { isLargeValue, isSmallRun, type LeaderRun, type SlowRuns } from '../execution/slow-runs.ts';
 import type { RunHistory } from '../execution/unit.ts';
 
-/** How long a small write may queue. It is short, because the proxy's other writes may be waiting for it. */
+/**
+ * How long a small write may queue. It is short, because the proxy's other writes may be waiting for it, for example
+ * after its client disconnects.
+ */
 const holdMs = new Threshold('redis.proxyHoldMs', 250, [1, 10]);
-/** A write may queue for `holdMs * (1 + sizeBytes / HOLD_BYTES)`, because resending a large one is expensive. */
+/** A proxy's write may queue an extra `holdMs` per this many bytes, because resending a large one is expensive. */
 const HOLD_BYTES = 16_384;
 /** A native write may queue until this long before its timeout, or for half of its timeout if that is longer. */
 const NATIVE_MARGIN_MS = 1_000;

@@ -146,7 +146,6 @@ export class SentinelConnection implements BufferHolder {
     else this.#write(this.#replyTo(name, args));
   }
 
-  /** Handles the commands that have exactly one reply. */
   #replyTo(name: string, args: readonly string[]): Reply {
     if (name === 'hello') return this.#hello(args);
     if (name === 'ping' && this.#subscriptions > 0 && this.#version === 2) return ['pong', args[0] ?? ''];

@@ -19,7 +19,7 @@ const DEFAULT_NAME = 'mymaster';
 export interface SentinelBackend {
   readonly authenticator: Authenticator;
   readonly resources: Resources;
-  /** The address that peers list for this port; null until it is known. */
+  /** This port's address as other nodes report it to clients; null until it is known. */
   readonly sentinelAddress: () => string | null;
   /** The Redis port's certificate. */
   readonly certificate: ServedCertificate | undefined;

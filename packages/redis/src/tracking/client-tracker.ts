@@ -63,7 +63,7 @@ export class ClientTracker {
   options: TrackingOptions;
   /** The BCAST prefixes, as Latin-1 strings. */
   readonly prefixes: string[] = [];
-  /** CLIENT CACHING applies to the current command. */
+  /** Whether CLIENT CACHING applies to the current command. */
   isCachingSet = false;
   isRedirectBroken = false;
   /** The node may have missed changes, and the connection is closing. */
@@ -86,7 +86,7 @@ export class ClientTracker {
     this.#ports = ports;
   }
 
-  /** Excludes the tracked keys, which count as part of the table. */
+  /** The tracker's memory, excluding its tracked keys, which `TrackingTable` counts. */
   get sizeBytes(): number {
     return this.prefixes.reduce((sum, { length }) => sum + 256 + length, this.#pending.sizeBytes);
   }
@@ -102,7 +102,10 @@ export class ClientTracker {
     return this.options.mode === 'bcast' || this.#ports.table.hasKeysOf(this);
   }
 
-  /** The connection that gets the invalidations. Undefined if it has closed, or its token now covers different keys. */
+  /**
+   * The connection that gets the invalidations. Undefined if it has closed, or no longer has access to the same keys as
+   * this one.
+   */
   get target(): TrackedClient | undefined {
     const { session, options } = this;
     if (options.redirectId === 0) return session;

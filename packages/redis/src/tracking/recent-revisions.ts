@@ -4,7 +4,7 @@ const SLOTS = 65_536;
 
 /**
  * An upper bound for the revision at which each key last changed, in constant memory. Keys share slots by their hashes,
- * and a collision only causes a needless invalidation.
+ * and a collision only causes a needless invalidation in a client's cache.
  */
 export class RecentRevisions {
   readonly #revisions = new Float64Array(SLOTS);

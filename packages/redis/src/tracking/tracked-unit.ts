@@ -13,7 +13,10 @@ export class TrackedUnit {
   /** The connection's tracker, if the commands may write. */
   readonly #writer: ClientTracker | undefined;
 
-  /** @param hasClientCommand the transaction has a CLIENT command, which may turn on tracking or caching for its reads */
+  /**
+   * @param hasClientCommand the transaction has a CLIENT command, which runs after its reads but may turn on tracking
+   *   or caching for them
+   */
   constructor(session: ClientSession, calls: readonly Call[], hasClientCommand: boolean) {
     const { tracker } = session;
     const mayRead = calls.some(({ isRead, command }) => isRead || command.name === 'eval');

@@ -5,7 +5,7 @@
  */
 
 export interface ScanPage<Item> {
-  /** 0 after the last page. Valid on every node. */
+  /** The cursor for the next page, valid on every node. 0 after the last page. */
   readonly cursor: number;
   readonly items: readonly Item[];
 }

@@ -113,7 +113,10 @@ export class ConsumerGroup {
   }
 }
 
-/** Derives read counts and lag from a stream's counters alone, as Redis does, without counting entries by position. */
+/**
+ * Derives a group's `entries-read` and lag from the stream's counters alone, as Redis does, without counting the
+ * entries before an ID.
+ */
 export class StreamHistory {
   readonly head: StreamRow<'head'>;
   readonly length: number;
