@@ -121,7 +121,7 @@ export class Registers {
     sum += REGISTER_COUNT * sigma((histogram[0] as number) / REGISTER_COUNT);
     const count = Math.round(((Math.LOG2E / 2) * REGISTER_COUNT ** 2) / sum);
     if (Number.isSafeInteger(count)) return count;
-    // Cap the count at 64 bits. Only a hand-crafted value gives an estimate this high.
+    // Cap the count at the largest signed 64-bit integer. Only a hand-crafted value gives an estimate this high.
     return count < 2 ** 63 ? BigInt(count) : 2n ** 63n - 1n;
   }
 }

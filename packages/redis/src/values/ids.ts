@@ -71,7 +71,7 @@ export function prefixesOf(database: number, start: Buffer): readonly string[] {
   return asBytes.startsWith(prefix + text) ? [prefix + text] : [prefix + text, asBytes];
 }
 
-/** How native clients store the field name `__proto__`. */
+/** How non-Redis ("native") clients store the field name `__proto__`. */
 const ESCAPED_PROTO = '__proto__\ufffd\u{10e000}';
 
 /**

@@ -7,7 +7,7 @@ const PART_BYTES_MAX = limits.valueBytesMax + 5;
 /** Hashes and sets up to this size are returned in insertion order. Redis keeps that order only for smaller ones. */
 const ORDERED_MEMBERS_MAX = 1_024;
 
-/** A collection that is stored in pages, with the changes to log for it. */
+/** A collection that is stored in pages, with its changes that have yet to enter the Raft log. */
 export class PagedValue {
   readonly collection: Collection;
   /** The ID of the key that the collection was read from, or null if it is new. */

@@ -47,7 +47,7 @@ interface Selection {
   readonly isReverse?: boolean;
 }
 
-/** The stream rows of one type, such as one group's pending entries, sorted by ID or name. */
+/** The stream rows of one type and owner, such as one group's pending entries, sorted by ID or name. */
 export class Section<T extends StreamRowType> {
   readonly #key: StreamKey;
   readonly #work: Work;

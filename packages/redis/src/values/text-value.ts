@@ -51,7 +51,7 @@ export function headBytesOf(token: number): number | undefined {
   return token === 0xdb || token === 0xc6 ? 5 : undefined;
 }
 
-/** Returns any value as a Redis string. A native client's numbers and objects become JSON. */
+/** Returns any value as a Redis string. Numbers and objects stored by non-Redis clients become JSON. */
 export function decodeText(value: Uint8Array): Buffer {
   const text = textIn(value);
   if (text !== undefined) return Buffer.from(text.buffer, text.byteOffset, text.length);

@@ -220,7 +220,7 @@ export class Driver {
     return result.reason === 'overloaded' ? 'overloaded' : 'no-leader';
   }
 
-  /** Appends a batch to this leader's log; never forwards it. */
+  /** Appends a batch of writes to this leader's log; never forwards it. */
   appendHeld(payload: Uint8Array, timeMs: number): boolean {
     const { raft } = this.#ports;
     this.#stepDownAfterSleep();

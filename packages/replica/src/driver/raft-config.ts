@@ -11,7 +11,8 @@ const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 2;
 /**
  * How long a follower refuses to vote after it grants the leader a read lease. Leases delay a failover by at most this
- * long. The leader trusts a lease for only 80% of this time, and renews it at every tick (by default, 64 ms and 50 ms).
+ * long. The leader trusts a lease for only 80% of this time (64 ms), which outlasts the 50 ms until the next tick
+ * renews it.
  */
 const LEASE_PROMISE_MS = 80;
 const UNCOMMITTED_BYTES_MAX = 32 * 1_048_576;

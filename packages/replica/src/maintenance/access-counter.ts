@@ -24,7 +24,6 @@ export interface AccessCounterPorts {
   /** Creates the client identity by which this node's commands are deduplicated, so that counts are applied exactly once. */
   readonly newIdentity: () => { readonly clientId: Uint8Array; readonly createdMs: number };
   readonly onError: (error: unknown) => void;
-  /** The time between flushes. Default: a second. */
   readonly intervalMs?: number;
 }
 
@@ -66,7 +65,6 @@ export class AccessCounter {
     this.#note(session, nowMs, 0);
   }
 
-  /** The read count and last access time that this node has collected for a session, but not yet replicated. */
   pending(session: CountedSession): UncountedReads {
     const row = this.#counts.find(session);
     const found = this.#flushing.find(session);

@@ -60,7 +60,8 @@ export class ClockSteps extends PeriodicTask {
   protected async run(): Promise<void> {
     const { clusterClock, commands, isLeader, machine } = this.#ports;
     // Followers must call `awaitsCorrection` too, because it remembers each wall clock jump as a side effect. A future
-    // leader needs the individual jumps, and state machine version 5 stores only their sum.
+    // leader needs the individual jumps to tell whether the clocks were recently set back, and state machine version 5
+    // stores only their sum.
     const awaitsCorrection = clusterClock.awaitsCorrection();
     const wallOffsetMs = this.#steppedWallOffsetMs();
     this.#polls = wallOffsetMs === undefined ? 0 : this.#polls + 1;

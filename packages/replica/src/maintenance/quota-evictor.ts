@@ -88,7 +88,7 @@ export class QuotaEvictor {
     }
   }
 
-  /** Takes enough of the oldest candidates to cover the quota's excess. */
+  /** Takes enough of the oldest candidates to bring usage down to 90% of the quota. */
   #take(countMax: number): string[] {
     const nowMs = this.#ports.nowMs();
     const ids: string[] = [];

@@ -106,7 +106,10 @@ export class VersionSwitch extends PeriodicTask {
     this.#seenVersion = isBootstrap ? commonVersion : Math.max(version, this.#seenVersion ?? version);
   }
 
-  /** Waiting for members is normal in a rolling upgrade, so this warns only below version 3, where features are missing. */
+  /**
+   * Waiting for members is normal in a rolling upgrade, so this warns only below `OLDEST_PEER_VERSION`, where features
+   * are missing.
+   */
   #reportWait(): void {
     const { machine, report } = this.#ports;
     const { version } = machine();

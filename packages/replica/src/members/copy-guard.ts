@@ -4,7 +4,7 @@ import { COPY_MARKER_FILE, type Disk, readCopyMarker, writeCopyMarker } from '@h
 export interface CopyGuardPorts {
   readonly disk: Disk;
   readonly directory: string;
-  /** Whether another process at this address proves that it holds this node's key. False if that is unknown. */
+  /** Whether another process at this address proves that it holds this node's private key. False if that is unknown. */
   readonly hasSameKey: (address: string) => Promise<boolean>;
 }
 

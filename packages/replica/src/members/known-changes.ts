@@ -34,7 +34,7 @@ export class KnownChanges {
     this.#requested = this.#inForce;
   }
 
-  /** This node durably knows all membership changes up to this index. Sent to peers in every frame. */
+  /** This node durably knows all membership changes up to this index. Sent to peers in every frame of Raft messages. */
   get noted(): LogIndex {
     return this.#noted;
   }
@@ -56,7 +56,8 @@ export class KnownChanges {
   /** Records the index up to which a peer durably knows the membership changes. */
   heard(from: NodeId, noted: LogIndex): void {
     if (noted > (this.#heard.get(from) ?? 0)) this.#heard.set(from, noted);
-    // Make the peer's index durable here too, once it is applied: the peer may be waiting for a majority to report it.
+    // Make the peer's index durable here too, even if the membership is unchanged: the peer may be waiting for a
+    // majority to report it. The index can arrive before its entries, so skip it until they are applied.
     if (noted > this.#requested && noted <= this.#ports.machine().appliedIndex) this.#note(noted);
   }
 

@@ -1,7 +1,10 @@
 import { type ConfState, NONE, type NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '../time/clock.ts';
 
-/** `rejected`: not tried, a third node won, or this node stopped. `timeout`: the old leader remains, or there is none. */
+/**
+ * `rejected`: the transfer was not attempted, a third node became leader, or this node stopped.
+ * `timeout`: the old leader remains, or there is no leader yet.
+ */
 export type TransferOutcome = 'done' | 'rejected' | 'timeout';
 
 /**
