@@ -1,7 +1,7 @@
 /**
  * Executes Redis commands from all nodes on the leader, even if it has no Redis listener. Commands run on a `Keyspace`
- * over a view of the state, and only their effects and replies are logged. Execution is synchronous. A command that
- * must wait, for a key listing or a stall notice to followers, throws, and is then executed again from the start.
+ * over a view of the state, and only their effects and replies are logged. Execution is synchronous. If keys must first
+ * be listed, or followers warned that the leader will block, the command throws, and is later executed again.
  */
 import type { RequestService } from '@holdfast/frontend';
 import {
@@ -36,9 +36,9 @@ import type { Outcome, Unit } from './unit.ts';
 /** Limits KEYS, SCAN and the like inside a script or transaction, because all writes of the cluster wait meanwhile. */
 const LISTING_MS_MAX = 1_500;
 const LISTED_KEYS_MAX = 100_000;
-/** An upper bound on the encoding overhead of a log entry and of each item in it, beyond keys, values, users and tags. */
+/** An upper bound on the encoding overhead of a log entry and of each item in it, beyond what `bytesOf` counts. */
 const OVERHEAD_BYTES = 48;
-/** If a write's values reach this size, the leader warns its followers that it may block beyond their election timeout. */
+/** Writing values of this size can block a busy leader beyond the election timeout, so it warns its followers first. */
 const STALL_BYTES = 4 * 1_048_576;
 /** MessagePack nil. It stands in for a collection's changes in `checkCommand`, whose value limits do not apply to them. */
 const nil = Uint8Array.of(0xc0);
@@ -121,8 +121,8 @@ function attempt(units: readonly Unit[], context: RunContext): Effects | Listing
 function effectsOf(units: readonly Unit[], context: RunContext): Effects | ListingNeeded {
   const startMs = context.clock.monotonicMs();
   const { view } = context;
-  // Stop a request that declared no result size if it uses a large value while the log is busy. Its sender then queues
-  // it as a large write. Running it to the end first would hold up all other writes.
+  // Stop a request whose result size is unknown if it uses a large value while the log has a backlog. Its sender then
+  // queues it as a large write. Running it to the end first would hold up all other writes.
   const onGrowth = (sizeBytes: number): void => {
     const isUnsized = isLargeValue(sizeBytes) && units[0]?.resultBytes === 0;
     if (isUnsized && mustDefer(units, sizeBytes, view.leader?.backlogBytes?.() ?? 0))
@@ -161,7 +161,7 @@ function effectsOf(units: readonly Unit[], context: RunContext): Effects | Listi
   return executeRun(units, context, finish, onGrowth);
 }
 
-/** Every operation counts as a change, except deleting absent keys. */
+/** Every operation advances the store's revision, except deleting absent keys. */
 function changesState(operations: readonly Effect[], { view }: RunContext): boolean {
   return operations.some(
     (effect) => effect.type !== 'delete' || effect.ids.some((id) => view.read(id, false) !== null),

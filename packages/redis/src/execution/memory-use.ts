@@ -64,7 +64,8 @@ export class MemoryUse {
   }
 
   /**
-   * Records the size of a key's or message's new data, and limits the total: a short request can create megabytes.
+   * Records the size of new data in a key or pub/sub message, and limits the total: a short request can create
+   * megabytes.
    * @throws {Abort}
    */
   hold(holder: { newBytes: number }, newBytes: number): void {

@@ -19,10 +19,7 @@ const sentScriptBytes = new Threshold('redis.sentScriptBytes', 40, [1, 512]);
 const evalNames = { write: Buffer.from('eval'), read: Buffer.from('eval_ro') };
 const evalshaNames = { write: Buffer.from('evalsha'), read: Buffer.from('evalsha_ro') };
 
-/**
- * Decides once per request whether to send scripts as SHA-1s, and sets `omitsScripts`. This requires support on every
- * node.
- */
+/** Decides once per request whether to send scripts as SHA-1s, which every node must support, and sets `omitsScripts`. */
 export function omitScripts({ service }: Requester, units: readonly Unit[]): boolean {
   if (units[0] === undefined || !units.some(({ calls }) => calls.some(namesScript))) return false;
   units[0].omitsScripts ??= service.state.committed().version >= sinceVersion.omittedScripts;

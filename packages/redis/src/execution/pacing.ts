@@ -33,7 +33,10 @@ export function paced<T>(clock: Clock, run: () => T, earnsPause = (): boolean =>
   }
 }
 
-/** Cancels the pending pause, for work that is interrupted and will restart. Otherwise each attempt would delay the next. */
+/**
+ * Cancels the pending pause, for work that is interrupted and will restart. Otherwise each attempt would delay the
+ * next, and the work could starve.
+ */
 export function waivePause(clock: Clock): void {
   resumeAtMs.delete(clock);
 }

@@ -21,7 +21,7 @@ const RESEND_AFTER_MS_MAX = 4_000;
 
 const skipped: Outcome = { reply: null };
 
-/** Whether the commands have no side effects. False for scripts and PUBLISH, which can count as reads yet publish. */
+/** Whether the commands have no side effects. False for scripts and PUBLISH, which can publish even if `isRead` is set. */
 function onlyReadsKeys({ calls }: Unit): boolean {
   return calls.every(({ isRead, keys, command }) => isRead && keys.length > 0 && command.movableKeys === undefined);
 }
@@ -178,7 +178,7 @@ export class Pipeline implements Share, RunHistory {
     if (repeatsLast) this.advance(true);
   }
 
-  /** Tells admission control that the batch's first `count` entries were executed, and that the rest are queued again. */
+  /** Reports the batch's end to admission control. Its entries after the first `count` are counted as waiting again. */
   #account(count: number, hasFailed: boolean): void {
     let servedCost = 0;
     for (let at = 0; at < this.#running; at += 1) {

@@ -11,7 +11,8 @@ export function plainRefresh({ service }: Requester, units: readonly Unit[]): Re
   const call = units.length === 1 && units[0] !== undefined ? plainCall(units[0]) : undefined;
   const ttlMs = call?.command.plainTtlMs?.(call);
   if (call === undefined || ttlMs === undefined) return undefined;
-  // Check the state machine version here, because the request may bypass the local replica and reach an older node.
+  // The local replica rejects unsupported commands too, but a forwarded request bypasses it and may reach an older
+  // node.
   return service.state.committed().version >= sinceVersion.refresh
     ? { type: 'refresh', id: call.key, ttlMs }
     : undefined;

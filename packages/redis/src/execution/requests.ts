@@ -1,4 +1,4 @@
-/** Promise wrappers for the reads and writes that the Redis listener sends to its own process's request service. */
+/** Promise wrappers for the Redis listener's reads and writes, which it submits by in-process calls. */
 import type { Requester } from '@holdfast/frontend';
 import type { Effects, StateView } from '@holdfast/protocol';
 import { isResultDropped } from './problems.ts';

@@ -165,7 +165,7 @@ function outageIn([first]: readonly Outcome[]): Unavailable | undefined {
 
 /**
  * Delivers the outcomes, and returns the batches that must be sent again. One client that gives up causes the whole
- * merged request to be dropped (`LateWrite`). Its batches then fail, and those of clients that still wait are resent.
+ * merged request to be dropped (`LateWrite`). That client's batches then fail, and those of waiting clients are resent.
  */
 function settleRuns(runs: readonly Run[], outcomes: readonly Outcome[]): Run[] {
   const isLate = outcomes[0]?.reply instanceof LateWrite;
@@ -223,8 +223,8 @@ export async function executeOnLeader(
     if (isResultDropped(error)) throw new OutcomeUnknown();
     if (!isRequestError(error)) throw error;
     const call = units[0] && soleCall(units[0]);
-    // Retry a refused DEL as the state machine's own `delete` operation. The write queue reserves capacity for those,
-    // and they are split automatically if they are too large.
+    // Retry a refused DEL as the state machine's own `delete` operation. An overloaded node reserves queue capacity for
+    // those, and they are split automatically if they are too large.
     const isRefused = error.code === 'OVERLOADED' || (error.code === 'TOO_LARGE' && units.length === 1);
     if (isRefused && call?.command.inParts === deleteMany) {
       return [{ reply: await deleteMany(call) }];

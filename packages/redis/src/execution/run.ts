@@ -78,7 +78,8 @@ export function executeRun<Result>(
       } else if (count === 0) {
         const unit = units[aborted.length];
         aborted.push({ reply: error instanceof Abort ? error : new Abort(replyErrorOf(error, true).message) });
-        // Stop after an aborted read: the client's node retries it locally, and later commands must not overtake it.
+        // Stop after an aborted read: the client's node retries it locally, without the log's size limit, and later
+        // commands must not overtake it.
         if (unit !== undefined && !isRead(unit) && clock.monotonicMs() < untilMs) count = 1;
       }
     }

@@ -14,7 +14,7 @@ const SCRIPTS_MAX = 4_096;
  * The budget for the bytes that a node or proxy has in flight. Once it is used up, a batch waits if it exceeds its fair
  * share: budget / (large batches in flight + queued batches + 1).
  * One value of the maximum size can overshoot the budget. The budget is low enough that small writes then still fit
- * into the replica's queue and a proxy's 12 MiB buffer.
+ * into the node's queue of Raft proposals, and into the 12 MiB buffer of a proxy's connection to the cluster.
  */
 const budgetBytes = new Threshold('frontend.admissionBytes', 3 * 1_048_576, [64, 4_096]);
 /** A batch up to this fraction of `budgetBytes` (4 KiB) does not count against that budget. */
@@ -32,7 +32,7 @@ export interface LeaderRun {
   /** Sends the request. It must call `finish` once afterwards, passing the error if there was no quorum. */
   readonly start: (finish: (outage?: unknown) => void) => void;
   readonly refuse: (outage: unknown) => void;
-  /** The sort key in the fair queue, which `SlowRuns.add` assigns. A resent request keeps its earlier position. */
+  /** The sort key in the fair queue. `SlowRuns.add` assigns it only if unset, so a resent request can keep its position. */
   position?: { readonly finishTime: number; readonly arrival: number } | undefined;
 }
 
@@ -59,9 +59,9 @@ export function mustDefer(units: readonly Unit[], resultBytes: number, backlogBy
 
 /**
  * A fair queue for runs (batches of commands) that are slow or large. The leader works in order of arrival, so a node
- * sends it only a few of them at once. The rest wait here without a timeout, and cheaper runs start more often. Small,
- * fast runs skip the queue. Execution time is predicted from the last run of the same connection, and of the same
- * script. A node has one queue, for its own connections and all proxies.
+ * sends it only a few of them at once. The rest wait here without a timeout. Connections take turns, and cheaper runs
+ * start more often. Small, fast runs skip the queue. Execution time is predicted from the last run of the same
+ * connection, and of the same script. A node has one queue, for its own connections and all proxies.
  */
 export class SlowRuns {
   readonly #scriptsMs = new BoundedCache<string, number>(SCRIPTS_MAX, () => 1);

@@ -11,7 +11,7 @@ const BASE_TICKS = 5;
  * commands / COMMANDS_PER_TICK`.
  *
  * A running script blocks the leader's heartbeats. The last one may already be 2 ticks old, and followers can start an
- * election after 10. A script may run longer only after the leader has warned its followers of a stall.
+ * election after 10. A script may exceed the cap only after the leader has asked its followers to delay elections.
  */
 const TICKS_MAX = 7;
 const COMMANDS_PER_TICK = 200;

@@ -21,13 +21,16 @@ export type Gap = 'bulk' | 'missed' | 'start';
 
 /** Listeners run in the apply loop, so they must be quick and must not throw. */
 export interface ChangeListener {
-  /** If set, keys are removed and reported as soon as they expire, instead of at the next cleanup. */
+  /**
+   * If set, expired keys are removed and reported every `CHECK_INTERVAL_MS`, instead of at the store's next expiry
+   * sweep.
+   */
   readonly needsExpiries?: boolean;
   onChanges(changes: readonly SessionChange[]): void;
   onGap(gap: Gap): void;
 }
 
-/** The changes of keys: from the local replica, or in a proxy from the nodes. */
+/** Reports key changes. A node gets them from its replica, and a proxy polls the nodes. */
 export interface ChangeSource extends Pick<ChangeFeed, 'revision' | 'isBehind' | 'subscribe' | 'unsubscribe'> {
   /**
    * Starts reporting changes to the keys that this caller may read, and resolves once that is in effect. Only a proxy

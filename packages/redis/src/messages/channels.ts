@@ -13,8 +13,8 @@ export interface Publication {
   readonly channel: Buffer;
   readonly message: Uint8Array;
   /**
-   * The publisher's database, or null if unknown. Subscribers with a scoped token get only the messages from their own
-   * database. All other subscribers get messages from every database.
+   * The publisher's database, or null if unknown. Subscribers whose token is limited to a database or key prefix get
+   * only their own database's messages. All other subscribers get messages from every database.
    */
   readonly database: number | null;
   readonly isSharded: boolean;
@@ -23,7 +23,10 @@ export interface Publication {
 export interface Subscriber {
   /** The subscriber's identity and permissions. They are checked for every message, because they can change. */
   readonly principal: Principal | undefined;
-  /** If this object represents subscribers at a proxy, how many there are. Proxies get keyspace events separately. */
+  /**
+   * If this object represents subscribers at a proxy, how many there are. `notify` skips it, because proxies generate
+   * their own keyspace notifications.
+   */
   readonly proxied?: number;
   /** Sends a push message. It may close the connection. */
   push(message: Push, sizeBytes: number): void;

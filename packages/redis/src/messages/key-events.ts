@@ -16,7 +16,10 @@ type Watch = ReturnType<ClientApi['watch']>;
 const CLASSES_OF_ALL = 'g$lshzxetd';
 const OTHER_FLAGS = 'nKEm';
 
-/** Redis event names, with the flags that enable them. Every write is `set`, because the Raft log omits command names. */
+/**
+ * Redis event names, with the flags that enable them. HSET and the like report `set`, because the Raft log omits
+ * command names.
+ */
 const created = { name: 'new', flags: /n/ };
 const written = { name: 'set', flags: /[A$hslzt]/ };
 const notices: Readonly<Record<WatchEvent<unknown>['type'], readonly (typeof created)[]>> = {

@@ -22,8 +22,8 @@ interface Entry {
 }
 
 /**
- * Delivers each message to this node's subscribers once, and keeps the recent ones in memory. Every node gets every
- * message, so a proxy that fails over to this node can fetch the messages that it missed.
+ * Delivers each pub/sub message to this node's subscribers once, and keeps the recent ones in memory. Every node gets
+ * every message, so a proxy that fails over to this node can fetch the messages that it missed.
  */
 export class MessageBacklog {
   readonly offsets = new Offsets();
