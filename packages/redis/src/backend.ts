@@ -25,7 +25,7 @@ export interface RedisBackend extends Omit<Backend, 'authenticator'> {
   readonly cluster: ClusterAccess;
   readonly shared: SharedState;
   readonly health: () => Health;
-  /** Whether the node has had no leader for longer than the request timeout, and reaches too few voters to elect one. */
+  /** Whether the node has had no leader for at least 3 seconds, and reaches too few voters to elect one. */
   readonly isCutOff: () => boolean;
   /** Lists the Redis ports of the other serving nodes. Never rejects. */
   readonly otherPorts: () => Promise<readonly OtherPort[]>;
