@@ -15,7 +15,7 @@ export interface PopRequest extends BlockingPop {
   readonly call: Call;
   readonly version: ProtocolVersion;
   readonly sizeBytes: number;
-  /** Called when the command stops being blocked, so that the wait does not count as latency. */
+  /** Called before each pop of a blocked command, or when it ends without one, to exclude the wait from its latency. */
   readonly onWake: () => void;
   /** Called once. The reply is undefined if the command was cancelled without popping. */
   readonly onDone: (reply: Reply | undefined) => void;

@@ -19,6 +19,7 @@ const KEYS_PER_COMMAND = 250;
 
 export interface CacheNode {
   readonly requester: Requester;
+  /** The cluster's time. */
   readonly nowMs: () => number;
   readonly onEvicted?: (keys: number) => void;
   readonly isLeader: () => boolean;

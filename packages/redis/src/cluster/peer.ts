@@ -38,7 +38,8 @@ export class Peer {
       this.#watch(0);
       return response;
     } catch (error) {
-      // Drop an unresponsive peer's queued requests. `unlessSilent` lets callers go on, so requests would pile up.
+      // Drop an unresponsive peer's queued requests. Callers do not wait for such a peer, so its queue would keep
+      // growing.
       if (this.isSilent) for (const { fail } of this.#queue.splice(0)) fail(error);
       throw error;
     } finally {

@@ -52,7 +52,10 @@ export class SubscriberCounts {
     return true;
   }
 
-  /** Counts receivers for PUBLISH. If matching patterns exceeds `MatchBudget`, the remaining patterns are not counted. */
+  /**
+   * Counts receivers for PUBLISH. Once `MatchBudget` is spent, the remaining patterns are skipped: delivering such a
+   * message disconnects the costliest pattern's subscribers anyway.
+   */
   receivers({ channel, database, isSharded }: Publication): number {
     const matching: CountedAudience[] = [];
     const { spend } = new MatchBudget();
@@ -70,7 +73,6 @@ export class SubscriberCounts {
     return total(this.#named(kind, channel), (group) => maySeeClient(caller, group));
   }
 
-  /** The channels or patterns with a subscriber that the caller may see. */
   names(kind: SubscriptionKind, caller: Principal): Buffer[] {
     const visible = this.#all(kind).filter(({ groups }) => groups.some((group) => maySeeClient(caller, group)));
     return [...new Map(visible.map(({ bytes }) => [bytes.toString('latin1'), bytes])).values()];

@@ -95,7 +95,7 @@ function bitpos(keyspace: Keyspace, call: Call): Reply {
     if (value[offset >>> 3] === byteWithout) offset |= 7;
     else if (bitAt(value, offset) === bit) return offset;
   }
-  // Without an `end` argument, the string counts as padded with zeros, so a search for 0 finds the bit after it.
+  // Without an `end` argument, the string counts as padded with zeros, so a search for 0 finds the first padding bit.
   return bit === 0 && from < to && call.args.length < 5 ? to : -1;
 }
 

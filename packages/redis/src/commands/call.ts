@@ -109,12 +109,11 @@ export class Call {
     return this.command.name === 'get';
   }
 
-  /** Whether the command may block the event loop for long, so that `pacing.ts` must pause after it. */
+  /** Whether the command may block the event loop for long. Such commands are spaced out, to let heartbeats through. */
   get mayBeSlow(): boolean {
     return this.command.isLinear === true || (this.isRead && this.args.length > QUICK_ARGUMENTS_MAX);
   }
 
-  /** Whether the keys exceed the limit of one atomic write. */
   get hasTooManyKeys(): boolean {
     return writtenKeys.isExceededBy(this.keys.length);
   }
@@ -141,7 +140,6 @@ export class Call {
     return this.args[at] ?? nothing;
   }
 
-  /** An argument in uppercase, for matching options. */
   word(at: number): string {
     return this.bytes(at).toString('latin1').toUpperCase();
   }

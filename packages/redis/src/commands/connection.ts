@@ -135,8 +135,8 @@ function authenticate(session: ClientSession, user: string, password: Uint8Array
   return session.login.authenticate(user, password).finally(() => {
     session.port.channels.principalChanged(session);
     if (readableKeys(session.principal) !== before) session.tracker?.invalidateAll();
-    // The same name normally means the same token. `root` is the exception: during a rotation, it names both the old
-    // and the new secret.
+    // A principal's name normally identifies its access token. `root` is the exception: while that token is rotated, it
+    // names both the old and the new secret.
     const name = session.principal?.name;
     const hasChanged = name !== undefined && (name !== nameBefore || name === 'root');
     return hasChanged ? session.port.cluster.onTokenChange(session) : undefined;

@@ -66,7 +66,7 @@ async function flushall(database: Database, args: readonly Buffer[]): Promise<Re
   checkFlush(args);
   audit(requester, 'flushall');
   await announce(requester, 'all');
-  // Database 0 has no ID prefix, so listing it covers all databases.
+  // Only the keys of other databases are stored under a prefix, so listing database 0 covers all databases.
   return flush({ ...database, number: 0 }, () => true);
 }
 
@@ -76,8 +76,8 @@ export function flushCommand({ principal }: Requester, database: number | 'all')
 }
 
 /**
- * Commits the flush to the Raft log before the keys are listed. Otherwise a concurrent restore from a backup could add
- * keys after the listing, and they would survive the flush.
+ * Logs the flush, which stops a concurrent restore from a backup from adding keys. Call it before listing the keys to
+ * delete, or keys restored after the listing would survive.
  */
 async function announce(requester: Requester, database: number | 'all'): Promise<void> {
   try {

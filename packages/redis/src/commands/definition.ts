@@ -20,7 +20,7 @@ export interface ConnectionCommand extends Named {
   readonly allowsUnauthenticated?: boolean;
   /** Allowed on a subscribed RESP2 connection. */
   readonly isForSubscribers?: boolean;
-  /** The command waits for earlier commands, and later commands wait for it. */
+  /** The command waits for the connection's earlier commands, and later ones wait for it. */
   readonly isAlone?: boolean;
   /**
    * An exception to `isAlone`: consecutive calls that return the same group run in order, without awaiting each other's
@@ -43,7 +43,10 @@ export interface ConnectionCommand extends Named {
 /** A command on a whole database. It waits for earlier commands, and later commands wait for it. */
 export interface DatabaseCommand extends Named {
   readonly kind: 'database';
-  /** The required right. If the client's token is limited to a key prefix, the command affects only those keys. */
+  /**
+   * The required right. If the client's token is limited to a database or key prefix, the command reaches only those
+   * keys.
+   */
   readonly access: 'read' | 'write';
   readonly run: (database: Database, args: readonly Buffer[]) => Promise<Reply>;
 }
@@ -57,7 +60,7 @@ export interface Database {
 
 /** A command on keys that depends on something that the executing node may lack, such as the text of a script. */
 interface BoundCommand extends KeyCommand {
-  /** Runs on the receiving node, in command order. Returns the arguments to execute instead. */
+  /** Runs on the receiving node, in the connection's command order. Returns the arguments to execute instead. */
   readonly bind?: (args: readonly Buffer[], session: ClientSession) => readonly Buffer[] | Promise<readonly Buffer[]>;
 }
 

@@ -17,7 +17,6 @@ export interface Search {
 
 export const everything: Search = { pattern: Buffer.from('*'), type: undefined };
 
-/** The keys of the listed items that match the pattern. */
 export function keysIn(items: readonly ListItem[], { number }: Database, { pattern }: Search): Buffer[] {
   const keys: Buffer[] = [];
   const budget = new MatchBudget();
@@ -28,7 +27,10 @@ export function keysIn(items: readonly ListItem[], { number }: Database, { patte
   return keys;
 }
 
-/** Keeps the items of the searched type. It asks the cluster, because listed data does not reveal a collection's type. */
+/**
+ * Keeps the items of the searched type. It asks the cluster, because a listing may omit a collection's data, and shows
+ * sets, lists and sorted sets all as arrays.
+ */
 export async function ofType(
   items: readonly ListItem[],
   { requester, cluster }: Database,
@@ -38,8 +40,8 @@ export async function ofType(
 }
 
 /**
- * The prefixes of the stored IDs of keys that can match and that the caller may access. Prefixes longer than any ID are
- * dropped.
+ * Keys are stored under IDs. Returns the ID prefixes that cover the matching keys that the caller may access, omitting
+ * prefixes longer than any ID.
  */
 export function prefixesFor(
   { number, requester }: Pick<Database, 'number' | 'requester'>,

@@ -33,7 +33,7 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
   const run: ConnectionCommand['run'] = async (session, args) => {
     const { channels, changes, keyEvents, sessions } = session.port;
     const names = args.slice(1).map(nameOf);
-    // Patterns, keyspace notifications and invalidations are authorized per message instead.
+    // Authorize ordinary channels now. Patterns, keyspace notifications and invalidations are authorized per message.
     for (const name of kind === 'patterns' ? [] : names) {
       if (kind === 'shard' || (!isAboutKeys(name) && name !== INVALIDATION_CHANNEL))
         requireChannel(session.requester, verb, Buffer.from(name, 'latin1'));

@@ -13,7 +13,6 @@ export interface RankRange {
 export const BAD_KEY_COUNT = 'ERR numkeys should be greater than 0';
 export const NEGATIVE_LIMIT = "ERR LIMIT can't be negative";
 
-/** @throws {ReplyError} with `message`, if the argument is below `min` or not an integer */
 export function integerAtLeast(call: Call, at: number, min: number, message: string): number {
   const value = integerIn(call.bytes(at));
   if (value === undefined || value < min) throw new ReplyError(message);
@@ -33,7 +32,6 @@ export function popCount(call: Call): number | undefined {
   return call.args.length === 2 ? undefined : integerAtLeast(call, 2, 0, 'ERR value is out of range, must be positive');
 }
 
-/** Whether an argument is the second of two permitted words. */
 export function isSecondOf(call: Call, at: number, words: readonly [string, string]): boolean {
   const index = words.indexOf(call.word(at));
   if (index < 0) throw new ReplyError(SYNTAX_ERROR);

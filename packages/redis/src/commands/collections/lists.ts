@@ -53,7 +53,6 @@ function move(keyspace: Keyspace, call: Call, isFromRight: boolean, isToRight: b
   return element;
 }
 
-/** Undefined if the index is out of range. */
 function rankOf({ size }: ListValue, index: number): number | undefined {
   if (index < -size || index >= size) return undefined;
   return index < 0 ? size + index : index;

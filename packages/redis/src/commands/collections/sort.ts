@@ -62,7 +62,7 @@ function parseOptions(keyspace: Keyspace, call: Call): SortOptions {
   return options;
 }
 
-/** The keys that a BY or GET pattern reads are not known in advance, so each lookup checks the token's scope. */
+/** The keys that a BY or GET pattern reads depend on the data, so each lookup checks that the client may read its key. */
 function lookupOf(keyspace: Keyspace, call: Call, pattern: Buffer): Lookup {
   const work = workOf(keyspace, call);
   work.step();
@@ -101,7 +101,7 @@ function select(keyspace: Keyspace, call: Call, options: SortOptions): Buffer[] 
   const set = keyspace.typeOf(call.key) === 'set' ? keyspace.setAt(call.key) : undefined;
   if (set === undefined && !options.isSorted) return readOrdered(keyspace, call, options);
   const elements = set === undefined ? readOrdered(keyspace, call) : work.collect(set.size, () => set.all());
-  // Sort a set alphabetically even if BY disables sorting, as Redis does when the result must be reproducible.
+  // A set has no order, so sort it alphabetically even if BY disables sorting, as Redis does for reproducible results.
   const { by, isAlpha } = options.isSorted ? options : { by: itself, isAlpha: true };
   const rows = work.map(elements, (element) => {
     const weight = by(element);

@@ -105,8 +105,8 @@ export class WorkLimit {
   }
 
   /**
-   * Counts the steps for decoding a hash or set stored as one value. Call it first, since decoding cannot be
-   * interrupted.
+   * Counts the steps for decoding a hash or set stored as one value. Call it before reading the key, since decoding
+   * cannot be interrupted.
    */
   open(keyspace: Keyspace, id: string): void {
     this.step(keyspace.undecodedBytes(id));
@@ -120,7 +120,6 @@ export class WorkLimit {
     });
   }
 
-  /** Runs an action for each item under the time limit, and counts how often it returned true. */
   count<T>(items: readonly T[], action: (item: T) => boolean): number {
     return this.map(items, action).filter(Boolean).length;
   }
