@@ -38,7 +38,7 @@ interface ApplierParts {
   readonly clients: ClientTable;
   readonly events: EventLog;
   readonly restores: Restores;
-  /** Frees and evicts records. No command may be running. */
+  /** Frees memory by evicting cached records. No command may be running. */
   readonly memory: { freeMemory(): void };
   readonly observer: ApplyObserver | undefined;
 }

@@ -5,7 +5,6 @@ import { SHORT_TEXT_MAX, utf8, utf8OfId } from './bytes.ts';
 /** A checksum that continues from `seed`, the checksum of the preceding bytes, as CRC-32 does. */
 export type HashBytes = (bytes: Uint8Array, seed: number) => number;
 
-/** Hash of an id. Its shard is this modulo the number of shards. */
 export function hashId(id: string): number {
   if (id.length > SHORT_TEXT_MAX) {
     const { view, length } = utf8OfId(id);
@@ -41,7 +40,6 @@ export function hashLabels(user: string | null, tags: readonly string[]): number
   return hash;
 }
 
-/** Hash of the revisions of fields; 0 for none. */
 export function hashFields(fields: readonly { readonly field: string; readonly revision: number }[]): number {
   let hash = 0;
   for (const { field, revision } of fields) hash = mix(mixText(hash, field), foldNumber(revision));

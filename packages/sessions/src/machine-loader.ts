@@ -15,7 +15,6 @@ const defaultBootstrap = {
   conf: { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
 };
 
-/** The parts of a state machine that are loaded at startup. */
 export interface Loaded {
   readonly state: MachineState;
   readonly store: TableStore;

@@ -43,7 +43,10 @@ export interface MachineState extends WallOffset {
   counters: ShardCounters;
   /** The current or last restore. Null if there was none, or if it was dropped. */
   restore: RestoreState | null;
-  /** Tracks deletions of absent sessions, which a restore must not undo. Unused, and not encoded, before version 6. */
+  /**
+   * Tracks deletions that found no session, so that a restore does not bring those sessions back. Unused, and not
+   * encoded, before version 6.
+   */
   misses: MissState;
   /** Backups' requests to retain the log. Some may have expired. */
   holds: readonly BackupHold[];
@@ -54,15 +57,16 @@ export interface MachineState extends WallOffset {
   /** Always empty before version 4. Not encoded if it is empty and `lastRound` is null. */
   quotas: QuotaTable;
   /**
-   * The leader's last pipelined batch of Redis requests, and how many of its logged results were applied. Until there
-   * is such a batch, this is null and not encoded.
+   * The last pipelined batch of Redis requests that had results applied from the log, and the number of those results.
+   * Until there is such a batch, this is null and not encoded.
    */
   lastRound: { readonly round: number; readonly applied: number } | null;
 }
 
 /**
- * The state machine version of a new cluster: the newest that all initial members support. In two cases the cluster
- * starts at `FIRST_VERSION` instead, and its first log entries raise the version:
+ * The state machine version of a new cluster: the newest that all initial members support. They must all compute the
+ * same state, so in two cases the cluster starts at `FIRST_VERSION` instead, and its first log entries raise the
+ * version:
  * - A member runs release 0.2.0, which always starts at that version.
  * - A node bootstraps alone, and so stores no initial state.
  */

@@ -44,7 +44,8 @@ export class MemberTable {
   }
 
   /**
-   * Assigns an ID to a node. The same peer ID and nonce get the same ID again, and update the name and address.
+   * Assigns a Raft ID to a node. A request with a known peer ID and data directory nonce gets the same ID again, and
+   * updates the name and address.
    * @throws {RequestError} OVERLOADED if the table is full
    */
   allocate({ peerId, nonce, name, address }: AllocateMemberCommand): SystemResults['allocate-member'] {

@@ -20,8 +20,8 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
 }
 
 /**
- * Counts reads without loading sessions. Whether a node notices that a session is gone, and skips its row, then depends
- * on its cache. The result and the charged work must be the same on all nodes, so they include every row.
+ * Counts reads without loading sessions, so a node may or may not notice that a session is gone, depending on its
+ * cache. The result and the charged work must be the same on all nodes, so they include even the rows of such sessions.
  */
 function countInTable({ state, records, work }: Context, table: AccessTable, accesses: AccessRows): number {
   work.charge(LOOKUP_BYTES * accesses.length);

@@ -77,7 +77,7 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   effects: runEffects,
   // The leader executes these Redis commands and logs only the resulting writes, as an `effects` command.
   execute: retryExecution,
-  // These never reach the log either: the node that receives them from a proxy replaces them.
+  // These never reach the log either: the node that receives them from a proxy translates them into other commands.
   'redis-write': retryExecution,
   'redis-set': retryExecution,
   'redis-expire': retryExecution,
@@ -140,7 +140,10 @@ export class CommandRunner {
     this.#changes = changes;
   }
 
-  /** The shard hashes at the `mark` command with this log index. Only the last eight marks are kept. */
+  /**
+   * The shard hashes that the `mark` command at this log index recorded for comparing replicas. Only the last eight
+   * marks are kept.
+   */
   markAt(index: LogIndex): readonly string[] | undefined {
     return this.#marks.get(index);
   }

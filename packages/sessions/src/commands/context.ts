@@ -18,7 +18,6 @@ import type { EntryTimes } from './entry-times.ts';
 import type { AppliedChanges, SessionChanges } from './session-changes.ts';
 import type { WorkMeter } from './work-meter.ts';
 
-/** The state and services available to a command. */
 export interface Context {
   readonly versions: MachineVersions;
   readonly state: MachineState;
@@ -26,8 +25,8 @@ export interface Context {
   readonly records: RecordStore;
   readonly changes: SessionChanges;
   /**
-   * Writes directly, even if `changes` buffers a transaction. Only for eviction, and for atomic writes that count their
-   * cost in `work` beforehand.
+   * Changes the stored sessions immediately, whereas `changes` may buffer a transaction. Used only to evict sessions,
+   * to commit buffered changes, and to charge an atomic write to the work budget before it changes anything.
    */
   readonly applied: Pick<AppliedChanges, 'applyStep' | 'chargeMove' | 'evict'>;
   readonly work: WorkMeter;
@@ -47,7 +46,10 @@ export interface Context {
    * writes.
    */
   readonly pendingCharge?: QuotaCharge;
-  /** Set for a command that must remove all its sessions, even beyond `limits.endedBytesPerCommandMax`. */
+  /**
+   * Set if the command must not stop partway through removing sessions, even once their data exceeds
+   * `limits.endedBytesPerCommandMax`.
+   */
   readonly isAtomic?: boolean;
   /** Set for a command from a scoped token. Per-user limits and deletions then ignore sessions outside the scope. */
   readonly scope?: ScopedCommand;

@@ -4,7 +4,10 @@ import type { WorkMeter } from './work-meter.ts';
 
 export const entryWorkBytes = new Threshold('sessions.entryWorkBytes', limits.entryWorkBytesMax, [1_024, 16_384]);
 
-/** The reply to a command that exceeds its log entry's work budget. It is not cached, and the proposer retries. */
+/**
+ * The reply to a command that did not run because its log entry's work budget was spent. It is not cached, and the
+ * proposer retries.
+ */
 export const deferral: Failure = {
   code: 'OVERLOADED',
   problem: 'earlier writes in the same batch changed too much data',
@@ -12,7 +15,8 @@ export const deferral: Failure = {
 
 /**
  * The work budget that each command uses. Deletions have their own, so that other writes cannot starve a logout.
- * `exempt` commands are never deferred: administration does constant work, and nodes send few internal commands.
+ * `exempt` commands are never deferred: administration does constant work, and a node has few internal commands in
+ * flight.
  */
 const accounts: { readonly [T in CommandType]: 'writes' | 'deletions' | 'exempt' } = {
   store: 'writes',

@@ -131,7 +131,6 @@ function wantedBy(set: readonly FieldValue[], unset: readonly string[]): Map<str
   return wanted;
 }
 
-/** The requested changes that differ from the current values. */
 function differing({ data, spans }: Fields, wanted: FieldChanges): FieldChanges {
   const changes = new Map<string, Uint8Array | undefined>();
   for (const [name, value] of wanted) {

@@ -25,7 +25,7 @@ export const eventDataBytes = new Threshold('sessions.eventDataBytes', limits.ev
 export interface SessionChanges {
   /** Returns the session, even if it has expired. */
   get(id: string, idHash: number): SessionRecord | undefined;
-  /** Like `get`, for a command that does not use the data, and is not charged for it. */
+  /** Like `get`, for a command that does not use the data. The data does not count against its work budget. */
   peek(id: string, idHash: number): SessionRecord | undefined;
   /** The sessions of a user, including expired ones. */
   userIndexOf(user: string): UserIndex;
@@ -48,7 +48,6 @@ export function revise(
   return isSame ? metadataOf(before) : changes.put(before, after, isTouch);
 }
 
-/** One change of one session. */
 export interface Step {
   before: SessionRecord | undefined;
   after: SessionRecord | undefined;

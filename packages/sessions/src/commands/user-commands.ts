@@ -9,7 +9,10 @@ import { type Context, done, peekLive, refused } from './context.ts';
 import { removeByIds, removeWithinBudget } from './remove-within-budget.ts';
 import { LOOKUP_BYTES } from './work-meter.ts';
 
-/** An extra work charge that limits a transaction to about 30,000 lookups, because each one may read the disk. */
+/**
+ * An extra work charge that limits a transaction, like a log entry, to about 30,000 lookups, because each one may read
+ * the disk.
+ */
 const ATOMIC_LOOKUP_SURCHARGE_BYTES = 3 * LOOKUP_BYTES;
 
 type Age = Pick<SessionRecord, 'id' | 'createdRevision'>;

@@ -44,7 +44,10 @@ export class WorkMeter {
     if (this.#chargedUsers.size > 0) this.#chargedUsers.clear();
   }
 
-  /** Charges an update of a user's session index: twice its size the first time in a log entry, then a fraction. */
+  /**
+   * Charges an update of a user's session index: twice its size when a log entry first loads it, then a fraction for
+   * each edit in place.
+   */
   chargeUserIndex(user: string | null, { table }: UserIndexes): void {
     if (user === null) return;
     const sizeBytes = table.get(utf8(user))?.length ?? 0;

@@ -1,4 +1,4 @@
-/** Keys of the system table. None contains user data. */
+/** Keys of the system table, which holds clients, events and restore chunks. No key contains user data. */
 import { viewOf } from '@holdfast/base';
 import { KEY_PREFIX_BYTES, newKey, numberedKey } from '@holdfast/tables';
 

@@ -46,7 +46,6 @@ function decodeEvent(fields: Fields): SessionEvent {
   return event;
 }
 
-/** Encodes `LoadedEvents.keptFrom`. */
 export function encodeHeads(keptFrom: readonly [EventCursor, EventCursor]): Uint8Array {
   return encodeArray(keptFrom.flatMap(({ revision, order }) => [revision, order]));
 }

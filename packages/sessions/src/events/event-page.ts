@@ -17,7 +17,7 @@ const HEAD_BYTES = 3;
 /** Consecutive events that are stored under one key, held in memory in their stored encoding. */
 export class EventPage {
   readonly key: Uint8Array;
-  /** The number of leading events that were dropped. */
+  /** The number of leading events that the event log has evicted. */
   dropped = 0;
   /** The number of events handed to a checkpoint. Undefined if the page was never written. */
   written: number | undefined;
@@ -45,7 +45,6 @@ export class EventPage {
     return this.#events.length;
   }
 
-  /** No event can be added. */
   get isClosed(): boolean {
     return this.#isClosed || this.#count === PAGE_EVENTS || this.#dataBytes > PAGE_DATA_BYTES;
   }
