@@ -21,7 +21,6 @@ export interface ApplierPorts {
   readonly replay?: () => Pick<ReplayPosition, 'enter' | 'leave'> | undefined;
   /** Whether applying must wait, because the engine cannot keep up with the changes. */
   readonly isBehind: (lastSliceMs: number) => boolean;
-  /** Applies a committed configuration change to Raft. */
   readonly applyConfChange: (change: ConfChange) => ConfState;
   readonly onApplied: (applied: Applied, timeMs: number, entryBytes: number) => void;
   readonly onConfChange: (conf: ConfState) => void;

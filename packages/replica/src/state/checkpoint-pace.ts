@@ -19,8 +19,8 @@ const CHECKPOINT_BYTES_MIN = 8 * MEBIBYTE;
  */
 const REPLAY_WEIGHT = 0.5;
 /**
- * Sessions' unwritten read counts weigh this many times their size toward the checkpoint trigger, because they need
- * memory of their own: they cannot reuse what earlier session changes have freed.
+ * Unwritten counters of session reads weigh this many times their size toward the checkpoint trigger, because they
+ * cannot reuse the memory that earlier session changes have freed.
  */
 const ACCESS_WEIGHT = 4;
 /** The fixed cost of replaying a command, expressed in log bytes. */
@@ -46,17 +46,17 @@ const STOP = 2.5;
 /** Throttling pauses applying for a share of each window of this length. */
 const THROTTLE_WINDOW_MS = 40;
 /**
- * An entry cannot be interrupted, so a slice of applying that takes this long overruns the window's pause, and starves
- * background work, which gets one short slice per event loop turn. It is followed by a pause in proportion instead:
- * `its duration * LONG_APPLY_PAUSE_FACTOR * (backlog - HURRY)`
+ * An entry cannot be interrupted, so applying can overrun the window's pause and starve background work, which gets one
+ * short slice per event loop turn. After applying for at least this long, the pause is therefore proportional:
+ * `applyMs * LONG_APPLY_PAUSE_FACTOR * (backlog - HURRY)`
  */
 const LONG_APPLY_MS = 10;
 const LONG_APPLY_PAUSE_FACTOR = 4;
 const LONG_APPLY_PAUSE_MS_MAX = 750;
 /**
  * The trigger drops abruptly when the session cache shrinks, which would stop applying for a whole checkpoint. Above
- * this backlog, throttling therefore uses an eased trigger. That drops only until the unwritten changes are this
- * multiple of it, and again after each checkpoint.
+ * this backlog, throttling therefore uses an "eased" trigger, which follows the actual one down in steps: one
+ * immediately, and more at each checkpoint. No step goes below `unwritten changes / EASED_BACKLOG`.
  */
 const EASED_BACKLOG = 2;
 
@@ -111,7 +111,7 @@ export class CheckpointPace {
     return this.#backlog() > 0 && this.#ports.clock.monotonicMs() - this.#finishedAtMs >= waitMs;
   }
 
-  /** Whether the last checkpoint, and so the compaction step after it, was sized for a higher trigger than the current one. */
+  /** Whether the checkpoint trigger is now lower than the eased trigger was when the last checkpoint began. */
   get hasTriggerDropped(): boolean {
     return this.#triggerBytes() < this.#lastCheckpointTriggerBytes;
   }
@@ -122,8 +122,8 @@ export class CheckpointPace {
    */
   isThrottled(applyMs: number): boolean {
     const { clock } = this.#ports;
-    // Large entries are exempt from easing, because a few would use up the remaining memory, and from long pauses,
-    // because background work runs while the next one is received.
+    // Large entries use the actual trigger, because a few would use up the remaining memory. They need no proportional
+    // pause, because background work runs while the next one is received.
     const backlog = this.#isLastEntryLarge ? this.#backlog() : this.#easedBacklog();
     if (applyMs >= LONG_APPLY_MS && !this.#isLastEntryLarge && backlog > HURRY && backlog < STOP) {
       const pauseMs = applyMs * LONG_APPLY_PAUSE_FACTOR * (backlog - HURRY);
@@ -174,7 +174,10 @@ export class CheckpointPace {
     this.#share = 1 - SPREAD * this.#ports.random();
   }
 
-  /** This node's checkpoint time within each minute. Voters are spaced evenly, as random times would often overlap. */
+  /**
+   * This node's checkpoint time within each wall clock minute. Voters are spaced evenly, as random times would often
+   * overlap.
+   */
   #slotMs(): number {
     const { voters } = this.#ports.machine().conf;
     const rank = voters.indexOf(this.#ports.nodeId);

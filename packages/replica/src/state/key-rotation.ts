@@ -12,7 +12,10 @@ import {
 import type { Clock } from '../time/clock.ts';
 import type { StateKeeper } from './state-keeper.ts';
 
-/** The first delay between checkpoints, which are repeated with backoff until no log file with an old key remains. */
+/**
+ * The first delay between checkpoints. They repeat with backoff, because a log file with an old key remains until all
+ * its entries are applied and checkpointed.
+ */
 const RETRY_AFTER_MS = 500;
 /**
  * Caps the backoff. The cap is high because retries can last as long as a loss of quorum, and each checkpoint may write

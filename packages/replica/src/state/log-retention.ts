@@ -33,7 +33,10 @@ export interface LogRetentionPorts {
   readonly report: Logger;
 }
 
-/** Decides how much of the log before a checkpoint is kept, for backups and followers, and how many spare segments. */
+/**
+ * Decides how much checkpointed log to keep for backups and followers, and how many spare segment files to keep for
+ * reuse.
+ */
 export class LogRetention {
   readonly #ports: LogRetentionPorts;
   #attemptedAtMs: number;

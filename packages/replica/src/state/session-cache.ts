@@ -17,8 +17,9 @@ export interface SessionCachePorts {
 }
 
 /**
- * Lets the memory budget size the session cache. Lowering the limit alone frees no memory, because the remaining
- * sessions are spread over all of the allocator's slabs. So the cache is emptied, and then refills in new slabs.
+ * Lets the memory budget size the session cache. Lowering the limit alone returns no memory to the OS, because the
+ * remaining sessions are spread over all of the allocator's slabs. So the cache is emptied, and then refills in new
+ * slabs.
  */
 export class SessionCache implements Cache {
   readonly #ports: SessionCachePorts;

@@ -71,7 +71,7 @@ export class StateKeeper {
     if (!this.#isBusy && this.#pace.isDue) this.#checkpointInBackground();
   }
 
-  /** Checkpoints are not keeping up, so applying must wait. @param applyMs how long its last slice took */
+  /** Whether applying must wait for checkpoints. @param applyMs how long the last slice of applying took */
   isBehind(applyMs: number): boolean {
     if (this.#isStopped) return false;
     const isCatchingUp = this.#isBusy && !this.#isWritingSnapshot;
@@ -169,7 +169,8 @@ export class StateKeeper {
     void this.exclusively(async () => {
       try {
         await work();
-        // After the trigger has dropped, the changes that may still accumulate would not last for a whole step.
+        // A compaction step is proportional to the last checkpoint. If the limit on unwritten changes has dropped
+        // since, a whole step would stall applying, so end it once the next checkpoint is due.
         if (!this.#isStopped)
           await machine().compact(this.#rest, () => this.#pace.hasTriggerDropped && this.#pace.isDue);
       } catch (error) {

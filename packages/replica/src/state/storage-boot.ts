@@ -271,7 +271,7 @@ async function openExisting(
     refuseShortLog(machine, log, directory.logDirectory);
     if (isStored(engineOptions)) {
       const { appliedIndex } = machine;
-      // An empty engine is no loss: the initial members of a new cluster start this way.
+      // An empty engine needs no warning: the initial members of a new cluster start this way.
       report(
         appliedIndex === 0 ? 'info' : 'warn',
         'the storage engine is older than the start of the log; rebuilding it',

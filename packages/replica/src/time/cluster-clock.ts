@@ -90,7 +90,7 @@ export class ClusterClock {
     return this.#lastMs;
   }
 
-  /** Wall clock time minus log time. */
+  /** Wall clock time minus log time, as last recorded by a leader. */
   get wallOffsetMs(): number {
     return this.#members.steps.wallOffsetMs() ?? 0;
   }

@@ -4,9 +4,10 @@ import type { Clock } from './clock.ts';
 const STEP_MS_MIN = 2;
 
 /**
- * The clock for read leases. The monotonic clock may miss a short suspension of the host, and the wall clock can be
- * set. Where the two disagree about an interval, a leader counts the longer one and a follower the shorter one. A clock
- * error is therefore safe: it can only end the leader's lease early, or make a follower refuse votes for longer.
+ * The clock for read leases. The monotonic clock may count a short host suspension late or never, and the wall clock
+ * can be set. Where the two disagree about an interval, a leader counts the longer one and a follower the shorter one.
+ * A clock error is therefore safe: it can only end the leader's lease early, or make a follower refuse votes for
+ * longer.
  */
 export class LeaseClock {
   readonly #clock: Omit<Clock, 'after'>;

@@ -83,8 +83,8 @@ export function alignReplies<Reply>(
   logged: readonly BatchCommand[],
 ): readonly (Reply | undefined)[] {
   if (batch.omitted.length === 0) return replies;
-  // When the leader executes a batch of Redis requests, it may append commands. Ignore them: only they lack an
-  // identity.
+  // When the leader executes a batch of Redis requests, it may add its own commands to the entry. Ignore them: only
+  // they lack an `identity`.
   const isExecution = batch.commands[0]?.operationCode === operationCodes.execute;
   const proposed = isExecution ? logged.filter(({ identity }) => identity !== undefined) : logged;
   const absent = new Set(batch.omitted.slice(0, batch.commands.length - proposed.length));

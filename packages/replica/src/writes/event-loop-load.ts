@@ -34,7 +34,7 @@ export class EventLoopLoad {
   }
 
   /**
-   * Call with every tick.
+   * Call on every Raft tick.
    * @param writes submitted since the node started
    */
   sample(writes: number): void {
