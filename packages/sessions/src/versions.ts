@@ -13,7 +13,10 @@ import {
 
 /** The state machine version of an empty log. A new cluster upgrades from it before serving requests. */
 export const FIRST_VERSION = 1;
-/** This release and the previous one always raise a cluster to at least this state machine version. */
+/**
+ * This release and the previous one raise a cluster to at least this state machine version, even if configured to hold
+ * its version.
+ */
 export const OLDEST_PEER_VERSION = 3;
 /** The newest state machine version that the previous release supports. */
 export const PREVIOUS_VERSION = 6;
@@ -25,8 +28,8 @@ export interface MachineVersions {
   /** The first version that can run a command. */
   readonly ofCommand: (operationCode: number, body: Uint8Array) => number;
   /**
-   * Disables `withLegacyText`, which reproduces the byte order mark bug of versions 1 to 3. Needed to replay the log of
-   * an older release that ran with msgpackr's native addon, which did not have that bug.
+   * Disables `withLegacyText`, which reproduces a bug of versions 1 to 3: long strings lose a leading byte order mark.
+   * Needed to replay the log of an older release that ran with msgpackr's native addon, which did not have that bug.
    */
   readonly hasExactText?: boolean;
 }

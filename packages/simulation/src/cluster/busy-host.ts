@@ -9,8 +9,8 @@ const STALL_CHANCE = 0.03;
 /** A stall of n ms is followed by `n * REST_PER_STALL` ms without stalls, so that the cluster can catch up. */
 const REST_PER_STALL = 9;
 /**
- * How many clock readings a stall is spread over. It varies, because time limits treat one long pause differently from
- * slow progress.
+ * How many clock readings a stall is spread over. It varies, because a node's time limits treat one long pause
+ * differently from slow progress.
  */
 const stepsPerStall = [1, 1, 16, 128];
 /** A timer with at most this delay counts as a yield to the event loop, and may fire late. */

@@ -54,7 +54,6 @@ export class Cluster {
     });
   }
 
-  /** A line for each machine that has a node or a proxy installed. */
   describe(): string[] {
     const installed = this.machines.filter(({ service }) => service !== undefined);
     return [...installed, ...this.proxies].map((machine) => machine.describe());

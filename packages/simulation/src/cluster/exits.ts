@@ -1,4 +1,4 @@
-/** Why a node may stop by itself. Any other exit is a violation. */
+/** The valid reasons for a node to stop by itself. Any other exit fails the simulation. */
 import { isRetryable, RequestError } from '@holdfast/protocol';
 import { StorageError } from '@holdfast/storage';
 import { Violation } from '../invariants/violation.ts';

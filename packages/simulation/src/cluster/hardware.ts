@@ -13,7 +13,7 @@ export class Hardware {
   readonly disk: MemoryDisk;
   readonly diskHealth: DiskHealth;
   readonly clock: MachineClock;
-  /** Newest version of the state machine that its program can run. */
+  /** The newest state machine version that the installed program supports. */
   version: number;
   /** The simulated memory usage, as a fraction of the node's memory limit. */
   memoryShare = NORMAL_MEMORY_SHARE;

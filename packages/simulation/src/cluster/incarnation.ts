@@ -6,7 +6,7 @@ import type { Scheduler } from '../world/scheduler.ts';
  * announced with `effect`. A paused process therefore receives nothing, and a dead process affects nothing.
  */
 export class Incarnation {
-  /** CPU time that faults have charged to the process. */
+  /** The process's simulated CPU time. Only injected CPU load increases it. */
   cpuMs = 0;
   readonly #scheduler: Scheduler;
   readonly #onEntered: () => void;
@@ -19,7 +19,7 @@ export class Incarnation {
   #effectsToCrash = Number.POSITIVE_INFINITY;
 
   /**
-   * @param onEntered called before each input, which may change the process's state
+   * @param onEntered called before each input, to signal that the process's state may change
    * @param onCrashPoint called at the effect chosen with `crashAtEffect`; must end this incarnation
    */
   constructor(scheduler: Scheduler, onEntered = (): void => {}, onCrashPoint = (): void => {}) {

@@ -91,8 +91,8 @@ export class Machine extends Hardware {
     if (startArguments === undefined) return;
     const world = this.#world;
     const incarnation = this.#newIncarnation();
-    // Start with no compiled scripts. The cache is global, and a miss affects virtual time, so leftover scripts would
-    // change the timing of this run.
+    // A new process has no compiled scripts. All simulated nodes share this cache, and a miss takes virtual time, so
+    // leftover scripts would change the timing of this run.
     lua.images.clear();
     const log: Logger = (level, message, fields) => incarnation.isAlive && this.#log(level, message, fields);
     const machineNameOf = (id: NodeId) => this.#machines().find(({ member }) => member?.nodeId === id)?.name;
@@ -176,7 +176,6 @@ export class Machine extends Hardware {
     this.kill();
   }
 
-  /** Kills the process, and gives the machine another IP address. */
   move(ip: string): void {
     this.kill();
     this.#world.trace.line(this.who, () => `moves from ${this.ip} to ${ip}`);
@@ -194,7 +193,6 @@ export class Machine extends Hardware {
     this.#world.checker.wentBack(this.member.nodeId);
   }
 
-  /** Flips the bits of `mask` in one byte of a file. */
   corrupt(path: string, position: number, mask: number): void {
     this.disk.corrupt(path, position, mask);
     this.isSuspect = true;
@@ -239,7 +237,8 @@ export class Machine extends Hardware {
   get isInDoubt(): boolean {
     const { node } = this;
     if (this.#isRolledBack && node !== undefined && node.replica.raft.lead !== NONE) {
-      // Any peer may detect the rollback when it reconnects, so keep the flag until all peers are connected.
+      // Each peer remembers what this node acknowledged, and may detect the rollback when it reconnects. So keep the
+      // flag until all peers are connected.
       const peers = this.#machines().flatMap((other) => (other === this ? [] : (other.member ?? [])));
       if (peers.every(({ nodeId }) => node.isPeerConnected(nodeId))) this.#isRolledBack = false;
     }

@@ -9,7 +9,7 @@ import type { RunningNode } from './node.ts';
 const POLL_EVERY_MS = 300;
 /** How long the operator waits for a command, since the node that received it may die without answering. */
 const COMMAND_TIMEOUT_MS = 2_000;
-/** The chance per poll of uninstalling a removed node. Until then, the node may notice its removal and stop. */
+/** The chance per poll of uninstalling a removed node. The delay lets some nodes notice their removal and stop. */
 const UNINSTALL_CHANCE = 0.4;
 
 /**
@@ -21,7 +21,6 @@ export class Operator {
   readonly wanted = new Set<Machine>();
   readonly #world: World;
   readonly #cluster: Cluster;
-  /** The machines of the initial members. */
   #initial: readonly Machine[] = [];
   /** The machines whose last start had `--expect`. */
   readonly #expecting = new Set<Machine>();
@@ -35,7 +34,10 @@ export class Operator {
     this.#cluster = cluster;
   }
 
-  /** Starts the first machines: all at once with `--expect`, or one alone, which the others then join. */
+  /**
+   * Starts the first machines: all at once with `--expect N`, which forms a cluster when N nodes have met, or one
+   * alone, which the others then join.
+   */
   bootstrap(): void {
     const { nodes, expect } = this.#world.profile;
     this.#initial = this.#cluster.machines.slice(0, nodes);

@@ -16,11 +16,14 @@ import type { Incarnation } from './incarnation.ts';
 export const DATA_DIRECTORY = '/data';
 export const rootSecret: Uint8Array = Buffer.from('the root secret of a simulated cluster');
 
-/** Callbacks chained to this promise run after the current event's inputs. Cheaper than `queueMicrotask`. */
+/**
+ * Callbacks chained to this promise run after the current simulation event has delivered all its inputs to the node.
+ * Cheaper than `queueMicrotask`.
+ */
 const endOfTurn = Promise.resolve();
 /**
- * The state machine version that a command needs. `touch` is made to need the newest version, so that native clients
- * get some requests refused until the cluster has upgraded.
+ * The state machine version that a command needs. `touch` is made to need the newest version, so that native
+ * (non-Redis) clients also get some requests refused until the cluster has upgraded.
  */
 const ofCommand = (code: number, body: Uint8Array): number =>
   code === operationCodes.touch ? MACHINE_VERSION_MAX : versionNeededBy(code, body);
@@ -40,8 +43,8 @@ export interface ProcessHooks extends Pick<Instruments, 'onMember' | 'raftTap'> 
 }
 
 /**
- * How much longer than for other requests a node without a quorum accepts access tokens for stale reads. Depending on
- * the seed, this is zero, shorter than the `tokens` workload's network partitions, or longer than them.
+ * A node without a quorum eventually rejects access tokens, but accepts them this much longer for stale reads.
+ * Depending on the seed, this is zero, shorter than the `tokens` workload's network partitions, or longer than them.
  */
 export function staleReadGraceMsOf({ profile, seed }: Pick<World, 'profile' | 'seed'>): number {
   return profile.workload === 'tokens' ? ([0, 60_000, 1_000][seed % 3] ?? 0) : 0;
@@ -121,8 +124,8 @@ export function platformOf(world: World, hardware: Hardware, incarnation: Incarn
     },
     instruments: {
       ...hooks,
-      // A duplicate node, started on a copied disk, does not report to the reference model. A duplicate of the only
-      // voter can commit entries that the real cluster never had.
+      // A duplicate node, started on a copied disk, does not report to the reference model, because a duplicate of the
+      // only voter can commit entries that the real cluster never had.
       storage: hooks.isCopy ? storageOverrides : observed(world, storageOverrides),
       // These limits are smaller than a user may configure, so that a short run reaches them.
       settings: {

@@ -39,8 +39,9 @@ export interface VirtualClusterOptions extends Partial<Profile> {
 }
 
 /**
- * A simulated cluster for tests: real nodes under the checker, without workloads or a nemesis. Time passes only inside
- * `run`, `until` and `complete`, which reject when an invariant is violated. It holds no resources, so it needs no cleanup.
+ * A simulated cluster for tests: real nodes with invariant checks, without workloads or random faults. Time passes only
+ * inside `run`, `until` and `complete`, which reject when an invariant is violated. It holds no resources, so it needs
+ * no cleanup.
  */
 export class VirtualCluster extends Cluster {
   readonly world: World;
@@ -80,7 +81,7 @@ export class VirtualCluster extends Cluster {
     return this.world.complete(promise, withinMs, 'the promise settles');
   }
 
-  /** The request service of a machine's node, as its HTTP listener uses it. */
+  /** Sends requests to a machine's node as root, by the same path as its HTTP listener. */
   requester({ node, name }: Machine, timeoutMs?: number): Requester {
     if (node === undefined) throw new Error(`no node runs on ${name}`);
     return new Requester(node.requests, rootPrincipal('test'), timeoutMs);

@@ -87,7 +87,10 @@ export class SimulatedEngine implements Engine {
     });
   }
 
-  /** Simulates a corrupt block by deleting it. The offline repair command treats corrupt and missing blocks alike. */
+  /**
+   * Simulates a corrupt block by deleting it. The real engine checksums its values, so offline repair sees a corrupt
+   * block as missing.
+   */
   async loseBlock(random: Random): Promise<void> {
     const keys = [...this.#values.keys()].filter((key) => key.startsWith(BLOCK_PREFIX));
     if (keys.length === 0) return;

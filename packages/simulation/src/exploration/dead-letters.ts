@@ -5,7 +5,7 @@ import type { NetworkMessage } from './network-message.ts';
  * Whether a message can never have an effect, so that the search may drop it. Delivering it now must change nothing. It
  * must also be one of these kinds, which stay without effect even if the receiver crashes:
  * - a message from an older term;
- * - a vote, which counts only in its own campaign;
+ * - a vote, because any later campaign has a higher term;
  * - an acknowledgement to a node that no longer leads that term.
  * @param step computes the effect of delivering the message now
  */

@@ -15,7 +15,7 @@ export interface Exploration {
   readonly transitions: number;
   /** The number of events from the initial state to the farthest one. */
   readonly depth: number;
-  /** Every state within the scope was reached. */
+  /** Every state within the bounds of the search was reached. */
   readonly isComplete: boolean;
   /** A violation with the shortest possible trace. */
   readonly violation: Violation | undefined;

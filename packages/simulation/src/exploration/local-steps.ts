@@ -136,7 +136,7 @@ export class LocalSteps {
     for (const response of work.responses) draft.raw.step(response);
   }
 
-  /** Processes all of Raft's `Ready` output, as the real driver does after each batch of inputs. */
+  /** Processes all of Raft's `Ready` output, as a real node does after each batch of inputs. */
   #drain(draft: Draft): void {
     while (draft.raw.hasReady()) {
       const { messages, readStates } = draft.raw.ready();

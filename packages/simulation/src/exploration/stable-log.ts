@@ -57,5 +57,5 @@ export class StableLog implements LogView {
   }
 }
 
-/** A limit in bytes that lets one entry through at a time. */
+/** A value of `sizeBytesMax` that makes `entries` return a single entry. */
 export const ONE_ENTRY = 1;
