@@ -4,7 +4,7 @@ import type { Fault } from './fault.ts';
 
 const HOUR_MS = 3_600_000;
 const jumpsMs = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HOUR_MS];
-/** How long a fault waits for the leader to record a wall clock jump in the log. */
+/** How long a fault waits for the leader to record a wall clock jump in the log. A leader normally needs less. */
 const STEP_RECORDED_MS = 15_000;
 const wallClockFaults = ['clock-jump', 'crash-after-step', 'skewed-start'] as const;
 /** Faults that can remove voters. Afterwards, the voters with correct clocks may no longer be a majority. */

@@ -31,7 +31,7 @@ export interface Focus {
   readonly thresholds?: readonly string[];
   /** Thresholds that only half of the seeds lower, because a low value can keep the load from reaching other thresholds. */
   readonly someThresholds?: readonly string[];
-  /** Profile fields that override the seed's draws. */
+  /** Simulation settings to use instead of the seed's random choices. */
   readonly fixed?: Fixed;
 }
 
@@ -143,7 +143,8 @@ const focuses: readonly Focus[] = [
   { ...three, ...caching, seconds: 10, faults: ['delay', 'isolation', 'forwarding'], fixed: quick(1) },
   { ...alone, workload: 'boundaries', fixed: { entries: 80, inputBytesMax: 200_000 } },
   { ...busy, workload: 'strings' },
-  // Faults are rare here, because any fault skips the check that an abandoned write cannot overwrite a later one.
+  // This workload checks that an abandoned write cannot overwrite a later one, but only between faults, so keep them
+  // rare.
   { ...proxied, workload: 'late-writes', seconds: 15, faults: [], faultEveryMs: 60_000, fixed: { entries: 1 } },
   { ...timeouts, workload: 'strings' },
   { ...three, workload: 'counters', seconds: 20, faults: ['lag', 'timeout'], faultEveryMs: 4_000 },

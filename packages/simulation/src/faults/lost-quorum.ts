@@ -54,7 +54,10 @@ export function destroyQuorum({ world, cluster, operator }: Target): Disaster | 
   return { machine, service, isLossless };
 }
 
-/** Runs the offline recovery, retrying after injected crashes. If committed entries were lost, it drops all sessions. */
+/**
+ * Runs the offline recovery, retrying after injected crashes. If committed entries were lost, it drops all sessions
+ * (stored keys).
+ */
 export async function recoverCluster(world: World, disaster: Disaster): Promise<void> {
   const { machine, service, isLossless } = disaster;
   const { nemesis, disk } = world.random;

@@ -55,7 +55,7 @@ export interface Profile {
   readonly yieldMsMax: number;
   /** The product's internal limits and intervals that this seed changes, by name. */
   readonly thresholds: ThresholdNumbers;
-  /** The maximum size of the edge-case inputs that `BoundaryInputs` generates. */
+  /** The maximum size of the edge-case keys and values that clients send. */
   readonly inputBytesMax: number;
   readonly leaseReads: boolean;
   /** The names of the machines that run without lease reads even if `leaseReads` is set. */
@@ -67,7 +67,7 @@ export interface Profile {
   /** About how many log entries the mixed workload of random client operations writes. */
   readonly entries: number;
   readonly redis: boolean;
-  /** The number of ordinary Redis proxies. If there are any, one more is added that skips permission checks. */
+  /** The number of ordinary Redis proxies. If there are any, a compromised one is added, which skips permission checks. */
   readonly proxies: number;
   /** The fraction of Redis connections that use a proxy, if there is one. */
   readonly proxyShare: number;
@@ -113,7 +113,10 @@ const durationsInSeconds: Partial<Record<WorkloadKind, readonly number[]>> = {
   'late-writes': [30],
 };
 const presetSeconds = [2, 2, 3, 3, 3, 5, 5, 15];
-/** Run lengths for specialized workloads that are not in `durationsInSeconds`. Longer runs would cost too much. */
+/**
+ * Run lengths for specialized workloads not in `durationsInSeconds`. They are short, because the cost grows with the
+ * length.
+ */
 const busySeconds = [2, 3, 4];
 /** The most voters in a cluster. Each voter adds a response to every commit. */
 export const NODES_MAX = 7;
@@ -139,7 +142,10 @@ const COMPANION_SECONDS_MAX = 10;
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
 
-/** Thresholds that `overload` sets to their minimum, so that nodes shed load early. The seed's own draws override this. */
+/**
+ * Thresholds that the `overload` workload sets to their minimum, so that nodes have little capacity and shed load
+ * quickly. The seed's own draws override this.
+ */
 const overloadThresholds: readonly string[] = [
   'frontend.admissionWindow',
   'frontend.defaultTimeoutMs',
@@ -167,12 +173,13 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const isAimed = options.workload !== undefined || options.faults !== undefined;
   const focus: Focus = isAimed ? { workload: options.workload ?? 'mix' } : focusOf(seed);
   const { workload } = focus;
-  // Enlarge the cluster only for a mixed workload without idle periods. Other runs would cost too much CPU time.
+  // Enlarge the cluster only for a mixed workload without the long `idle` fault. Other runs would cost too much CPU
+  // time.
   const mayGrow = focus.nodes === 3 && isPreset(workload) && focus.faults?.includes('idle') !== true;
   const isEnlarged = mayGrow && new Random(seed, 'size').chance(ENLARGED_CHANCE);
   const nodes = options.nodes ?? (isEnlarged ? 5 : (focus.nodes ?? drawn));
-  // `breadth` scales how many random faults and lowered thresholds are added to the focus. It is usually small, so that
-  // the additions do not mask `focus.faults`.
+  // `breadth` scales how many random faults and lowered thresholds are added to the seed's scenario. It is usually
+  // small, so that the additions do not mask `focus.faults`.
   const breadth =
     focus.faults === undefined ? 1 : new Random(seed, 'breadth').pick([0, 0, 0.05, 0.1, 0.1, 0.2, 0.2, 1]);
   const share = breadth * random.pick([0.1, 0.2, 0.2, 0.5]);

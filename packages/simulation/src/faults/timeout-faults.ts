@@ -11,8 +11,8 @@ const lagsMs = [150, 600, 1_500, 1_500, 2_500, 6_000];
 /** Outage lengths, just above the timeouts of a Redis command and of an HTTP request. */
 const outagesMs = [3_500, 3_500, 5_500];
 /**
- * The `timeout` fault delays one of the next `FOLLOW_UPS_MAX` requests to a replica. One client command causes at most
- * about that many.
+ * The `timeout` fault delays one of the next `FOLLOW_UPS_MAX` requests that nodes submit to their Raft layer. One
+ * client command causes at most about that many.
  */
 const FOLLOW_UPS_MAX = 6;
 const REQUEST_WAIT_MS = 2_000;
@@ -36,9 +36,9 @@ export const timeoutFaults = {
   },
 
   /**
-   * Withholds the response to one of the next requests to a replica until its caller times out. A write still takes
-   * effect. The request may be one that a node sends by itself, such as a retry, the pop for a client blocked in BLPOP,
-   * or the next batch of a bulk deletion.
+   * Withholds the response to an upcoming Raft read or write until its caller times out. A write still takes effect.
+   * The request may be one that a node sends by itself, such as a retry, the pop for a client blocked in BLPOP, or the
+   * next batch of a bulk deletion.
    */
   timeout: (target) => {
     const { world, cluster } = target;

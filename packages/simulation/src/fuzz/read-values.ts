@@ -26,7 +26,7 @@ function run(keyspace: PlainKeyspace, lines: string): Resp[] {
   return new UnitRun(keyspace, unit, true).expect(undefined) as Resp[];
 }
 
-/** A keyspace whose only stream is stored in the product's paged collection. */
+/** A test keyspace that keeps its only stream in the production storage format. */
 class PagedKeyspace extends PlainKeyspace {
   readonly rows = newCollection('stream', PAGE_BYTES);
 
@@ -56,7 +56,8 @@ export function streamReader(name: string): FuzzReader {
       const bytes = (path: string): Uint8Array => files.get(path) as Uint8Array;
       const members = written.map((_, at) => ({ name: bytes(`name ${at}`), value: bytes(`value ${at}`), score: 0 }));
       for (const member of members) keyspace.rows.apply({ type: 'put', ...member });
-      // The state machine calls this function to build change events, so it must not throw on damaged rows.
+      // The state machine builds change events with `packedStreamEntries`, which therefore must not throw on damaged
+      // rows.
       Array.from(packedStreamEntries(keyspace.rows));
       run(keyspace, STREAM_COMMANDS);
       const rows = members.map(decodeStreamRow);

@@ -8,7 +8,6 @@ import { stateReader } from './read-state.ts';
 import { hyperLogLogReader, streamReader } from './read-values.ts';
 import type { FuzzReader } from './reader.ts';
 
-/** Every reader of stored bytes that is fuzzed; a new one is added here. */
 export async function fuzzReaders(random: Random): Promise<readonly FuzzReader[]> {
   const keyring = new Keyring([new MasterKey(random.bytes(32))]);
   return [

@@ -2,8 +2,8 @@ import { type Channel, defaultHostLimits, type Remote, TransportError } from '@h
 import type { TcpConnection } from './tcp-connection.ts';
 
 /**
- * As in the real channel, `onDrain` is armed once `DRAIN_BYTES_MIN` bytes are queued. It fires only when fewer than
- * `DRAIN_BYTES` remain.
+ * As in the real channel, `onDrain` fires when a read leaves less than `DRAIN_BYTES` queued, but only if the queue has
+ * reached `DRAIN_BYTES_MIN` since it last fired.
  */
 const DRAIN_BYTES_MIN = 65_536;
 const DRAIN_BYTES = 524_288;

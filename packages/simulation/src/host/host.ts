@@ -16,7 +16,7 @@ export interface Fabric extends Medium {
   listenerAt(address: string): SimulatedHost | undefined;
   /** Whether a dial to an address without a listener fails at once. Otherwise it times out. */
   refusesDial(): boolean;
-  /** Called when a client or proxy opens any connection after its first. */
+  /** Called with the dialled machine's name when a client or proxy opens any connection after its first. */
   onReconnect(machineName: string): void;
   channelPorts(protocol: string): ChannelPorts;
   unregister(host: SimulatedHost): void;
@@ -251,7 +251,10 @@ export class SimulatedHost implements Host {
     });
   }
 
-  /** Sends directly to each connected gossip peer that subscribes to the topic. Peers do not relay. */
+  /**
+   * Sends directly to each connected gossip peer that subscribes to the topic, like gossipsub's flood publishing. Peers
+   * do not relay.
+   */
   #publish(topic: string, message: Uint8Array): void {
     checkGossipSize(message);
     if (!this.endpoint.incarnation.isAlive) return;

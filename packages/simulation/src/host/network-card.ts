@@ -10,7 +10,7 @@ export class TransmitQueue {
     this.#bytesPerMs = bytesPerSecond / 1_000;
   }
 
-  /** @returns when the packet's last byte has passed */
+  /** @returns the time at which the packet's last byte leaves the queue */
   add(nowMs: number, sizeBytes: number): number {
     this.#freeAtMs = Math.max(nowMs, this.#freeAtMs) + (HEADER_BYTES + sizeBytes) / this.#bytesPerMs;
     return this.#freeAtMs;

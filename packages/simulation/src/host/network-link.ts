@@ -1,7 +1,7 @@
 import type { NetworkCard } from './network-card.ts';
 
 /**
- * - `stalled`: packets wait, as TCP retransmits them, and nobody is told.
+ * - `stalled`: packets wait, as TCP retransmits them, and neither end gets an error.
  * - `broken`: connections are reset and dials fail, as behind a firewall that rejects.
  * - `lossy`: connections work, but every Raft message is lost.
  */
@@ -30,7 +30,7 @@ export class NetworkLink {
     return this.#from.outbound !== undefined || this.#to.inbound !== undefined;
   }
 
-  /** @returns when the packet has passed the queues at both ends */
+  /** @returns the time at which the packet has passed the bandwidth queues at both ends */
   transmit(nowMs: number, sizeBytes: number): number {
     return Math.max(this.#from.outbound?.add(nowMs, sizeBytes) ?? 0, this.#to.inbound?.add(nowMs, sizeBytes) ?? 0);
   }
