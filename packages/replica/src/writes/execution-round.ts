@@ -77,8 +77,9 @@ export class ExecutionRound {
   /** Callbacks that raise sessions' read counts. A pipelined round runs them only if the batch ends without a conflict. */
   #counts: (() => void)[] = [];
   /**
-   * The sessions that this batch reads for the first time. A quota may evict sessions that were never read, so each
-   * `access` is logged with the batch. If the entry has no space for it, `count` records the read in the background.
+   * The evictable sessions that this batch is the first to read. A quota may evict sessions that were never read, so
+   * each `access` is logged with the batch. If the entry has no space for it, `count` records the read in the
+   * background.
    */
   #firstReads: { readonly access: Access; readonly count: () => void }[] = [];
   #sizeBytes = 0;

@@ -24,7 +24,6 @@ export function isLarge(sizeBytes: number): boolean {
   return smallBytesMax.isExceededBy(sizeBytes);
 }
 
-/** Counts the pending writes and their bytes, and refuses those that exceed the limits. */
 export class PendingLimits {
   commands = 0;
   readonly #sizeBytes = { small: 0, large: 0 };

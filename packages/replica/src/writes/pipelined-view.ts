@@ -60,7 +60,7 @@ export class PipelinedView implements StateView {
     };
   }
 
-  /** Reading the revision makes a request wait until all entries are applied, as they raise it by an unknown amount. */
+  /** Reading the store's revision makes a request wait for all unapplied entries, which raise it by an unknown amount. */
   get revision(): number {
     this.#await(WHOLE_LOG);
     return this.#view.revision;

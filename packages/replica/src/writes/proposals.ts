@@ -32,7 +32,7 @@ const batchBytesMax = new Threshold('replica.batchBytes', limits.batchBytesMax, 
 const batchesInFlightMax = new Threshold('replica.batchesInFlight', 32, [1, 2]);
 /** Replaces `batchesInFlightMax` while the event loop is busy, so that batches get larger. */
 const BUSY_BATCHES_IN_FLIGHT_MAX = 4;
-/** With this many commands in flight, the next batch may wait to grow, for at most `GROW_MAX_MS` plus a tick. */
+/** With this many commands in flight, the next batch may wait to grow, at most until the `onTick` after `GROW_MAX_MS`. */
 const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
 /**
@@ -79,7 +79,6 @@ export interface ProposalsPorts {
  * its time field holds the earliest expiry of its commands, in log time.
  */
 export class Proposals {
-  /** The number of commands that were ever queued. */
   submitted = 0;
   readonly #ports: ProposalsPorts;
   /** Batches not yet passed to Raft, oldest first. Only the last `execute` batch and the last other batch can grow. */
@@ -200,7 +199,7 @@ export class Proposals {
       if (command === undefined) waiter.target.reply(waiter.number, 'store', {});
       else if (reply === undefined)
         waiter.target.fail(waiter.number, { code: 'INTERNAL', problem: 'the state machine returned no reply' });
-      // The cast is safe: only the node's internal commands are not an `Operation`, and their callers ignore it.
+      // The cast is safe: only internal commands are not an `Operation`, and their callers ignore that argument.
       else if (reply.ok) waiter.target.reply(waiter.number, reply.operation as Operation, reply.answer);
       // The batch was proposed more than once, and this copy got a temporary refusal. Such refusals are not cached, so
       // another copy may still succeed. Report the outcome as unknown.
@@ -216,8 +215,8 @@ export class Proposals {
   }
 
   /**
-   * Requeues the commands that exceeded the entry's work budget, keeping their order and request identities. They go to
-   * the end of the queue, so that one client's large writes do not hold up everybody else's.
+   * Requeues the commands that the state machine skipped to limit its work per entry, keeping their order and request
+   * identities. They go to the end of the queue, so that one client's large writes do not hold up everybody else's.
    */
   #requeueDeferred(batch: Batch, replies: readonly (Reply | undefined)[]): void {
     let rest: Batch | undefined;
@@ -274,9 +273,9 @@ export class Proposals {
   }
 
   /**
-   * Whether to hold a batch back so that it grows, since an entry costs every node as much as dozens of commands. A
-   * small batch waits until the batches in flight complete, or until it has as many commands as they do. No batch waits
-   * if there are only a few writers, or if the node has CPU time to spare.
+   * Whether to hold a batch back so that it grows, since an entry costs every node as much as dozens of commands. Only
+   * a busy node does so. Below `BUSY_BATCHES_IN_FLIGHT_MAX`, a batch waits up to `GROW_MAX_MS` while it has fewer
+   * commands than are in flight, unless there are only a few writers.
    */
   #mayGrow(batch: Batch): boolean {
     if (this.#inFlight.size === 0 || !this.#ports.isBusy()) return false;

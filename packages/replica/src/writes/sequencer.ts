@@ -47,7 +47,10 @@ export interface SequencerPorts extends RoundPorts, Pick<Environment, 'report'> 
 export class Sequencer {
   forwardedCount = 0;
   readonly #ports: SequencerPorts;
-  /** Batches in order of arrival, by origin and number, so that a resent one is held once. */
+  /**
+   * The waiting `execute` batches, oldest first; `#others` has all other waiting batches. Both are keyed by proposer
+   * and batch number, so that a resent batch is held once.
+   */
   readonly #requests = new Map<string, HeldRequests>();
   readonly #others = new Map<string, HeldBatch>();
   readonly #pending: PendingWrites;

@@ -9,7 +9,7 @@ const SPARE_BYTES_MAX = 1_024;
 /** Between checkpoints more unused space is allowed, so that a busy client does not allocate for each burst. */
 const SPARE_BYTES_BETWEEN_FLUSHES = 262_144;
 
-/** When memory is short, replies above this size lose their bodies first. */
+/** When cached replies exceed a size limit, those above this size lose their bodies first. */
 export const largeReplyBytes = new Threshold('sessions.largeReplyBytes', 1_024, [32, 256]);
 /** Reply bodies shorter than this are never dropped, since that saves little. */
 const DROPPED_BODY_BYTES_MIN = 16;
@@ -68,7 +68,7 @@ export class CachedReplies {
     return this.#droppableBytes;
   }
 
-  /** The sum of `largeBytesOf` over all replies, which state machine version 3 limits. */
+  /** The estimated size of the replies to operations that can return much data. State machine version 3 limits it. */
   get largeBytes(): number {
     return this.#largeBytes;
   }
@@ -201,7 +201,6 @@ export class CachedReplies {
     }
   }
 
-  /** Shrinks the buffer if it is mostly unused. */
   trim(): void {
     const used = this.#end - this.#start;
     if (this.#bytes.length > 2 * used + SPARE_BYTES_MAX) this.#moveTo(new Uint8Array(used));

@@ -1,4 +1,4 @@
-/** The deduplication record of one client, and its encoding in the system table. */
+/** The record that deduplicates one client's retried writes, and its encoding on disk. */
 import { decodeArray, Fields } from '@holdfast/protocol';
 import { PackWriter } from '../pack-writer.ts';
 import { CachedReplies } from './cached-replies.ts';

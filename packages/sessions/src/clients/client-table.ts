@@ -15,9 +15,10 @@
  *
  * Invariants:
  * 1. A client is in memory or spilled, never both.
- * 2. A client has one reply or marker for each applied write within `limits.clientWindow` of its lowest pending one, and
- *    no other. Writes outside that window are refused.
- * 3. A client is forgotten only once its creation time is so old that its retries fail with CLIENT_EXPIRED.
+ * 2. A client has one reply, with or without its body, for each applied write within `limits.clientWindow` of its
+ *    lowest pending one, and no other. Writes outside that window are refused.
+ * 3. A client is forgotten only once its creation time is so old that its retries fail with CLIENT_EXPIRED, so it is
+ *    never mistaken for a new client.
  * 4. Every decision depends on the log alone. A restart loses the order among clients last used in the same
  *    millisecond, so those are always treated together.
  * 5. Whether a write is applied depends neither on whether its client is spilled nor on which bodies were dropped.
@@ -53,7 +54,7 @@ const CLIENT_OVERHEAD_BYTES = 512;
 const memoryBytes = new Threshold('sessions.clientTableBytes', 32 * 1_048_576, [512, 8_192]);
 /** The limit on one client's cached replies, which must fit into one item of a snapshot. */
 const clientBytes = new Threshold('sessions.clientReplyBytes', 16 * 1_048_576, [64, 2_048]);
-/** The limit on the replies of a client that is moved to disk. It fits `limits.clientWindow` ordinary replies. */
+/** The limit on the replies of a client that is moved to disk: enough for `limits.clientWindow` ordinary replies. */
 const spilledBytes = new Threshold('sessions.spilledClientReplyBytes', 65_536, [16, 512]);
 const entryBytes = new Threshold('sessions.clientReplyBytesPerEntry', 1_048_576, [64, 1_024]);
 
@@ -163,7 +164,7 @@ export class ClientTable {
     client.replies.forgetBelow(lowestUnanswered);
     this.#longOutputs.acknowledge(name, lowestUnanswered);
     this.#count(client, 1);
-    // State machine version 3 checks its limits later than newer versions: after the acknowledged replies are freed.
+    // State machine version 3 checks its limits only here, so even a refused write frees the replies it acknowledges.
     if (isVersion3) problem ??= refuseReply(client, sequence, this.#totals);
     if (problem !== undefined) return overloaded(problem);
 
@@ -229,7 +230,6 @@ export class ClientTable {
     invariant(replies.count <= limits.clientWindow, "a client's replies lie within its window");
   }
 
-  /** Moves a client to the end of the map. */
   #markUsed(name: string, client: Client, timeMs: number): void {
     invariant(timeMs >= (this.#newest ?? client).lastUsedMs, 'clients are in the order of last use');
     client.lastUsedMs = timeMs;
@@ -304,7 +304,6 @@ export class ClientTable {
     this.#count(client, 1);
   }
 
-  /** Puts loaded clients into the order of last use. */
   sortLoaded(): void {
     const sorted = [...this.#clients].sort(([, left], [, right]) => left.lastUsedMs - right.lastUsedMs);
     this.#clients.clear();

@@ -3,7 +3,7 @@ import { CACHED_OUTPUT_BYTES_MAX, type EffectsResult, limits } from '@holdfast/p
 import type { Reply } from '../types.ts';
 
 const bytesMax = new Threshold('sessions.longOutputBytes', 16 * 1_048_576, [512, 16_384]);
-/** Longer outputs are not cached. This fits the largest value plus the other replies of its request. */
+/** Longer outputs are not cached. An output holds all Redis replies to one request, so this exceeds the largest value. */
 const OUTPUT_BYTES_MAX = limits.valueBytesMax + 1_048_576;
 /** An output above this share of the cache first evicts other large outputs, so that the small ones survive. */
 const LARGE_SHARE = 1 / 4;

@@ -66,7 +66,7 @@ export class CollectionAudit {
 
   #addEntries(id: number, page: Page): void {
     for (const child of page.references()) this.#count(id, child, 1);
-    // Check the order of leaves only: a branch may be a stack of discarded subtrees, which is unsorted.
+    // Check the order of leaves only: branch pages also serve as unsorted lists of subtrees waiting to be freed.
     if (page.isBranch) return;
     for (let at = FIRST_ENTRY, last = Number.NEGATIVE_INFINITY; at < page.end; at = page.next(at)) {
       if (page.keyAt(at) < last) this.#problem = `a page of collection ${id} is out of order`;

@@ -14,10 +14,10 @@ import type { ReadPage } from './pager.ts';
 
 type Stored = Pick<SessionRecord, 'data' | 'collectionBytes'>;
 
-/** Up to this length, a loop copies faster than a native call. Such short content is never in an overflow page. */
+/** Up to this length, a loop copies faster than a native call. Such short content is always stored in the leaf itself. */
 const SHORT_BYTES_MAX = 32;
 const RADIX = 1_024;
-/** The work budget charges a stream entry as this many collection members, because its ID must be formatted. */
+/** Encoding a stream entry costs as much as this many collection members, because its ID must be formatted. */
 const STREAM_ROW_WEIGHT = 8;
 
 /** A session's data, with a collection encoded as one value. Null if the collection is too large for that. */
@@ -40,7 +40,7 @@ export function isStream({ data, collectionBytes }: Stored): boolean {
   return collectionBytes > 0 && collectionKindOf(data) === 'stream';
 }
 
-/** The number of members that the work budget charges for. 0 for a session that is not a collection. */
+/** The cost of encoding a collection, in members, for limiting a log entry's work. 0 for other sessions. */
 export function memberCountOf(record: Stored, read: ReadPage): number {
   if (record.collectionBytes === 0) return 0;
   const { kind, size } = openCollection(record.data, read);

@@ -201,7 +201,6 @@ export class Page {
     this.isChanged = true;
   }
 
-  /** Records that the child has gained or lost entries. */
   adjustChild(at: number, child: Page, count: number, bytes: number): void {
     this.#view.setFloat64(at, child.keyAt(FIRST_ENTRY));
     this.#view.setUint32(at + 16, this.countAt(at) + count);

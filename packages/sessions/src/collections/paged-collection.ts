@@ -1,6 +1,7 @@
 /**
  * Implements Redis collections on `Tree`. Hashes and sets are sorted by a hash of the member's name, which doubles as
- * the scan cursor. Lists are ordered by position. A stream's rows (entries and metadata) are members sorted by name.
+ * the scan cursor. Lists are ordered by position. A stream's rows (entries and metadata) are members sorted by name,
+ * with a score derived from the name.
  *
  * A sorted set has a tree by score and an index by name. Removing a long range detaches whole subtrees from the tree by
  * score, and their members stay in the index until those subtrees are freed. An index entry therefore counts only if

@@ -10,7 +10,7 @@ const PAGE_PREFIX = `${HIDDEN_ID_PREFIX}p`;
 const JOB_PREFIX = `${HIDDEN_ID_PREFIX}j`;
 const RADIX = 36;
 
-/** Replicated. Jobs form a queue, from `firstJob` up to but excluding `nextJob`. */
+/** Part of the replicated state. Jobs form a queue, from `firstJob` up to but excluding `nextJob`. */
 export interface CollectionCounters {
   nextId: number;
   firstJob: number;

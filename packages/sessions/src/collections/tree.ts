@@ -246,7 +246,10 @@ export class Tree {
   }
 }
 
-/** Splits at the entry boundary nearest to `leftShare`, and returns the right page. Each page gets at least one entry. */
+/**
+ * Splits at the entry boundary nearest to `leftShare`, and returns the right page. No entry fills a page, so each half
+ * gets at least one.
+ */
 function split(page: Page, leftShare: number): Page {
   let at = page.next(FIRST_ENTRY);
   while (page.next(at) < page.end && at + page.next(at) < 2 * leftShare * page.end) at = page.next(at);
