@@ -156,7 +156,7 @@ export class SessionMachine {
     return this.#state.logTimeMs;
   }
 
-  /** The members' wall clock time minus log time. */
+  /** Wall clock time minus `logTimeMs`. */
   get wallOffsetMs(): number {
     return this.#state.wallOffsetMs;
   }
@@ -365,7 +365,7 @@ export class SessionMachine {
     return this.#flusher.compact(rest, isInterrupted);
   }
 
-  /** Throws if there is no consistent state to scan: after `close`, or during a blocking restore. */
+  /** Throws if there is no consistent state to scan: after `close`, or while a restore is partly applied. */
   #refuseScans(): void {
     if (this.#isClosed) throw closed();
     this.restores.refuseWhileMoving();

@@ -68,7 +68,7 @@ export interface Applied {
   readonly commands: readonly BatchCommand[];
   /** One per command of the batch, in its order. */
   readonly replies: readonly Reply[];
-  /** Logical bytes that the commands read and wrote. The same on every node. */
+  /** The cost of the commands' reads and writes, in bytes. The same on every node. */
   readonly workBytes: number;
 }
 

@@ -19,9 +19,9 @@ export const tombstoneRetention = new Threshold('sessions.tombstoneKeptMs', 7 * 
 export const TOMBSTONE_KEPT_MS = tombstoneRetention.defaultValue;
 const SALVAGE_RETENTION_MS = 3_650 * 86_400_000;
 /**
- * Stands for the revision of another cluster's backup in a restore command (`deletedAfter`). Revisions of two clusters
- * cannot be compared, so times are used: a session stays deleted if `tombstone.deletedAt > session.createdAt`. Before
- * state machine version 4, this value restores deleted sessions too.
+ * A restore command carries this value instead of the backup's revision if the backup is from another cluster.
+ * Revisions of two clusters cannot be compared, so times are used: a session stays deleted if `tombstone.deletedAt >
+ * session.createdAt`. Before state machine version 4, this value restores deleted sessions too.
  */
 export const REVISION_OF_OTHER_CLUSTER = Number.MAX_SAFE_INTEGER;
 /**

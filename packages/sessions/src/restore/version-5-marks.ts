@@ -1,7 +1,7 @@
 /**
- * Before state machine version 6, records deletions of absent sessions, so that restoring a backup does not bring those
- * sessions back. It also records which backups are unsafe to restore. Both are stored as tombstones, and restores still
- * honor the unexpired deletions after an upgrade.
+ * Before state machine version 6, records deletions of sessions that are absent here but may be in a backup, so that a
+ * restore does not bring them back. It also records which backups are unsafe to restore. Both are stored as tombstones,
+ * and restores still honor the unexpired deletions after an upgrade.
  * Two flaws remain, because old logs must replay unchanged: the records have no size limit, and a revocation by a token
  * limited to Redis database 0 is recorded for all databases.
  */
@@ -105,7 +105,10 @@ export class Version5Marks {
     );
   }
 
-  /** At the upgrade to state machine version 6, copies the state in the `markIds` tombstones to `state.misses`. */
+  /**
+   * At the upgrade to state machine version 6, initializes `state.misses`, which replaces this class. Unsafe backups
+   * stay unsafe, and deletions are still recorded after a recent recovery.
+   */
   handOver(): void {
     const { misses, restore, appliedIndex } = this.#state;
     const { revision = 0, deletedAt = Number.POSITIVE_INFINITY } = this.#salvage ?? {};

@@ -70,7 +70,10 @@ export class Checkpoint {
     for (const id of doubtfulIds) if (isLost(hashId(id), utf8Copy(id))) yield id;
   }
 
-  /** The IDs of the clients with a readable record in the system table. Undefined if no client table is damaged. */
+  /**
+   * The clients with a readable deduplication record, except those in `spilledClients`. Undefined if neither table is
+   * damaged.
+   */
   survivingClients(): Set<string> | undefined {
     if (!this.damageOf('system').isFound && !this.damageOf('spilledClients').isFound) return undefined;
     const names = new Set<string>();

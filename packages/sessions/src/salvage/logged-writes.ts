@@ -7,7 +7,6 @@ import { unlessDamaged } from './unless-damaged.ts';
 export interface LoggedWrite {
   readonly index: number;
   readonly operation: string;
-  /** The sessions and Redis keys that it names. */
   readonly ids: readonly string[];
   /** The user whose sessions it deletes. */
   readonly user?: string;
@@ -15,7 +14,7 @@ export interface LoggedWrite {
   readonly token?: string;
 }
 
-/** The writes of an entry that matter to an operator. */
+/** An entry's commands, except maintenance and Redis commands that wrote nothing. */
 export function writesOf(entry: LogEntry): LoggedWrite[] {
   const { index } = entry;
   const commands = commandsOf(entry);

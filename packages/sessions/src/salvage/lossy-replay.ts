@@ -57,7 +57,7 @@ export class LossyReplay {
   readonly #doubtfulTokens = new Set<string>();
   /** IDs where a `store` may have overwritten a lost session. Only `createdAt` and `createdRevision` may be wrong. */
   readonly #overwritten = new Set<string>();
-  /** The leader's latest batch of Redis commands in which an `effects` command was skipped. */
+  /** The leader's latest batch of Redis commands for which the replay skipped resulting writes (`effects`). */
   #doubtfulRound: number | undefined;
   /** Whether the latest `effects` command with writes was applied. */
   #areEffectsInStep = true;
@@ -136,7 +136,8 @@ export class LossyReplay {
     const users = affectedUsers(command as ClientCommand);
     const mayRepeat = isOfLostClient && this.#clients?.mayRepeat(logged.identity, machine.logTimeMs) === true;
     const overwritten = this.#overwrite(command);
-    // Check only writes to sessions and `create-token`. The others are administrative, and safe to run twice or early.
+    // Below, only writes to sessions and `create-token` can be skipped. Other commands are administrative, and safe to
+    // run twice, or earlier than they originally did.
     const isChecked = ids.length + users.length > 0 || command.type === 'effects' || command.type === 'create-token';
     const isUncertain = (): boolean => mayRepeat || this.#mayHitLimit(logged, ids, workBytes);
     if ((command.type === 'create-token' || command.type === 'revoke-token') && isUncertain())
@@ -243,8 +244,8 @@ export class LossyReplay {
       if (userIndex.untracked > 0) this.#droppedUsers.add(user);
     }
     this.#doubt(logged, command, [...doubted]);
-    // The skipped write's reply has no size bound, so it may have used up this entry's work limit and caused later
-    // writes to be refused. Count its work as infinite, so that those are skipped too.
+    // The skipped write's reply may have been large, which causes its client's later writes in this entry to be
+    // refused. Count its work as infinite, so that the entry's remaining writes are skipped too.
     if (cachedBytesMaxOf(command) === undefined) this.#uncounted.workBytes = Number.POSITIVE_INFINITY;
     if (command.type === 'effects') {
       this.#doubtfulRound = command.dependencies?.round;

@@ -53,7 +53,8 @@ export class RevisionDrift {
         );
       case 'save': {
         const { id, baseRevision, ownChanges, policy } = command;
-        // A save fails if the session was created after `baseRevision`. That can happen only if its ID was reused.
+        // A save fails if the session was created after `baseRevision`, the revision that the client read. That can
+        // happen only if its ID was reused.
         const isReused = (this.#machine.get(id)?.createdRevision ?? 0) > (this.#firstInexact.get(id) ?? Infinity);
         if (policy !== 'reject' && !isReused && written === undefined) return false;
         return check(id, baseRevision) || ownChanges.some(({ revision }) => check(id, revision));

@@ -41,7 +41,6 @@ export interface Salvage {
   readonly ranges: readonly UnreadableRange[];
   /** The `hashId` of every lost record. Undefined if some are unknown. */
   readonly lostHashes: ReadonlySet<number> | undefined;
-  /** The size of the lost sessions' data. */
   readonly lostBytes: number;
   /** The IDs of lost sessions, for each user whose index was rebuilt. */
   readonly lostIdsByUser: ReadonlyMap<string, readonly string[]>;

@@ -101,7 +101,7 @@ export class Lister {
     const { records, userIndexes, shards, yieldTurn } = this.#options;
     const { shard, user } = query.filter;
     if (shard !== undefined && shard >= shards) throw noShard(shard, shards);
-    // Evict here too, or the cache would grow without bound when no writes are applied.
+    // Evict cached user indexes, or they would accumulate without bound when no writes are applied.
     userIndexes.freeMemory();
     const userIndex = user === undefined ? undefined : userIndexes.get(user);
     const views = { sessions: records.table.openView(), accesses: records.accesses?.table.openView() };
@@ -180,7 +180,6 @@ function listedData(view: TableView, head: SessionHead): Uint8Array | null {
   return nativeData({ data: copyOf(data), collectionBytes: head.collectionBytes }, read);
 }
 
-/** The sessions that fit into one page, and whether they are the last. */
 async function pageOf(
   matching: Slices,
   limit: number,

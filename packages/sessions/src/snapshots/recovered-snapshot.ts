@@ -21,8 +21,8 @@ interface RecoveredState {
 const sessionKinds: readonly number[] = [itemKinds.session, itemKinds.userIndex, itemKinds.access];
 
 /**
- * Applies `recovered` to a snapshot, drops backups' requests to retain the log, and recounts quota usage. Cached
- * replies and tokens are kept, so a retried write is still applied once and tokens stay valid.
+ * Applies `recovered` to a snapshot, drops backups' requests to retain the log, and recounts quota usage. Everything
+ * else is kept, so a retried write is still applied once and tokens stay valid.
  * @throws {RequestError} CORRUPT
  */
 export function recoveredSnapshot(
@@ -77,8 +77,8 @@ function rewrite(state: MachineState, { meta, survivor, revision, dropSessions }
 }
 
 /**
- * Stops expecting a backup to replace sessions lost to damage, because the operator has dropped all sessions on
- * purpose. Deletions are still recorded, in case a backup is merged anyway.
+ * After losing sessions to disk damage, the cluster expects a backup to be merged. This cancels that, because the
+ * operator has dropped all sessions on purpose. Deletions are still recorded, so that a merge cannot undo them.
  */
 function withoutPendingSalvage(misses: MissState): MissState {
   if (misses.salvageRevision === 0) return misses;

@@ -30,7 +30,7 @@ export function writeSessionItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }
   if (overflow !== undefined) out.append(overflow);
 }
 
-/** u16 user length, user, and `[number of unlisted sessions, [session ID, ...]]` in MessagePack. */
+/** u16 user length, user, and in MessagePack `[number of sessions that did not fit the list, [session ID, ...]]`. */
 export function writeUserIndexItem(out: ByteBuffer, { bytes, view, keyAt, valueAt, end }: Row): void {
   out.uint16(valueAt - keyAt);
   out.append(bytes, keyAt, valueAt);

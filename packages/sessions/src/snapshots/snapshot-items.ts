@@ -35,7 +35,7 @@ export const itemKinds = {
 } as const;
 export const CHUNK_BYTES_MAX = 262_144;
 export const ITEM_HEAD_BYTES = 5;
-/** The size limit of an item, which must fit a whole log entry in an incremental backup. */
+/** The largest item is a whole log entry, in an incremental backup. */
 const ITEM_BYTES_MAX = limits.entryBytesMax + 1_024;
 
 export interface ItemBytes {

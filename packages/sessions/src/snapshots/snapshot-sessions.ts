@@ -9,7 +9,6 @@ import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 import { preambles } from './snapshot-preamble.ts';
 import { verifiedBatches, verifiedItems } from './verified-items.ts';
 
-/** The offset of the ID in a session item. */
 export const ITEM_ID_AT = 6;
 const stateKinds: ReadonlySet<number> = new Set(Object.values(itemKinds).filter((kind) => kind !== itemKinds.entry));
 

@@ -82,7 +82,7 @@ export async function verifyState(view: CheckpointView, ports: ReadingPorts): Pr
   }
 }
 
-/** Audits all rows and passes them to the writer, if any. Yields after each slice. */
+/** Checks the rows against the counters and hashes, and passes them to the writer, if any. Yields at intervals. */
 async function* readRows(
   { tables }: CheckpointView,
   state: MachineState,
