@@ -6,8 +6,8 @@ import { isLive } from '../records/session-record.ts';
 import { type Charged, QuotaCharge } from './quota-charge.ts';
 
 /**
- * Computes how the writes of Redis commands (effects) would change quota usage. A trial transaction cannot tell,
- * because transactions do not buffer collection members.
+ * Computes how the writes of Redis commands (effects) would change quota usage. Other writes are buffered and measured
+ * before they are applied, but that buffer cannot hold collection members.
  * @param drafts for each `collection` effect in order, the collection that it would produce
  */
 export function chargeOfEffects(

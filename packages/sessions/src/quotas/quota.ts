@@ -34,9 +34,10 @@ export function isUnclaimed(session: Evictable): boolean {
 }
 
 /**
- * The limits and usage of one scope. Counting the existing sessions is too much work for one log entry, so a new
- * quota's usage starts at zero and tracks only changes. The leader later adds the usage of the sessions that already
- * existed (the baseline). Until then the usage is too low, and deletions can even make it negative.
+ * The limits and usage of one scope (a key prefix or database). Counting the existing sessions is too much work for one
+ * log entry, so a new quota's usage starts at zero and tracks only changes. The leader later adds the usage of the
+ * sessions that already existed (the baseline). Until then the usage is too low, and deletions can even make it
+ * negative.
  */
 export class Quota implements QuotaUsage {
   limits: QuotaLimits;

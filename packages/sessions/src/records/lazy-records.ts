@@ -89,7 +89,7 @@ export class LazyRecords {
     if (after !== undefined) this.#records.put(after, cold === undefined ? before : undefined);
     else if (before !== undefined) this.#records.remove(before);
     if (!isUncached) return;
-    // Mark the new cache entry with the rows that the session already has on disk. The checkpoint then need not read
+    // Flag in the new cache entry which of the session's rows are already on disk. The checkpoint then need not read
     // the old data. If the data is unchanged, as after a touch, it need not rewrite it either.
     const sameOverflow = after !== undefined && this.#origins.get(after.data) === cold ? marks.sameOverflow : 0;
     const overflow = hasOverflowRow(cold) ? marks.storedOverflow | sameOverflow : 0;

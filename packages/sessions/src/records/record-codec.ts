@@ -51,7 +51,6 @@ export function hasOverflowRow({ sizeBytes }: Pick<SessionRecord, 'sizeBytes'>):
 /** A session without its data, which is enough for lists and counts. */
 export type SessionHead = Omit<SessionRecord, 'data'>;
 
-/** The encoded size of a session without its data. */
 export function headBytesOf({ user, tags, fields, collectionBytes }: SessionRecord): number {
   let total = LABELS_AT + (user === null ? 0 : utf8Length(user));
   for (const tag of tags) total += 1 + utf8Length(tag);

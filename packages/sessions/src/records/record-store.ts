@@ -22,7 +22,7 @@ interface CacheUse {
 export class RecordStore {
   /** A restore swaps in a new table. */
   table: Table;
-  /** The table of read counts. Undefined in the store for a restore's uncommitted sessions. */
+  /** Undefined in the store for a restore's uncommitted sessions. */
   readonly accesses: AccessTable | undefined;
   readonly #state: Pick<MachineState, 'version'>;
 

@@ -90,7 +90,6 @@ export class ShardCounters {
     return this.bytes.reduce((sum, count) => sum + count, 0);
   }
 
-  /** Every shard is listed, also those without sessions. */
   stats(): Omit<Answers['stats'], 'backendStats' | 'conflictsTotal'> {
     return {
       totalSessions: this.totalSessions(),

@@ -63,7 +63,7 @@ export class StoredRecord implements SessionRecord {
     return this;
   }
 
-  /** Caches the result of `readsOf`. Call it before the read counts that `readsOf` looks up change. */
+  /** The reads since the row was written. The first call caches them, so call it before their counts change. */
   laterReads(): SessionReads | undefined {
     if (this.#readsOf !== undefined) this.#laterReads = this.#readsOf(this);
     this.#readsOf = undefined;
@@ -192,7 +192,7 @@ export class StoredRecord implements SessionRecord {
   }
 }
 
-/** A record that reads the row in place. Do not use its `data` if that is stored in a separate overflow row. */
+/** A record that is valid as long as the row's bytes are. Do not use its `data` if that is stored in a separate row. */
 export function recordOf({ bytes, view, hash, partition, address, valueAt }: Row, id: string): StoredRecord {
   return new StoredRecord(id, hash, partition, address, { bytes, view }, valueAt);
 }

@@ -50,7 +50,10 @@ export class UserIndexes {
     this.table.entries.freeMemory();
   }
 
-  /** Keeps more index blocks cached until the next checkpoint, because an expiry sweep revisits them in random order. */
+  /**
+   * Keeps more disk blocks cached until the next checkpoint, so that an expiry sweep, which visits users in random
+   * order, reads each block only once.
+   */
   expectRemovals(sessions: number): void {
     const { stored, entries } = this.table;
     const wantedBytes = stored.retainedBytesMax + sessions * RETAINED_BYTES_PER_REMOVAL;

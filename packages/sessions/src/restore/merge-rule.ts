@@ -119,7 +119,7 @@ export class MergeRule {
 
   /**
    * Another cluster's revisions are not comparable with ours. For its backups, a deletion therefore counts only if it
-   * happened after the session's creation time.
+   * happened after the session's creation time. An earlier one deleted another session with the same ID.
    */
   get #isOfOtherCluster(): boolean {
     return this.#ports.state.version >= sinceVersion.deletionTime && this.#restore.deletedAfter === 0;

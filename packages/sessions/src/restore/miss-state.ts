@@ -5,11 +5,13 @@
 import { parts } from '@holdfast/protocol';
 
 export interface MissState {
-  /** The total size of the recorded deletions. */
   sizeBytes: number;
   /** The revision at which recording began. A recovery that drops all sessions raises it to `salvageRevision`. */
   sinceRevision: number;
-  /** The log time since which no restore has been open. Reset to null by each restore or salvage; see `discardIfIdle`. */
+  /**
+   * The log time since which no restore has been open. Null from the start of a restore or salvage until the next log
+   * entry that finds no restore open.
+   */
   idleSinceMs: number | null;
   /**
    * Nonzero from a salvage (a recovery that drops damaged sessions) until a backup is merged. Backups below this

@@ -87,7 +87,7 @@ export class MissedDeletions {
   }
 
   /**
-   * @param user null for a flush
+   * @param user whose sessions were deleted, or null for a database flush
    * @returns false if nothing was recorded, or if the same deletion was already recorded during the open restore
    */
   addMany(user: string | null, reach: Reach): boolean {

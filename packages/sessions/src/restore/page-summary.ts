@@ -13,7 +13,7 @@ import type { SessionRecord } from '../types.ts';
 
 /** The largest counter accepted from a backup, so that it can grow and remain a safe integer. */
 export const COUNTER_MAX = 2 ** 52;
-/** A split can leave a page slightly above its nominal size. */
+/** Twice the nominal maximum, because splitting a tree page can leave a part slightly above that. */
 const PAGE_BYTES_MAX = 2 * collectionPageBytes.max;
 const OVERFLOW_REFERENCE_BYTES = 12;
 const none: readonly never[] = [];

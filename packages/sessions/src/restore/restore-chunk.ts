@@ -23,7 +23,7 @@ import { isCounter, summarize } from './page-summary.ts';
 
 export const LENGTH_BYTES = 4;
 const noData = new Uint8Array(0);
-/** Collection IDs in chunks are below this. Every restore reserves that many. */
+/** Collection IDs in chunks are below this. Every restore reserves that many of the cluster's IDs. */
 export const COLLECTION_IDS_PER_RESTORE = 2 ** 32;
 
 export function encodeRestoreChunk(items: readonly Uint8Array[]): Uint8Array {
@@ -62,7 +62,7 @@ export function decodeRestoreChunk(chunk: Uint8Array, shards: number, hashBytes:
 
 /**
  * Validates a whole chunk before any of it is staged.
- * @returns the `CollectionAudit.checksum` of the records
+ * @returns a checksum of collection pages and references to them, which must sum to 0 over all chunks
  * @throws {RequestError} VALIDATION, TOO_LARGE
  */
 export function checkRecords(records: readonly SessionRecord[], version: number, allowsCollections: boolean): number {
@@ -83,7 +83,7 @@ export function checkRecords(records: readonly SessionRecord[], version: number,
   return audit.checksum;
 }
 
-/** Validates a record. Returns the collection's kind if it is a root record. @throws {RequestError} VALIDATION */
+/** Returns the collection's kind if the record is a collection's root. @throws {RequestError} VALIDATION */
 export function checkStructure(record: SessionRecord): CollectionKind | undefined {
   checkCounters(record);
   if (!isHiddenId(record.id) && record.collectionBytes === 0) return undefined;

@@ -62,8 +62,9 @@ export async function* restoreChunks(
 }
 
 /**
- * Strips an item's field revisions, which a restore would reset anyway. They can be as large as the data, and 0.2.0
- * wrote wrong lengths for very long names, so they are cut out without being read. A malformed item is left as it is.
+ * Strips an encoded session's list of field names and the revisions at which they changed, which a restore would reset
+ * anyway. It can be as large as the data, and release 0.2.0 wrote wrong lengths for very long names, so it is cut out
+ * without being read. A malformed item is left as it is.
  */
 export function withoutFieldRevisions(item: Uint8Array): Uint8Array {
   const head = ITEM_ID_AT + (((item[0] ?? 0) << 8) | (item[1] ?? 0));

@@ -42,7 +42,6 @@ export class RestoreStaging {
     }
   }
 
-  /** Forgets the chunks from 0 to `count` - 1. */
   clear(count: number): void {
     this.#dirty = new Map();
     this.#writing = new Map();

@@ -39,12 +39,12 @@ export interface RestoreState {
   readonly collections: {
     /** The start of the ID range reserved for the backup's collections. */
     readonly firstId: number;
-    /** The sum of `CollectionAudit.checksum` over all chunks. */
+    /** A checksum of the uploaded collection pages and the references to them. It is 0 when they match. */
     checksum: number;
   } | null;
   /** The counters of the second set of sessions that a non-blocking restore builds until its commit. Otherwise null. */
   generation: GenerationCounters | null;
-  /** A merge's progress in copying the existing sessions to its `StagedGeneration`. `lastKey` is the last ID copied. */
+  /** A non-blocking merge's progress in copying existing sessions to the second set. `lastKey` is the last ID copied. */
   copy?: { readonly lastKey: Uint8Array; readonly isDone: boolean } | undefined;
   /** True if this process applied every chunk so far, and none held a collection. Not replicated or stored. */
   hasNoCollections?: boolean;

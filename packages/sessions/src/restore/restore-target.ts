@@ -68,7 +68,6 @@ export class RestoreTarget {
     restore.restored += 1;
   }
 
-  /** Accounts for a session of the backup that is left out. */
   skip(record: SessionRecord, verdict: Exclude<Verdict, 'restored'>): void {
     const { restore } = this.#ports;
     restore.skipped += 1;

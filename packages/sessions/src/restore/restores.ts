@@ -50,7 +50,6 @@ export class Restores {
     return isMoving(this.#ports.state.restore);
   }
 
-  /** The failure that requests get while `isMoving`. */
   get refusal(): Failure | undefined {
     const { restore } = this.#ports.state;
     if (!isMoving(restore)) return undefined;
@@ -82,7 +81,10 @@ export class Restores {
     this.#record.doubt(doubtful);
   }
 
-  /** Starts recording writes to absent sessions after damaged ones were dropped. Call it before raising the revision. */
+  /**
+   * Starts recording writes to absent sessions after a recovery drops damaged ones. Call it before the recovery raises
+   * the revision.
+   */
   noteDroppedSessions(): void {
     this.#record.beginSalvage();
   }

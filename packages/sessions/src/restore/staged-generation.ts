@@ -86,7 +86,7 @@ export class StagedGeneration {
     if (this.#target.rule.tombstoneIfMissed(staged)) this.#supersede(id, staged.idHash, undefined);
   }
 
-  /** Rechecks a user's staged sessions. The user index is bounded, so any that it omits require a full scan. */
+  /** The user index lists a limited number of sessions per user. Finding the others takes a full scan. */
   recheckUser(user: string, work: WorkMeter): void {
     const { ids, untracked } = this.#ports.contents.staged.userIndexes.get(user);
     work.charge(LOOKUP_BYTES * ids.length);
