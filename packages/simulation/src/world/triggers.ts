@@ -10,7 +10,7 @@ export const recoverySteps = ['start', 'election', 'failover', 'snapshot', 'repa
 export const triggerKinds = ['write', 'read', 'answer', 'sync', 'checkpoint', 'forward', ...recoverySteps] as const;
 export type TriggerKind = (typeof triggerKinds)[number];
 
-/** Lets faults and clients wait until any node performs one of `triggerKinds`. */
+/** Lets fault injectors and simulated clients wait until any node performs one of `triggerKinds`. */
 export class Triggers {
   readonly #scheduler: Scheduler;
   readonly #waiting = new Map(triggerKinds.map((kind) => [kind, new Set<(machineName?: string) => void>()]));

@@ -28,16 +28,13 @@ export class World {
   /** Checks the cluster's invariants. Replaced after recovery from a lost quorum. */
   checker = new Checker();
   time = new TimeChecker();
-  /** The reference model. Replaced after a recovery that loses data. */
+  /** The reference model of the store, against which replies are checked. Replaced after a recovery that loses data. */
   model: Model;
   readonly triggers: Triggers;
   /** The node that won the latest election. */
   leader: { readonly replica: Replica; readonly term: number; readonly incarnation: Incarnation } | undefined;
   readonly identities = new Identities();
-  /**
-   * Identifies the duplicate processes that were started on a copy of a node's disk, by the IDs that they present to
-   * peers.
-   */
+  /** The incarnation numbers (random IDs chosen at each start) of nodes that run on a copy of another node's disk. */
   readonly copyIncarnations = new Set<number>();
   /** One random stream per subsystem, so that an extra draw in one does not change the others. */
   readonly random: Readonly<

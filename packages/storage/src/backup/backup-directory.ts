@@ -18,7 +18,7 @@ export interface BackupPorts {
   /** Encrypts new parts of the backup, and decrypts existing ones. */
   readonly keyring: Keyring | undefined;
   readonly randomBytes: (count: number) => Uint8Array;
-  /** The default compresses on other threads. The simulator cannot schedule those, so it must override this. */
+  /** By default, compression runs on other threads. The simulator cannot schedule those, so it sets this option. */
   readonly compression?: Compression;
 }
 

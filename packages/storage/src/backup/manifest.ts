@@ -33,7 +33,10 @@ export interface BackupPart {
   readonly term: number;
   /** The state machine version. Equal in all parts. */
   readonly machineVersion: number;
-  /** The number of sessions at `index`, including expired ones not yet removed. `shardsDigest` is their hash. */
+  /**
+   * The number of sessions (stored keys) at `index`, including expired ones not yet removed. `shardsDigest` is their
+   * hash.
+   */
   readonly sessions: number;
   readonly shardsDigest: number;
   /** The size of the data file. `sha256` is its hash in hexadecimal. */

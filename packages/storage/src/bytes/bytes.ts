@@ -24,7 +24,7 @@ export function getCounter(view: DataView, offset: number): number {
   return high * TWO_32 + view.getUint32(offset, true);
 }
 
-/** CRC-32 (IEEE), continuing from `seed`. Node's built-in takes 0.3 µs per 600 B. */
+/** CRC-32 (IEEE), continuing from `seed`. Node's built-in needs no dependency, and is fast: 0.3 µs per 600 B. */
 export function checksum(bytes: Uint8Array, seed = 0): number {
   // zlib treats an empty array's null pointer as a reset, and discards the seed.
   return bytes.length === 0 ? seed : crc32(bytes, seed);

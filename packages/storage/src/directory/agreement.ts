@@ -1,4 +1,4 @@
-/** `founding.json` stores an empty node's agreement with its peers to bootstrap a cluster. */
+/** A node that has no data yet agrees with its peers to bootstrap a cluster. `founding.json` stores that agreement. */
 import type { Disk } from '../disk/disk.ts';
 import { readJsonFile, replaceJsonFile, unusable } from './json-file.ts';
 import type { InitialMember } from './node-record.ts';

@@ -25,8 +25,9 @@ export interface DirectoryLock {
   check(): Promise<void>;
   release(): Promise<void>;
   /**
-   * Releases the lock and deletes its files, so that they do not clutter a backup directory. Two processes that try to
-   * lock during the deletion may both succeed, so use `release` wherever two holders could lose data.
+   * Releases the lock and deletes its files, for directories that users copy and compare, such as backups. Two
+   * processes that try to lock during the deletion may both succeed, so use `release` wherever two holders could lose
+   * data.
    */
   remove(): Promise<void>;
 }

@@ -15,7 +15,7 @@ export interface KnownMember {
   readonly name: string;
 }
 
-/** A node that bootstraps the cluster, as recorded in the initial state. */
+/** A node that bootstraps the cluster, as recorded in the state machine's initial state. */
 export interface InitialMember extends KnownMember {
   /** Identifies the member's data directory. A wiped directory counts as a different node. */
   readonly nonce: string;
@@ -55,7 +55,10 @@ export interface NodeRecord {
    * its data.
    */
   readonly peersCheckedBoot?: number;
-  /** False until the Raft log has been created. After that, a missing log means data loss, and must not be recreated. */
+  /**
+   * False until the Raft log has been created. After that, a missing log means data loss, and the node must not create
+   * a new one.
+   */
   readonly hasLog: boolean;
   /** The last known members, as of log index `configurationIndex`. The node contacts them if its data is lost. */
   readonly members: readonly KnownMember[];
@@ -63,8 +66,8 @@ export interface NodeRecord {
   /** Other addresses at which members were found, newest last. Kept because a member may return to one. */
   readonly addresses?: readonly string[];
   /**
-   * Whether the node has ever run with the cluster's root secret, which authenticates remote connections. If restarted
-   * without the secret, it warns that only local connections work.
+   * Whether the node has ever run with the cluster's root secret, which it needs to accept connections from other
+   * machines. If so, starting without the secret logs a warning.
    */
   readonly hasToken?: boolean;
   /** The initial members, including this node. Stored here only until the Raft log has been created with them. */

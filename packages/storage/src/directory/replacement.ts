@@ -29,7 +29,10 @@ const data = [
 ] as const;
 
 export interface Replacement {
-  /** `damaged`: the files fail the checks at startup. `rolled-back`: peers report that acknowledged data is missing. */
+  /**
+   * `damaged`: the files fail the checks at every startup. `rolled-back`: acknowledged data is missing, which only
+   * peers can detect and report.
+   */
   readonly cause: 'damaged' | 'rolled-back';
   /** A description for operators. */
   readonly problem: string;
@@ -60,7 +63,6 @@ export async function beginReplacement(
   return write(disk, directory, { cause, problem, nonce, aside, granted: null });
 }
 
-/** Records the new identity that the cluster has granted. */
 export function grantReplacement(
   disk: Disk,
   directory: string,

@@ -6,7 +6,7 @@ import { isDamage, isHeldElsewhere, messageOf, noSpaceErrnoOf } from '../engine/
 import { loadLevelDb } from '../engine/leveldb/load-leveldb.ts';
 import { StorageError } from '../errors.ts';
 
-/** The file that LevelDB locks. It is never deleted, because a lock on a deleted file excludes nobody. */
+/** The file that LevelDB locks. This module never deletes it, because a lock on a deleted file excludes nobody. */
 export const LOCK_FILE = 'LOCK';
 const ATTEMPTS = 3;
 

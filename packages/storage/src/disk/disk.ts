@@ -3,7 +3,10 @@
  * disk that delays operations, and loses or tears unsynced writes.
  */
 export interface Disk {
-  /** Opens a file for reading and writing, or with `readOnly` for reading alone. `create` creates a missing file. */
+  /**
+   * Opens a file for reading and writing, or with `readOnly` for reading alone, which needs no write access. `create`
+   * creates a missing file.
+   */
   open(path: string, options: OpenOptions): Promise<DiskFile>;
   /** Names in a directory, in no order; empty when the directory does not exist. */
   list(directory: string): Promise<string[]>;

@@ -2,7 +2,7 @@ import { mkdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { errnoOf } from '../errors.ts';
 
-/** Owner only, because these directories hold all users' sessions. */
+/** Owner only, because these directories hold all users' data. */
 const MODE = 0o700;
 
 /**

@@ -22,7 +22,7 @@ export interface MemoryDiskOptions {
   readonly fault?: (operation: DiskOperation, path: string) => string | undefined;
   /** Simulates latency: each asynchronous operation waits for the returned promise. Default: no delay. */
   readonly delay?: (operation: DiskOperation, path: string) => Promise<void> | undefined;
-  /** Called before a file grows. True causes `ENOSPC`. Space that is already allocated stays writable. */
+  /** Called before a file grows by `sizeBytes`. True causes `ENOSPC`. Space that is already allocated stays writable. */
   readonly isFull?: (sizeBytes: number) => boolean;
   /** Default: practically unlimited, or 0 while the disk is full. */
   readonly freeBytes?: () => number;
@@ -69,8 +69,8 @@ export class MemoryDisk implements Disk {
 
   /**
    * Returns a state that a power cut could leave now, without changing the disk.
-   * @param survives whether a directory keeps (true) or loses (false) all unsynced data. If undefined, `random`
-   *   decides.
+   * @param survives whether a directory keeps (true) or loses (false) all unsynced data. If it returns undefined,
+   *   `random` decides.
    */
   copyAfterCrash(random: () => number, survives: (directory: string) => boolean | undefined): DiskCopy {
     const [files, directories] = [this.#files, this.#directories];

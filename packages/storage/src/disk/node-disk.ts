@@ -8,7 +8,8 @@ import { makeDirectories } from './make-directories.ts';
 
 /**
  * If a write totals at most this many bytes, its parts are first copied into one buffer. For 130 parts of 300 B, that
- * takes 8 µs, compared with 19 µs for `writev`. For large writes (from about 3 × 38 KiB), `writev` is faster.
+ * takes 8 µs, compared with 19 µs for `writev`. They break even at three parts of 38 KiB, above which `writev` is
+ * faster.
  */
 const COPY_SIZE_BYTES_MAX = 65_536;
 /** `allocate` writes zeros in chunks of this size, small enough not to delay a concurrent fsync of the Raft log. */

@@ -83,7 +83,6 @@ async function lostFiles(under: EngineUnderTest): Promise<void> {
   }
 }
 
-/** Truncates every file to zero bytes. */
 async function emptied(under: EngineUnderTest): Promise<void> {
   const store = await filledStore(under);
   if (store === undefined) return;
