@@ -14,6 +14,5 @@ export interface SeedReport {
   readonly thresholdHits: ThresholdNumbers;
   readonly recoveryMs: number | undefined;
   readonly cpuMs: number;
-  /** Undefined: all invariants held. */
   readonly violation: { readonly invariant: string; readonly explanation: string } | undefined;
 }

@@ -19,7 +19,7 @@ const POLL_MS = 20;
 const EARLIER_MS = 1_500;
 /**
  * A proxy delays a PUBLISH until a pending SUBSCRIBE is in effect, but for a second at most. If a PUBLISH takes longer
- * than this, the new subscriber is therefore allowed to miss the message.
+ * than `SUBSCRIBING_MS`, the new subscriber is therefore allowed to miss the message.
  */
 const SUBSCRIBING_MS = 900;
 const LOSSLESS = 'planned moves lose no message';

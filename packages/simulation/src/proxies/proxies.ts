@@ -24,7 +24,7 @@ export function startProxies(world: World, cluster: Cluster): void {
   }
 }
 
-/** Resolves once every proxy has recovered by itself, and has served a write and a read. */
+/** Resolves once every uncompromised proxy has recovered by itself, and has served a write and a read. */
 export async function writeThroughProxies({ proxies, scheduler }: World): Promise<void> {
   for (const proxy of proxies.honest) while (!(await canWrite(proxy))) await scheduler.sleep(RETRY_MS);
 }

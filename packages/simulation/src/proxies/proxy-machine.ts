@@ -24,7 +24,6 @@ export class ProxyMachine implements ProxyServer {
   readonly #deathWatch = new Set<() => void>();
   #proxy: RedisProxy | undefined;
 
-  /** @param nodes the node addresses that the proxy is configured with */
   constructor(world: World, name: string, nodes: readonly string[], isCompromised = false) {
     this.name = name;
     this.isCompromised = isCompromised;

@@ -44,7 +44,6 @@ export class CachingClient {
     return this.#client.isClosed;
   }
 
-  /** Enables tracking, and resolves to whether that succeeded. */
   async start(): Promise<boolean> {
     const commands = [
       ['HELLO', '3'],
@@ -56,7 +55,7 @@ export class CachingClient {
     return this.#isTracking;
   }
 
-  /** Reads and caches a key with a random command. Some run on the local replica, and others on the leader. */
+  /** Reads and caches a key with a random command. Some commands run on the client's node, and others on the leader. */
   read(key: string): Promise<void> {
     const client = this.#client;
     const mode = this.#random.pick(['get', 'get', 'mget', 'multi', 'script', 'behind a write']);

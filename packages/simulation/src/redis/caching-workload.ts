@@ -18,13 +18,16 @@ const WRITERS = 2;
 const GENERATION_MS = 400;
 const KEYS_PER_GENERATION = 4;
 const AUDIT_INTERVAL_MS = 200;
-/** A cache may be stale for the replica's allowed lag, plus the time for which a node may delay an invalidation. */
+/**
+ * The documented bound on staleness is a replica's allowed lag, plus the time for which a node may delay an
+ * invalidation.
+ */
 const LAG_MS = 2_750;
 const HOLD_MS = 250;
 
 const idOf = (key: string): string => `\u0010${CACHED_DATABASE}:${key}`;
 
-/** Clients with caches read keys while they change. No cached value may stay stale beyond the bound. */
+/** Clients cache keys that writers keep changing. No cached value may stay stale for longer than `#boundMs`. */
 export class CachingWorkload implements Scenario {
   readonly #world: World;
   readonly #machines: readonly Machine[];

@@ -139,7 +139,6 @@ export class QueueWorkload implements Scenario {
     throw new Violation('elements are delivered or reported', `${key}: ${problem}`);
   }
 
-  /** Pushes until `count` elements are acknowledged. */
   async #fill(key: string, push: string, count: number): Promise<Pushes> {
     const redis = new ReconnectingClient(this.#world, this.#target);
     const acknowledged: string[] = [];

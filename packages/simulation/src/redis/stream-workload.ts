@@ -132,7 +132,7 @@ export class StreamWorkload implements Scenario {
       this.#waiting.delete(redis);
       if (outcome === 'info') return undefined;
       if (outcome !== 'fail') return outcome.reply === null && timeoutMs > 0 ? [] : entriesIn(outcome.reply);
-      // Give up eventually, because a lowered `redis.changedMembers` limit can refuse every attempt.
+      // Give up eventually: if the run lowers the limit on elements changed per command, every attempt may be refused.
       if (this.#random.chance(0.2)) return [];
     }
   }

@@ -29,7 +29,10 @@ const starve: Failure = ({ world }, machine) => {
   const share = isSingleTurn ? 1 - nemesis.between(0.1, TURN_MS) / periodMs : nemesis.between(0.5, 0.97);
   return slowDown(world, machine, shortOfCpu(world, share, 'starved', periodMs));
 };
-/** Delays a node's packets more and more, so that its clients move away. Pauses the node just as a client does so. */
+/**
+ * Delays a node's packets more and more, so that its clients leave while it still serves. Pauses the node just as a
+ * client reconnects.
+ */
 const degrade: Failure = ({ world }, machine) => {
   const { scheduler, random, triggers } = world;
   const [sinceMs, delayMsMax] = [scheduler.nowMs, random.nemesis.between(130, 250)];

@@ -41,7 +41,7 @@ export class Iterators implements Scenario {
       for (; !this.#isOver; await this.#target.pause()) await outcomeOf(step(process.client));
       process.close();
     };
-    // Open no long-lived watches if the seed lowers the limit on waiting watches. They would take all the slots.
+    // If the seed lowers a node's limit on waiting watches, open no long-lived ones, which would lock out all others.
     const hasWatches = !('replica.waitingWatchesMax' in this.#world.profile.thresholds);
     // Watches last until the final checks. A violation fails the run as an unhandled rejection.
     for (const filter of [{}, this.#random.pick([{ prefix: PREFIX }, { user: USER }, { user: 'ann' }])])

@@ -17,7 +17,6 @@ export type Outcome<Answer = object> =
   | { readonly ok: true; readonly answer: Answer }
   | { readonly ok: false; readonly failure: Failure; readonly cause?: Failure };
 
-/** Picks a random machine, usually a running one. */
 export function chooseMachine(machines: readonly Machine[], random: Random): Machine {
   const running = machines.filter(({ node }) => node !== undefined);
   return random.pick(running.length > 0 && random.chance(0.95) ? running : machines);
@@ -104,7 +103,7 @@ export class ClientProcess {
     this.#openCalls -= 1;
     if (outcome.ok) this.#countMove();
     if (!this.#incarnation.isAlive && this.isIdle) this.close();
-    // Skip this check if CPU stalls are injected, because they delay the client's timers too.
+    // Skip this check if CPU stalls are injected. All processes share one virtual CPU, so stalls delay the client too.
     if (profile.stallMsMax === 0 && scheduler.nowMs > deadlineMs + 1) {
       throw new Violation('calls end in time', `${request.type} ends ${scheduler.nowMs - deadlineMs} ms late`);
     }

@@ -7,8 +7,8 @@ import type { World } from '../world/world.ts';
 
 /**
  * Opens a connection that only waits for messages, notifications, invalidations or a BLPOP, and checks that no push is
- * outside the token's scope. The returned function reports the token as accepted (`served`) while the connection is
- * open and the server is running.
+ * outside the token's scope. It sends no further command that could be refused, so the returned function reports the
+ * token as accepted (`served`) while the connection is open and the server is running.
  */
 export function holdPassively(
   world: World,

@@ -26,7 +26,8 @@ const EVICTION_MS_MAX = 30_000;
 /**
  * Sets quotas on two key prefixes while clients write. Under the first prefix, clients change a few keys with many
  * kinds of write. Under the second, they force evictions by creating sessions that are never read ("bots"). Eviction
- * must spare sessions that were read, have a user or have no TTL ("visitors").
+ * must spare the sessions of "visitors", which have a user, have no TTL, or are read around the time that they become
+ * evictable.
  */
 export class QuotaWorkload implements Scenario {
   readonly #world: World;
@@ -116,7 +117,8 @@ export class QuotaWorkload implements Scenario {
     await scheduler.sleep(this.#random.pick([0, 1_000]));
     let before: readonly QuotaInfo[] = [];
     for (; !this.#isOver; await scheduler.sleep(150)) {
-      // Skip the check with quorum loss: just after a recovery, the reported usage omits the existing sessions.
+      // Skip `checkBounds` in runs with quorum loss: just after a recovery, the reported usage omits the existing
+      // sessions.
       if (!(await this.#setQuotas(client)) || profile.faults.has('lost-quorum')) continue;
       const quotas = await this.#listQuotas(client);
       if (quotas === undefined) continue;

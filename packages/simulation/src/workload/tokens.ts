@@ -25,8 +25,8 @@ import type { Scenario } from './scenario.ts';
 import { WorkloadClient } from './workload-client.ts';
 
 /**
- * A node must refuse a token within `KNOWN_MS` of learning of its expiry or revocation. Even an uninformed node must
- * refuse it within `LAGGING_MS` of the revocation.
+ * As documented, a node must refuse a token within `KNOWN_MS` of learning of its expiry or revocation. Even an
+ * uninformed node must refuse it within `LAGGING_MS` of the revocation.
  */
 const KNOWN_MS = 1_000;
 const LAGGING_MS = 10_250;
@@ -225,7 +225,10 @@ export class TokenWorkload implements Scenario {
     }
   }
 
-  /** Like `#hold`, through a proxy. The deadline for refusal counts from the revocation, or from expiry on all nodes. */
+  /**
+   * Like `#hold`, through a proxy. A proxy has no token table, so its deadline for refusal counts from the revocation,
+   * or from expiry on all nodes.
+   */
   async #holdAtProxy(token: Token, proxy: ProxyServer, use: Use): Promise<void> {
     const { scheduler, counts, profile } = this.#world;
     const { name, prefix } = token.info;

@@ -98,7 +98,7 @@ export class WorkloadClient {
     }
   }
 
-  /** Ends its process. The next call starts another. */
+  /** Ends the client's process. The next request starts another. */
   close(): void {
     this.#process?.close();
     this.#process = undefined;

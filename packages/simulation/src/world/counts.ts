@@ -24,7 +24,10 @@ export function newCounts() {
     compromisedProxyClients: 0,
     proxyCrashes: 0,
     proxyPartitions: 0,
-    /** Writes that a proxy stopped retrying because their clients had gone. The next field counts all unknown outcomes. */
+    /**
+     * Writes that a proxy stopped retrying because their clients had gone, and all proxied writes with an unknown
+     * outcome.
+     */
     abandonedProxyWrites: 0,
     unknownProxyWrites: 0,
     /** Keyspace notifications and messages that subscribers got. */
@@ -35,7 +38,7 @@ export function newCounts() {
     tokenRefusals: 0,
     /** Requests with a long-revoked token that failed because the node was unavailable. */
     tokensUnverified: 0,
-    /** Stale reads with a revoked token that only `--stale-read-grace` allowed. */
+    /** Stale reads that a partitioned node served with a revoked token during its grace period (`--stale-read-grace`). */
     readsInGrace: 0,
     faults: 0,
     /** Faults that were timed to interrupt the recovery from another fault. */
@@ -48,7 +51,7 @@ export function newCounts() {
     entries: 0,
     /** Injected CPU stalls. */
     stalls: 0,
-    /** Requests whose response was withheld for longer than their timeout. */
+    /** Disk or network stalls injected to make a request time out. */
     outages: 0,
     crashes: 0,
     stops: 0,
