@@ -10,7 +10,7 @@ const workerFlags = ['--single-threaded-gc', '--min-semi-space-size=16', '--max-
 /** A worker is replaced after this many seeds, because each seed leaks a few MiB in the promises of crashed nodes. */
 const SEEDS_PER_PROCESS = 200;
 
-/** Runs seeds in several processes, until none is left or the time is up. `onReport` gets them in the order in which they end. */
+/** Runs seeds in several processes, until none is left or the time is up. Calls `onReport` as each seed finishes. */
 export async function runSeeds(search: Search, onReport: (report: SeedReport) => void): Promise<void> {
   const { seeds, profile, processes, durationMs, seedTimeoutMs } = search;
   const endMs = performance.now() + durationMs;

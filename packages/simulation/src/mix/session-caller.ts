@@ -96,8 +96,8 @@ export class SessionCaller implements Caller {
   /** Sends and checks the requests. Resolves to true if fewer than half ended in a retryable failure. */
   async run(requests: readonly Request[], requestId?: string): Promise<boolean> {
     const calls = await Promise.all(requests.filter(isValid).map((request) => this.#call(request, requestId)));
-    // The history position of each session's last write. A native client's later requests for that session must follow
-    // it.
+    // The history position of each session's last write. A native client's later requests for that session must take
+    // effect after that write.
     const written = new Map<string, Position>();
     for (const call of calls) {
       if (call === undefined) continue;
@@ -123,7 +123,8 @@ export class SessionCaller implements Caller {
     const deletions =
       request.type === 'regenerate' ? [{ id: request.id }] : acknowledgedBy(request, outcome.answer, undefined);
     for (const write of this.#abandoned.filter((other) => other.process === process)) {
-      // Deleting all of a user's sessions blocks only writes that were given up before the deletion was sent.
+      // Deleting all of a user's sessions does not wait for pending writes, so it blocks only those abandoned before it
+      // was sent.
       const user = write.request.type === 'store' && write.window.to < window.from ? write.request.user : null;
       if (deletions.some((each) => ('id' in each ? idsIn(write.request).includes(each.id) : each.user === user)))
         write.account?.fence(window.to);

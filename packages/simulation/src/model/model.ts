@@ -54,7 +54,7 @@ export class Model {
   readonly oracle = new RestoreOracle(this.#history);
   /** The points in the history to which a backup can be restored, in order. */
   readonly points: Point[] = [];
-  /** The running state machines. Where a restore may either keep or drop a session, the model adopts their result. */
+  /** The running nodes' state machines. If a restore may either keep or drop a session, the model copies their choice. */
   machines = (): readonly SessionMachine[] => [];
   /** The events that a watch must report, except touches and expiries. */
   readonly events: (Write['events'][number] & { readonly revision: number })[] = [];
@@ -163,7 +163,7 @@ export class Model {
     this.points.push({ position, index: this.#index, revision, timeMs: this.#history.at().timeMs });
   }
 
-  /** @param isDone false if a deletion in the same log entry has postponed the restore until the next `restore-commit` */
+  /** @param isDone false if a later deletion in the same log entry invalidated the `restore-commit`, which must be resent */
   #completeRestore(isDone: boolean, revisionOf: RevisionOf): void {
     const restore = this.#committed;
     this.#committed = undefined;
@@ -249,8 +249,8 @@ export class Model {
     if (command.type !== 'delete') return command;
     const rest = { type: 'delete', ids: command.ids.slice(-left) } as const;
     const name = nameOfCommand(rest);
-    // The node deletes the remaining keys with a follow-up request. Record that now in the follow-up's `Account`. A
-    // client may send an identical request, and the two executions must not be reported as one write applied twice.
+    // The node deletes the remaining keys with a follow-up request, so allow that request one more write. Otherwise, if
+    // a client sends an identical request, the two would be reported as one write applied twice.
     if (this.#accounts.has(nameOfCommand(command)) && !this.#accounts.has(name))
       this.#accounts.set(name, new Account(() => show(rest)));
     this.#accounts.get(name)?.allowOneMore();

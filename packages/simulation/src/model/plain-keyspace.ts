@@ -31,7 +31,10 @@ type Content<T extends Value['type']> = Extract<Value, { type: T }>['content'];
 export interface Key {
   readonly value: Value;
   readonly expiresAt: number | null;
-  /** The owner of a native session; `endsAt` is the end of its maximum lifetime. Modifying the value keeps both. */
+  /**
+   * The owner of a session stored by a native client. `endsAt` is when its maximum lifetime ends. Modifying the value
+   * in place keeps both.
+   */
   readonly user: string | null;
   readonly endsAt: number | null;
 }

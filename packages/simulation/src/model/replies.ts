@@ -20,7 +20,10 @@ import { PlainKeyspace } from './plain-keyspace.ts';
 import { isSameReply, type Unit, UnitRun } from './redis-units.ts';
 import { type Expected, metadataOf, Write } from './session-writes.ts';
 
-/** The range of history positions in which a call may have taken effect. `from` is the newest state when it began. */
+/**
+ * The range of history positions in which a call may have taken effect. `from` is the newest state that any node had
+ * applied when the call began.
+ */
 export interface Window {
   readonly from: Position;
   readonly to: Position;
@@ -198,8 +201,9 @@ export function checkListing(
 }
 
 /**
- * Checks that a `watch` response lists the model's events between its two cursors, each once and in order. @throws
- * {Violation}
+ * Checks that a `watch` response lists the model's events between the cursors `from` and `next`, each once and in
+ * order.
+ * @throws {Violation}
  */
 export function checkEvents(
   model: Model,

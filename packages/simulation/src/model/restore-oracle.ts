@@ -161,8 +161,9 @@ export class RestoreOracle {
     );
     if (isBack && removal !== undefined) throw undone(restore, id, `it was deleted at ${removal.position}`);
     if (isBack && logout !== undefined) throw undone(restore, id, `${show(logout.deletion)} was acknowledged`);
-    // A deletion by user may have kept this session from being restored. The cluster then leaves a tombstone with the
-    // session's ID but no user. Record a deletion by ID, because later restores may skip that ID for any owner.
+    // A deletion of all of its user's sessions may have kept this session from being restored. The cluster then leaves
+    // a tombstone with the session's ID but no user. Record a deletion by ID, because later restores may skip that ID
+    // for any owner.
     const mayBeMissed = !isBack && removal === undefined && history.at().version >= sinceVersion.mergeRule;
     const missed = logged.findLast((write) => write.position > restore.start && 'user' in write.deletion);
     if (mayBeMissed && missed !== undefined) this.#logged.push({ position: missed.position, deletion: { id } });

@@ -54,7 +54,7 @@ export class Write {
     this.#scope = scope;
   }
 
-  /** Returns undefined for a command that does not write sessions. */
+  /** Returns undefined if the command's type is not a session write. */
   run(command: ClientCommand | RefreshCommand): Expected | undefined {
     try {
       const result = this.#run(command);

@@ -7,7 +7,6 @@ export interface Mutant {
   readonly file: string;
   /** One-based. */
   readonly line: number;
-  /** The whole line before and after. */
   readonly originalLine: string;
   readonly mutantLine: string;
   readonly patch: SourcePatch;

@@ -2,7 +2,6 @@ import { maskSource } from './masked-source.ts';
 
 /** A comparison or an assignment in a source, and what it may be changed into. */
 export interface MutationSite {
-  /** Where the text to replace begins, from the start of the source. */
   readonly offset: number;
   readonly original: string;
   /** Each replacement gives one mutant. */

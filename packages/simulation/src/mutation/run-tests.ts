@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { patchedEnvironment, type SourcePatch } from '../patching/source-patch.ts';
 
 export interface TestRun {
-  /** The first test that failed, or how the process ended otherwise; undefined: all passed. */
+  /** The first failed test's title, or another reason why the run failed. Undefined if all tests passed. */
   readonly failedBy: string | undefined;
   readonly seconds: number;
 }

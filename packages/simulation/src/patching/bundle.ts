@@ -64,7 +64,7 @@ const nativeModules: Plugin = {
     })),
 };
 
-/** The simulated host replaces libp2p, which would be most of the bundle. */
+/** Stubs out libp2p, which would be most of the bundle. The simulator has its own network. */
 const withoutLibp2p: Plugin = {
   name: 'without-libp2p',
   setup: ({ onLoad }) =>

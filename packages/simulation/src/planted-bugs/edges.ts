@@ -15,7 +15,7 @@ const keepsLongNames: SourcePatch = {
 
 /**
  * The leader computes a Redis command's effects from the state at log index n, so they are valid only as entry n + 1.
- * These patches remove the checks of that rule.
+ * With these patches, they apply at any index if the state's revision matches.
  */
 export const noPositionChecks: readonly SourcePatch[] = [
   { file: sequencer, find: ' && raft.lastIndex === round.baseIndex', replace: '' },

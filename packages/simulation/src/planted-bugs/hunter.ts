@@ -13,7 +13,6 @@ export interface HuntTask {
 
 export interface HuntReport {
   readonly seed: number;
-  /** Undefined: every invariant held. */
   readonly violation: { readonly invariant: string; readonly problem: string } | undefined;
   /** Total CPU time of the process, in all threads. */
   readonly cpuSeconds: number;

@@ -80,7 +80,7 @@ function bugsIn(file: string): PlantedBug[] {
   return patches.map(({ name, ...patch }) => ({ name, source: patch.file, breaks: '', patches: [patch], foundBy: [] }));
 }
 
-/** The saved results of searches with the same budget, by bug name. */
+/** The saved results of searches with the same `--unaimed` value, by bug name. */
 function resultsIn(file: string | undefined, unaimed: number | undefined): Map<string, Omit<Hunt, 'bug'>> {
   const lines = file !== undefined && existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
   const results = lines

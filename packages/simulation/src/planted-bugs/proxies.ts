@@ -7,7 +7,7 @@ const remoteAccess = 'packages/redis/src/access/remote-access.ts';
 const service = 'packages/redis/src/proxies/proxy-service.ts';
 const messageMoves = { workload: 'counters', nodes: 3, seconds: 1, faults: ['message-moves'] } as const;
 
-/** Bugs in the Redis proxy, and in the node's side of it. */
+/** Bugs in the Redis proxy, and in how nodes serve it. */
 export const proxyBugs: readonly PlantedBug[] = [
   {
     name: 'proxy: two layers retry a write',

@@ -4,7 +4,7 @@ import type { PlantedBug } from './planted-bug.ts';
 const sequence = 'packages/backup/src/restore-sequence.ts';
 const options = { workload: 'restores', nodes: 1, seconds: 20, faults: [] } as const;
 
-/** Bugs in staging a restore and switching to it. */
+/** Bugs in uploading (staging) a backup's sessions, and in making them live. */
 export const restoreBugs: readonly PlantedBug[] = [
   {
     name: 'restore undoes a logout during staging',

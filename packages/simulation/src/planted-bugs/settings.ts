@@ -68,7 +68,10 @@ export function wideSessions(operation: string): SourcePatch[] {
   ];
 }
 
-/** Followers that fall behind need a snapshot, which the memory engine sends session by session. */
+/**
+ * Shortens the log, so that lagging followers need a snapshot. Selects the in-memory storage engine, which sends
+ * snapshots session by session.
+ */
 export const snapshotsOfRows: readonly SourcePatch[] = [
   { file, find: 'random.pick([4, 4, 8, 32, 256])', replace: '4' },
   { file, find: 'hasDiskEngine: random.chance(0.75)', replace: 'hasDiskEngine: false' },
