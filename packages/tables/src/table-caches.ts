@@ -1,6 +1,6 @@
 import type { Table } from './table.ts';
 
-/** How many hash table slots `evictRetired` adds to each cache's usual eviction scan. They take a few milliseconds. */
+/** How many extra hash table slots `evictRetired` scans in each cache. Scanning them takes a few milliseconds. */
 const SLOTS_PER_STEP = 16_384;
 
 /** Sizes the caches of all tables. What is cached never affects the replicated state. */

@@ -5,7 +5,7 @@ import type { Changes } from './memory/changes.ts';
 export interface TableFormat extends RowFormat {
   /** The end of a large value is stored as a separate row, so that changes to the beginning do not rewrite it. */
   readonly overflow?: {
-    /** 0 if the value is stored in one piece. */
+    /** The bytes stored separately, or 0 if the value is not split. */
     readonly sizeOf: (view: DataView, valueAt: number) => number;
     readonly belongsTo: (row: Row, overflow: Uint8Array) => boolean;
   };
@@ -13,7 +13,10 @@ export interface TableFormat extends RowFormat {
   readonly discardsExpired?: boolean;
 }
 
-/** An entry in `changes` overrides the stored row with the same key, or is a cached copy of it. */
+/**
+ * `changes` holds the cache. A changed entry there overrides the stored row with the same key. An unchanged entry is a
+ * copy of that row.
+ */
 export interface TableParts {
   readonly format: TableFormat;
   readonly changes: Changes;

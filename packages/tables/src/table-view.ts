@@ -115,7 +115,10 @@ export class TableView {
     return checkedOverflow(table, row, found);
   }
 
-  /** Calls `visit` on each row in order, and yields the results that are not undefined, in batches that may be empty. */
+  /**
+   * Calls `visit` on each row in order, and yields the results that are not undefined, in batches. A batch, possibly
+   * empty, precedes every pause between rows.
+   */
   async *scan<Result>(
     range: ScanRange,
     pacer: Pacer,
@@ -202,9 +205,9 @@ export class TableView {
   }
 
   /**
-   * Tries to resolve a deletion marker from the hash index alone, which saves a scan from sorting the marker and
-   * reading the deleted row. If the marker deletes a stored row, that row's location is added to `deleted`.
-   * @returns true if the entry is a deletion marker and was resolved
+   * Tries to tell from the hash index alone which stored row, if any, a deletion marker deletes, and adds that row's
+   * location to `deleted`. The scan then neither sorts the marker nor reads the row.
+   * @returns true if the entry is a deletion marker and the index sufficed
    */
   #resolveDeletion(address: Address, deleted: Set<number>): boolean {
     const { changes, stored, format } = this.#table;

@@ -108,7 +108,10 @@ export class Table implements TableParts {
     if (areCold) this.stored.prefetch(scratchCopyOf(hashes));
   }
 
-  /** Allocates an entry for `insert`. Open views are frozen first, or they would see the new entry. */
+  /**
+   * Allocates an entry for `insert`. Open views capture the contents first, because a view sees every entry allocated
+   * before its capture.
+   */
   make(hash: number, key: Uint8Array, keyBytes: number, valueBytes: number, keyFrom = 0): Address {
     this.freezeViews();
     return this.entries.make(hash, key, keyBytes, valueBytes, keyFrom);
@@ -175,7 +178,10 @@ export class Table implements TableParts {
     if (this.#unfrozen.size > 0) for (const view of this.#unfrozen) view.freeze();
   }
 
-  /** The flags for the entry that replaces `old`. They tell its checkpoint which rows are already stored for the key. */
+  /**
+   * The flags for the entry that replaces `old`. They tell which rows the key will have on disk when a checkpoint
+   * writes that entry.
+   */
   #marksAfter(old: Address): number {
     const { entries } = this;
     if (this.changes.isFresh(old)) return entries.marksOf(old) & STORAGE_MARKS;

@@ -43,7 +43,6 @@ function parseMultiaddr(text: string): Address {
   return { ...parseHostPort(`${isIPv6(host) ? `[${host}]` : host}:${port}`), peerId };
 }
 
-/** `host:port`, with brackets round an IPv6 host. */
 export function formatAddress({ host, port }: Pick<Address, 'host' | 'port'>): string {
   return `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }

@@ -66,7 +66,7 @@ export async function makeCertificate(identity: PrivateKey): Promise<OwnCertific
 }
 
 /**
- * Returns the peer that owns a certificate, for any key type.
+ * Returns the peer that owns a certificate, for any type of identity key.
  * @throws {Error} if the certificate does not authenticate a peer
  */
 export async function peerOf(certificate: X509Certificate): Promise<PeerId> {

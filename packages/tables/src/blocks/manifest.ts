@@ -1,8 +1,8 @@
 /**
- * Writing the root record commits a checkpoint. It is `[format, machine version, machine state, layout]`. The layout is
+ * A checkpoint is committed by writing the root record: `[format, state machine version, state, layout]`. The layout is
  * `[next block, obsolete ranges, run sets]`, nested as a byte string so that older releases can still decode the root
- * and refuse its format number. A run set is a list of runs, a run is a list of segments, and a segment is `[block
- * number of its directory, count of live rows]`.
+ * and refuse its format number. A run set is a list of sorted runs, and a run is a list of segments (ranges of blocks),
+ * each recorded as `[block number of its directory, count of live rows]`.
  */
 import { decodeArray, encodeArray, Fields, RequestError } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';

@@ -16,7 +16,10 @@ export class Row {
   hash = 0;
   /** Rows are ordered by partition, then by key. The partition of a session is its shard. */
   partition = 0;
-  /** Identifies a stored row: `Segment.slot` in the high bits, the row number in the low bits. 0 for a row in a slab. */
+  /**
+   * Identifies a stored row: the number of its segment (a range of blocks) in the high bits, the row number in the low
+   * bits. 0 for a row in a slab.
+   */
   location = 0;
   /** The row's heap address, or 0 for a row in a block. */
   address = 0;

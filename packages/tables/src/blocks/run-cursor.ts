@@ -7,14 +7,14 @@ import { isSet, type SegmentView } from './segment.ts';
 
 export type RunView = readonly SegmentView[];
 
-/** Iterates over the live rows of a run. Blocks without a wanted row are not read. */
+/** Iterates over a sorted run on disk, skipping deleted rows. A block is not read if all its rows are skipped. */
 export class RunCursor implements Cursor {
   readonly #run: RunView;
   readonly #pacer: Pacer;
   readonly #labelHash: number | undefined;
   readonly #row = new Row();
   #segment = 0;
-  /** The current segment's row index, cached because the segment may not keep it in memory. */
+  /** The current segment's directory of rows, cached because the segment may not keep it in memory. */
   #directory: Directory | undefined;
   #ordinal = 0;
   #partition: number | undefined;
@@ -79,7 +79,10 @@ export class RunCursor implements Cursor {
   }
 }
 
-/** Looks up a key by binary search in each run. The runs may be snapshots of an earlier state. */
+/**
+ * Looks up a key by binary search in each run. Unlike the table's hash index, this also works on snapshots of an
+ * earlier state.
+ */
 export function findInRuns(
   runs: readonly RunView[],
   partition: number,

@@ -46,7 +46,7 @@ export class RunSet {
   retainedBytesMax = 0;
   readonly #retained = new Map<number, Block>();
   #retainedBytes = 0;
-  /** Indexed by `Segment.slot`. Slot 0 is unused, so that location 0 can mean "no row". */
+  /** Indexed by slot, the high bits of a row's location. Slot 0 is unused, so that location 0 can mean "no row". */
   readonly #segments: (Segment | undefined)[] = [undefined];
   readonly #freeSlots: number[] = [];
   readonly #index = new AddressTable((location) => this.#endsSearch(location));

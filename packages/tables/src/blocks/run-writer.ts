@@ -5,7 +5,10 @@ import { Row } from './row.ts';
 import { Run, type RunSet } from './run-set.ts';
 import { KEY_LENGTH_BYTES } from './segment.ts';
 
-/** Writes sorted rows as segments of one run. Only one writer may be active, because a segment's blocks are consecutive. */
+/**
+ * Writes sorted rows as segments of one run. Only one writer may be active, because writers share a block counter and a
+ * segment's blocks must be consecutive.
+ */
 export class RunWriter {
   writtenBytes = 0;
   readonly #set: RunSet;
@@ -93,7 +96,10 @@ export class RunWriter {
     this.#blockRows = 0;
   }
 
-  /** The last run, if `row` may be appended to it. Sorted input, such as a snapshot, thus forms one run without merging. */
+  /**
+   * The last run, if `row` may be appended to it. Sorted input, such as a snapshot, thus extends one run across
+   * checkpoints and needs no compaction.
+   */
   #runEndingBefore(row: Row): Run | undefined {
     const run = this.#set.runs.at(-1);
     const last = run?.segments.at(-1);

@@ -59,7 +59,7 @@ export class Segment {
     return this.#directory ?? this.#io.readDirectory(this.lastBlock);
   }
 
-  /** Frees the directory and the expiry bounds, after which `due` finds nothing. */
+  /** Frees the directory and the index of expiry times (`bounds`), after which `due` finds nothing. */
   unloadDirectory(): void {
     this.#directory = undefined;
     this.bounds = new ExpiryBounds();
@@ -118,7 +118,10 @@ export class Segment {
     return read;
   }
 
-  /** Reads the stored directory. The copy in memory may differ, because expiry scans clear outdated expiry times in it. */
+  /**
+   * Reads the stored directory. The copy in memory may lack the expiry times of rows that were since overwritten or
+   * deleted.
+   */
   readDirectory(): Uint8Array {
     return this.#io.read(this.lastBlock).bytes;
   }

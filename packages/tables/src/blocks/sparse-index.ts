@@ -35,7 +35,10 @@ export class SparseIndex {
   #fenceBytes: number;
   #firstKey: string | undefined;
 
-  /** @param valueBytes the usual size of a value. Rows of another size can be found only by reading the directory. */
+  /**
+   * @param valueBytes the usual size of a value. Blocks do not store value sizes, so any other size requires reading
+   *   the directory.
+   */
   constructor(io: BlockIo, segment: Segment, directory: Directory, valueBytes: number) {
     this.#io = io;
     this.#segment = segment;

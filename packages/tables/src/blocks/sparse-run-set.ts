@@ -22,7 +22,7 @@ const sweepDelayMs = new Threshold('sessions.segmentSweepDelayMs', 3_600_000, [0
  * this table merges early to keep the runs few.
  */
 const MERGE_WIDTH_MAX = 4;
-/** The memory of a segment's objects, and of each block in its index. */
+/** Fixed memory costs: a segment's JavaScript objects, and the index data for each disk block. */
 const overheadBytes = { segment: 1_536, block: 10 } as const;
 
 /** Two times for a segment: when its first live row expires, and when `SWEPT_SHARE` of its live rows have expired. */

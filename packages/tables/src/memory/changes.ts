@@ -7,7 +7,7 @@ import type { Address } from './heap.ts';
 
 /** The changed entries at one point in time. */
 export interface ChangesView {
-  /** The entries' addresses, by partition. An address of 0 marks a removed element. */
+  /** The entries' addresses, by partition. Readers must skip addresses of 0. */
   readonly lists: readonly (readonly Uint32Array[] | undefined)[];
   readonly view: View;
 }

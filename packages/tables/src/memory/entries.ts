@@ -84,7 +84,7 @@ export class Entries {
   #views: readonly View[] = [];
   /** Retired entries that a view may still see, in the order of their retirement. */
   readonly #retiredSeen = new AddressList();
-  /** Retired entries that only the log entry being applied may still refer to. */
+  /** Retired entries that no view sees. The command being applied may still hold their addresses. */
   readonly #retiredUnseen = new AddressList();
   #clockHand = 0;
   /** Extra steps that the next `freeMemory` must take for the entries allocated since the last one. */
@@ -336,7 +336,6 @@ export class Entries {
     for (const address of this.#toMove.splice(-MOVES_PER_TURN)) this.#move(address);
   }
 
-  /** Frees up to `count` retired entries that no view can see. */
   #freeRetired(count: number): void {
     let left = count;
     for (; left > 0 && this.#retiredUnseen.length > 0; left -= 1) this.#free(this.#retiredUnseen.pop());

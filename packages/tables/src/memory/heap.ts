@@ -51,7 +51,10 @@ const NONE = -1;
 const SPARE_SLABS = 2;
 const SPARSE_FROM = 0.25;
 
-/** Rounds up to a size class. Classes are 16 bytes apart up to 1 KiB, and then at most 12.5%, which bounds waste. */
+/**
+ * Rounds up to a size class. Classes are 16 bytes apart up to 1 KiB, and larger ones differ by at most 12.5%, which
+ * bounds waste.
+ */
 function slotBytesFor(sizeBytes: number): number {
   if (sizeBytes <= 1_024) return Math.max(SLOT_BYTES_MIN, (sizeBytes + 15) & ~15);
   const step = 1 << (28 - Math.clz32(sizeBytes - 1));
@@ -155,7 +158,6 @@ export class Heap {
     return this.#slabs[address >>> SLOT_BITS] as OwnedSlab;
   }
 
-  /** The byte offset of an allocation in its slab. */
   offsetOf(address: Address): number {
     return (address & SLOT_MASK) * (this.#slabs[address >>> SLOT_BITS] as OwnedSlab).slotBytes;
   }
@@ -187,7 +189,6 @@ export class Heap {
     return undefined;
   }
 
-  /** Whether the slab of this address is still being emptied. */
   isClosing(address: Address): boolean {
     return this.#slabs[address >>> SLOT_BITS]?.isClosing === true;
   }

@@ -7,7 +7,6 @@ const BLOCK_BYTES = 64 * 1_048_576;
 /** Until a heap's slabs total this size, each gets its own buffer, so that small heaps never allocate a block. */
 const SINGLE_BYTES_MAX = 8 * 1_048_576;
 
-/** Where slabs get their memory. */
 export class SlabBuffers {
   readonly #free: Uint8Array[] = [];
   #singleBytes = 0;
