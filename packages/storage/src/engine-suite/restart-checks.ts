@@ -35,7 +35,6 @@ export function restartChecks(under: EngineUnderTest): readonly EngineCheck[] {
   ];
 }
 
-/** Whether this engine keeps anything at all over a restart. */
 export async function isPermanent(under: EngineUnderTest): Promise<boolean> {
   const location = under.newLocation();
   await withEngine(under, location, (engine) => engine.write([put('a', '1')]));

@@ -3,9 +3,9 @@ import { unwrapValue, wrapValue } from './engine-values.ts';
 import { type LevelDatabase, views } from './level-port.ts';
 
 /**
- * Detects lost write batches. Batches are not synced, so after a power cut LevelDB may lose one and keep a later one.
- * Each batch therefore writes a marker record with its number, and on opening, the markers since the last checkpoint
- * must have no gap. Losing only the last batches is harmless, because the Raft log is replayed from the stored applied
+ * Detects lost write batches. If batches are not synced, LevelDB may lose one in a power cut and keep a later one. Each
+ * batch therefore writes a marker record with its number, and on opening, the markers since the last checkpoint must
+ * have no gap. Losing only the last batches is harmless, because the Raft log is replayed from the stored applied
  * index.
  */
 
@@ -57,7 +57,8 @@ function sequenceOf(key: Uint8Array): number {
  * of earlier batches.
  *
  * The marker of batch `sequence` is kept to detect data loss. That marker is in a table file, whereas the checkpoint
- * record goes to LevelDB's log. If the table file is lost, `readMarkers` finds a checkpoint without its marker.
+ * record goes to LevelDB's log. If a damaged manifest omits the table file, `readMarkers` finds a checkpoint without
+ * its marker.
  */
 export async function writeCheckpoint(database: LevelDatabase, from: number, sequence: number): Promise<void> {
   const value = new Uint8Array(12);

@@ -7,8 +7,8 @@ import type { LevelDatabase } from './level-port.ts';
 
 /**
  * A module named by `--backend MODULE` exports a factory, as `createEngine` or as its default export. The factory is
- * called at each start and each `clear`, while nothing else uses the location. It returns an abstract-level database,
- * or a promise of one. The database need not be open yet.
+ * called at each start and after Holdfast erases the database, while nothing else uses the location. It returns an
+ * abstract-level database, or a promise of one. The database need not be open yet.
  */
 export interface EngineModule {
   readonly createEngine?: CreateEngine;

@@ -9,7 +9,10 @@ const SLICES_PER_COMPACTION = 32;
 
 interface RewritePorts {
   readonly database: LevelDatabase;
-  /** Runs `work` between other writes. Resolves to undefined instead if the engine has been cleared. */
+  /**
+   * Runs `work` while other writes wait. Skips it, resolving to undefined, if the database was cleared during the
+   * rewrite.
+   */
   readonly exclusively: <T>(work: () => Promise<T>) => Promise<T | undefined>;
   readonly decode: (storedKey: Uint8Array, stored: Uint8Array) => EnginePair;
   readonly write: (batch: readonly EngineWrite[]) => Promise<void>;

@@ -100,7 +100,7 @@ export interface EngineRange {
   readonly sizeBytesMax: number;
 }
 
-/** The byte range [`start`, `end`) of a key that holds a session ID or a user name. */
+/** The byte range [`start`, `end`) that a session ID or user name occupies within a key. */
 export interface KeyPart {
   readonly start: number;
   readonly end: number;

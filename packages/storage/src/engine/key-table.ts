@@ -101,7 +101,6 @@ export class KeyTable {
     return this.#nameKey;
   }
 
-  /** The epoch whose key encrypts new records. */
   get current(): Epoch {
     return this.#current;
   }

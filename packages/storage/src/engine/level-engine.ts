@@ -205,10 +205,11 @@ export class LevelEngine implements Engine {
       const perTurn = records.keyTable !== undefined ? ENCRYPTED_OPERATIONS_PER_TURN : OPERATIONS_PER_TURN;
       const { copiesValues = false, ordersBlocks = false } = this.#database.supports;
       // A batch normally ends with a numbered marker record, so that a gap reveals a lost batch. A batch of only data
-      // blocks needs no marker if the database makes blocks durable before any later marker (`ordersBlocks`).
+      // blocks (immutable values under ascending keys) needs no marker if the database makes blocks durable before any
+      // later marker (`ordersBlocks`).
       //
-      // Omitting the marker avoids LevelDB compactions. Marker keys sort after all block keys, and block keys ascend,
-      // so a table file with both kinds would overlap the key range of every later table file.
+      // Omitting the marker avoids LevelDB compactions. Marker keys sort after all block keys, so a table file with
+      // both kinds would overlap the key range of every later table file.
       let needsMarker = !ordersBlocks;
       const packer = this.#packer;
       const put = (key: Uint8Array, packed: readonly Uint8Array[]): void => {

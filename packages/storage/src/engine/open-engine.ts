@@ -26,8 +26,8 @@ export interface EngineOptions {
 
 /**
  * Opens the state machine's store.
- * @throws {StorageError} `ENGINE_DAMAGED` (the caller must rebuild the store), `ENGINE_LOCKED`, `ENGINE_FAILED`,
- *   `ENGINE_FULL`, `NOT_SUPPORTED`, `KEY_MISSING`
+ * @throws {StorageError} `ENGINE_DAMAGED` (the caller must move the directory aside and rebuild the store),
+ *   `ENGINE_LOCKED`, `ENGINE_FAILED`, `ENGINE_FULL`, `NOT_SUPPORTED`, `KEY_MISSING`
  */
 export async function openEngine(options: EngineOptions): Promise<Engine> {
   const { backend, directory, compression, sealing, yieldTurn = setImmediate } = options;

@@ -18,7 +18,10 @@ const THREAD_BYTES_MIN = 32_768;
 /** Receives a value with its compression header. `packed` is valid only until the callback returns. */
 type Put = (key: Uint8Array, packed: readonly Uint8Array[]) => void;
 
-/** Compresses an engine's values and adds their headers. With `offThread`, a worker compresses them in groups. */
+/**
+ * Compresses an engine's values and adds their compression headers. With `offThread`, a worker compresses them in
+ * groups, in fixed-size buffers.
+ */
 export class ValuePacker {
   readonly #compression: Compression;
   readonly #thread = new CompressionThread();

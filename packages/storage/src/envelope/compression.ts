@@ -44,7 +44,10 @@ const OUTPUT_SLACK_BYTES = 1_024;
 const DEFLATE_LEVEL = 1;
 const BROTLI_QUALITY = 1;
 
-/** Adds the header, and compresses the payload if that makes it smaller. An uncompressed payload is not copied. */
+/**
+ * Adds the header, and compresses the payload if it passes `isCompressible` and gets smaller. An uncompressed payload
+ * is not copied.
+ */
 export function pack(payload: Uint8Array, compression: Compression): Uint8Array[] {
   if (!isCompressible(payload, compression)) return [plainHead, payload];
   const { codec } = compression;

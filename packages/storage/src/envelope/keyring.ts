@@ -4,7 +4,7 @@ import { Cipher } from './cipher.ts';
 
 export const MASTER_KEY_BYTES = 32;
 export const KEY_ID_BYTES = 8;
-/** Each file and each engine start gets a random salt, so that no two share a derived key. */
+/** A random salt is chosen for each file and each start of the storage engine, so that no two share a derived key. */
 export const SALT_BYTES = 32;
 
 /** The inputs from which a file's key is derived. */

@@ -1,6 +1,7 @@
 /**
  * Checks the permissions of a file that holds a secret. Kubernetes, systemd and Docker mount secrets with modes such as
- * 0440 and 0444, which the reader cannot change, so only a file that others can write is refused.
+ * 0440 and 0444, which the reader cannot change. So a file is refused only if others can write it, and could thus
+ * substitute their own secret.
  */
 
 import type { Stats } from 'node:fs';

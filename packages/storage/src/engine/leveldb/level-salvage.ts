@@ -33,8 +33,8 @@ interface Put {
 /**
  * Copies the newest readable value of each key, without changing `source`. Deletions are ignored: if the state
  * machine's last checkpoint is unreadable, the previous one may still need the deleted values.
- * @param rootKey the key whose write commits a checkpoint. Of the records written after its last write, only data
- *   blocks and the encryption key table are copied.
+ * @param rootKey the key whose write commits a checkpoint. Of the records written after its last readable write, only
+ *   data blocks (immutable groups of stored entries) and the encryption key table are copied.
  * @throws {StorageError} if the source cannot be listed or the copy cannot be written
  */
 export async function copyReadableRecords(source: string, target: string, rootKey: Uint8Array): Promise<void> {

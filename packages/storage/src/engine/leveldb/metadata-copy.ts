@@ -13,10 +13,13 @@ import { unwrapValue, wrapValue } from '../engine-values.ts';
 const FILE = 'METADATA';
 /** The first key after all blocks. */
 const metadataFrom = Uint8Array.of(0xff, 0xff);
-/** Larger metadata is not copied. This suffices for 100 GiB of data, but the format of release 0.1.0 can exceed it. */
+/**
+ * Larger metadata is not copied. The limit suffices for 100 GiB of blocks. Release 0.1.0 stored other records in the
+ * metadata's key range, which can exceed the limit.
+ */
 const COPY_BYTES_MAX = 32 * 1_048_576;
 
-/** Writes the copy without a sync, and ignores failures. Its reader checks whether it is complete and current. */
+/** Writes the copy without a sync, and ignores failures. A salvage checks whether the copy is complete and current. */
 export async function saveMetadataCopy(leveldb: ClassicLevel<Uint8Array, Uint8Array>): Promise<void> {
   const path = join(leveldb.location, FILE);
   try {

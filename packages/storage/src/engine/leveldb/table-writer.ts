@@ -1,8 +1,8 @@
 /**
- * Keeps three kinds of write in separate LevelDB table files: data blocks, deletions of blocks, and metadata. It does
- * so by flushing the memtable between them.
+ * Keeps three kinds of write in separate LevelDB table files: data blocks, deletions of blocks, and metadata (all other
+ * keys). It does so by flushing the memtable between them.
  *
- * Blocks are immutable and have ascending keys, so a file that holds only blocks overlaps no older file of blocks.
+ * Blocks are immutable values under ascending keys, so a file that holds only blocks overlaps no older file of blocks.
  * LevelDB can then move it between levels without rewriting it. The flushes also make blocks durable before the
  * metadata that refers to them.
  */
@@ -12,7 +12,10 @@ import type { LevelBatch } from '../level-port.ts';
 import { flushMemtable } from './flush-memtable.ts';
 import { saveMetadataCopy } from './metadata-copy.ts';
 
-/** Limits the deleted blocks per compaction, because reads stall while LevelDB removes the obsolete table files. */
+/**
+ * Limits the deleted blocks per compaction, because LevelDB removes the obsolete table files while holding a mutex that
+ * reads need.
+ */
 const RANGE_BLOCKS_MAX = 1_024;
 /** Deleted blocks this far apart are compacted separately, to avoid rewriting the live blocks between them. */
 const RANGE_GAP_MAX = 128;
