@@ -47,7 +47,7 @@ export type StorageFailure =
   | { readonly code: 'ENGINE_FULL'; readonly directory: string; readonly problem: string; readonly errno: string }
   /** Another process has the engine open. */
   | { readonly code: 'ENGINE_LOCKED'; readonly directory: string }
-  /** The external engine module, or its database, lacks something that is needed; or the platform lacks LevelDB. */
+  /** A custom storage engine or its database lacks a required feature, or LevelDB is unavailable on this platform. */
   | { readonly code: 'NOT_SUPPORTED'; readonly problem: string; readonly hint?: string }
   | { readonly code: 'SNAPSHOT_DAMAGED'; readonly file: string; readonly offset: number; readonly problem: string }
   | { readonly code: 'SNAPSHOT_MISSING'; readonly file: string }
@@ -55,7 +55,7 @@ export type StorageFailure =
   | { readonly code: 'DIRECTORY_LOCKED'; readonly directory: string; readonly holder: LockHolder | undefined }
   /** The data directory, or a file in it, is invalid or inaccessible; `hint` says what to do. */
   | { readonly code: 'DIRECTORY_UNUSABLE'; readonly file: string; readonly problem: string; readonly hint: string }
-  /** The key file is missing, writable by others or malformed; `hint` says what to do. */
+  /** The encryption key file is missing, writable by other users or malformed; `hint` says what to do. */
   | { readonly code: 'KEY_FILE_UNUSABLE'; readonly file: string; readonly problem: string; readonly hint: string }
   /** `file` was encrypted with a key that was not given. */
   | {

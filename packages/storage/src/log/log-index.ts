@@ -84,7 +84,6 @@ export class EntryIndex {
     this.#offsets[slot] = offset;
   }
 
-  /** Drops `index` and everything after it. */
   truncateFrom(index: LogIndex): void {
     if (index <= this.lastIndex) this.#count = Math.max(0, index - this.firstIndex);
   }
@@ -111,7 +110,6 @@ export class EntryIndex {
     return this.#terms[index & this.#mask] ?? 0;
   }
 
-  /** Doubles the capacity of the ring buffers, and moves each entry to its new slot. */
   #grow(): void {
     const capacity = (this.#mask + 1) * 2;
     const first = this.firstIndex;

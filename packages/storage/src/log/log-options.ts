@@ -40,7 +40,10 @@ export interface LogOptions {
   readonly truncatesDamage?: boolean | undefined;
   /** Called if opening the log has truncated an incomplete write. */
   readonly onTornTail?: ((tail: TornTail) => void) | undefined;
-  /** Notified when each sync starts and succeeds. Syncs never overlap. `stop` may also be called without a `start`. */
+  /**
+   * `start` is called before each fsync of appended records, and `stop` when it succeeds. These fsyncs never overlap.
+   * `stop` is also called, without `start`, after appends that need no fsync.
+   */
   readonly syncs?: { readonly start: () => void; readonly stop: () => void } | undefined;
   /** Called once, when the log fails permanently, as after a failed write or sync. */
   readonly onFailure?: ((error: StorageError) => void) | undefined;

@@ -35,7 +35,7 @@ export interface RecordHeader {
   readonly checksum: number;
 }
 
-/** A record's size in the file, with padding. `tagBytes` is 0 without encryption. */
+/** A record's size in the file, with padding. `tagBytes` is the authentication tag's size, or 0 without encryption. */
 export function recordSizeBytes(metaBytes: number, dataBytes: number, tagBytes: number): number {
   const size = RECORD_HEADER_BYTES + metaBytes + dataBytes + tagBytes;
   return Math.ceil(size / RECORD_ALIGNMENT_BYTES) * RECORD_ALIGNMENT_BYTES;
@@ -46,7 +46,6 @@ export function newRecord(metaBytes: number): Uint8Array {
   return new Uint8Array(RECORD_HEADER_BYTES + metaBytes);
 }
 
-/** Fills in the header of a record, all but its checksum. */
 export function writeRecordHeader(record: Uint8Array, header: Omit<RecordHeader, 'metaBytes' | 'checksum'>): void {
   const view = viewOf(record);
   view.setUint32(0, RECORD_MAGIC, true);

@@ -298,7 +298,6 @@ class Replay {
     if (entries.length > 0) segment.indexMax = index;
   }
 
-  /** Truncates the torn tail, and makes the remaining log durable. */
   async finish(directory: string): Promise<RecoveredLog> {
     const last = this.segments.at(-1);
     const first = this.segments[0];

@@ -3,8 +3,8 @@ import type { Entry, LogIndex } from '@holdfast/raft';
 /** The memory that an entry uses in addition to its data. */
 const ENTRY_OVERHEAD_BYTES = 128;
 /**
- * The newest entry above this size does not count toward the cache limit. It could exceed the limit by itself and be
- * evicted as soon as it is written. Reading it back to send or apply it would then block the event loop.
+ * The newest entry above this size does not count toward the cache limit. Otherwise it could exceed the limit by itself
+ * and be evicted as soon as it is written. Reading it back to send or apply it would then block the event loop.
  */
 const LARGE_ENTRY_BYTES = 2 * 1_048_576;
 /** The array is compacted only after this many leading slots are unused. */

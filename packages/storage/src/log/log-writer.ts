@@ -169,7 +169,7 @@ export class LogWriter {
     await active.file.sync();
   }
 
-  /** Begins a new segment. Everything before it must be durable. @throws {StorageError} `NO_SPACE`, `IO`, `LOG_FAILED` */
+  /** Begins a new segment. Everything before it must be durable. @throws {StorageError} `LOG_FAILED` */
   async rotate(spare: Spare): Promise<void> {
     const { disk, directory, identity, randomBytes, keyring } = this.#options;
     const firstSequence = this.#sequence + 1;

@@ -143,7 +143,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#spares.noSpace;
   }
 
-  /** The files of compacted segments, which are kept for reuse until the caller removes them with `shrinkTo`. */
+  /** Unused segment files, preallocated or freed by compaction. They are kept for reuse until `shrinkTo` removes them. */
   get spares(): Pick<SpareSegments, 'count' | 'shrinkTo'> {
     return this.#spares;
   }

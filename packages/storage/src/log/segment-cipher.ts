@@ -7,7 +7,8 @@ import { CHECKED_HEADER_BYTES, RECORD_HEADER_BYTES, type RecordHeader } from './
 /**
  * Encrypts each record's metadata and data together, with a key specific to the segment. The nonce is the record's
  * sequence, and the associated data is its header and offset, so no record can be changed, moved or substituted. The
- * record's checksum covers its header and encrypted metadata, so recovery can verify those without decrypting.
+ * record's checksum covers its header and encrypted metadata, so recovery can verify those without decrypting when it
+ * distinguishes a torn write from damage.
  */
 export class SegmentCipher implements KeyDerivation {
   readonly keyId: string;
@@ -28,7 +29,7 @@ export class SegmentCipher implements KeyDerivation {
   }
 
   /**
-   * Returns the cipher for an existing segment, or undefined if neither it nor the log is encrypted.
+   * Returns the cipher for an existing segment, or undefined if the segment is unencrypted and no keyring is given.
    * @throws {StorageError} `KEY_MISSING`, `NOT_SEALED`
    */
   static of(
@@ -57,7 +58,10 @@ export class SegmentCipher implements KeyDerivation {
     return following;
   }
 
-  /** Decrypts a whole record, including its tag, to metadata and data. Undefined if it was changed or moved. */
+  /**
+   * Returns the decrypted metadata and data, or undefined if the record was changed or moved. `record` must extend from
+   * the header through the authentication tag.
+   */
   decrypt(record: Uint8Array, { sequence }: RecordHeader, offset: number): Uint8Array | undefined {
     return this.#cipher.open(sequence, aadOf(record, offset), record.subarray(RECORD_HEADER_BYTES));
   }

@@ -150,7 +150,7 @@ export async function readSnapshotHeader(
 
 /**
  * Yields a snapshot's chunks, verifying each first. The whole file is verified only when the iteration ends without an
- * error, so commit nothing before then.
+ * error, so make no irreversible use of the chunks before then.
  * @param onBytes receives the bytes of the file, in order
  * @throws {StorageError} `SNAPSHOT_DAMAGED`, `SNAPSHOT_MISSING`, `WRONG_CLUSTER`, `NEWER_VERSION`, `KEY_MISSING`,
  *   `NOT_SEALED`, `IO`

@@ -10,7 +10,10 @@ export interface BlockOptions {
   readonly blockBytes: number;
   /** The target size of a segment: a group of consecutive blocks that are deleted together. */
   readonly segmentBytes: number;
-  /** The target size of one engine write. Long jobs also yield to the event loop after processing this many bytes. */
+  /**
+   * The target size of one engine write. Long operations, such as table scans and compaction, also yield to the event
+   * loop after processing about this many bytes.
+   */
   readonly batchBytes: number;
   /** How many runs (sorted sequences of rows) of similar size compaction merges into one. At least 2. */
   readonly mergeWidth: number;
@@ -53,7 +56,7 @@ export class BlockIo {
   readonly engine: Engine;
   readonly options: BlockOptions;
   nextNumber = 0;
-  /** The total size of all reads, by which a job can pace itself. */
+  /** The total size of all reads. Callers use its growth to decide when to yield to the event loop. */
   readBytes = 0;
   #filling = new Batch();
   #sent = new Batch();
@@ -71,7 +74,7 @@ export class BlockIo {
     return this.#filling.sizeBytes >= this.options.batchBytes;
   }
 
-  /** @throws {StorageError} `ENGINE_DAMAGED` if the block is missing or fails the engine's check */
+  /** @throws {StorageError} `ENGINE_DAMAGED` if the block is missing or the engine finds it corrupt */
   read(number: number): Block {
     // After `close`, installing a snapshot may have cleared the engine and reused this block number.
     if (this.#isClosed) throw closed();

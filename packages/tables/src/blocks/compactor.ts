@@ -4,7 +4,10 @@ import { RunCursor } from './run-cursor.ts';
 import { Run, type RunSet } from './run-set.ts';
 import { RunWriter } from './run-writer.ts';
 
-/** Compaction starts when deleted or replaced rows exceed this share of the bytes. At 0.5, it frees more than it copies. */
+/**
+ * Compaction starts when deleted or replaced rows exceed this share of the stored bytes. Under load it waits for half,
+ * so that it frees more bytes than it copies.
+ */
 const deadShareMax = { busy: 0.5, idle: 0.2 } as const;
 
 interface Merge {

@@ -67,7 +67,7 @@ export class Directory {
     return this.#view.getFloat64(HEADER_BYTES + ordinal * this.#rowBytes + 8);
   }
 
-  /** Hides the row from expiry scans. This changes only the directory in memory, not the stored one. */
+  /** Makes searches for expired rows skip this row. This changes only the directory in memory, not the stored one. */
   clearExpiry(ordinal: number): void {
     this.#view.setFloat64(HEADER_BYTES + ordinal * this.#rowBytes + 8, NEVER);
   }
