@@ -66,7 +66,6 @@ export class Network implements Fabric {
   interceptor: Interceptor | undefined;
   /** Flow control window of every channel. */
   windowBytes = 1_048_576;
-  /** The IP address of each host name. */
   readonly dns = new Map<string, string>();
   /** Scheduled stream resets: for each protocol, how many more frames pass before one of its streams is reset. */
   readonly traps = new Map<TrappedProtocol, number>();
@@ -95,7 +94,10 @@ export class Network implements Fabric {
     this.#hosts.delete(host);
   }
 
-  /** Resets an ended process's connections, now or after a keepalive timeout. A power cut makes the delay more likely. */
+  /**
+   * Resets an ended process's connections, now or after a keepalive timeout. A power cut makes the delay more likely,
+   * because no kernel is left to send the resets.
+   */
   leave(incarnation: Incarnation, isPowerCut: boolean): void {
     const { random } = this.#world;
     const isNoticed = random.chance(this.conditions.noticed * (isPowerCut ? 0.7 : 1));

@@ -49,7 +49,6 @@ export class TcpConnection {
     return this.#isOpen;
   }
 
-  /** @returns a function that removes the listener */
   onClose(listener: () => void): () => void {
     this.#closeListeners.add(listener);
     return () => this.#closeListeners.delete(listener);

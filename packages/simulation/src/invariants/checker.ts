@@ -124,7 +124,6 @@ export class Checker {
     for (const message of messages) checkSentMessage(nodeId, message, mirror);
   }
 
-  /** Checks a node after an event has reached it. */
   check(seen: Seen): void {
     const { nodeId, replica } = seen;
     const { raft, machine } = replica;

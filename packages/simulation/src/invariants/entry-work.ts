@@ -20,14 +20,14 @@ const LOOKUP_BYTES = 1_024;
  * passes.
  */
 const PASSES_MAX = 4;
-/** An allowance for looking up absent sessions, and the pages that store a collection's members. */
+/** An allowance for lookups of absent sessions and of the pages that store a collection's members. */
 const SLACK_BYTES = 64 * LOOKUP_BYTES;
 /** The work, in bytes, that parsing one field or one value counts as, whatever its size. */
 const [FIELD_BYTES, VALUE_BYTES] = [256, 64];
 
 /**
- * Checks that applying an entry costs at most its work budgets plus a few passes over the data. The number of passes
- * must not grow with the number of operations in the entry.
+ * Checks that applying an entry costs at most its work budgets (the state machine's limits on bytes processed) plus a
+ * few passes over the data. The number of passes must not grow with the number of operations in the entry.
  */
 export class WorkBound {
   /** The peak size of all data. It bounds `reclaim`, which reads the pages of collections that are already deleted. */
@@ -78,9 +78,8 @@ function widestParseBytes(machine: SessionMachine, entry: LogEntry): number {
 }
 
 /**
- * The total size of the changed-field names (`fields`) in the records of all sessions in the entry's `access` commands.
- * An access rewrites these names with the record. They need their own allowance, because session sizes do not include
- * them.
+ * A session's record lists the names of its changed and removed fields, which an `access` command rewrites but session
+ * sizes omit. Returns the total size of these names for the entry's `access` commands.
  */
 function accessedNameBytes(machine: SessionMachine, entry: LogEntry): number {
   let sizeBytes = 0;

@@ -2,7 +2,10 @@ import type { RawNode } from '@holdfast/raft';
 import type { CommittedLog } from './committed-log.ts';
 import { Violation } from './violation.ts';
 
-/** A leader must hold no lease once a later term has committed, even if no client happens to read. */
+/**
+ * A leader that holds a lease after a later term has committed could serve stale reads. That is a violation even if no
+ * client happens to read.
+ */
 export function checkLease(raft: RawNode, committed: CommittedLog): void {
   if (!raft.isLeader) return;
   const term = committed.term(committed.lastIndex) ?? 0;

@@ -135,7 +135,6 @@ export class LogMirror {
     this.#pending.push({ hardState: work.hardState, entries: work.entries, snapshot: work.snapshot });
   }
 
-  /** Marks the oldest pending append as durable. */
   madeDurable(): void {
     const work = this.#pending.shift();
     if (work !== undefined) this.durable.apply(work);

@@ -152,7 +152,10 @@ export class TimeChecker {
     this.#current.untilMs = machine.logTimeMs;
   }
 
-  /** @param timeMs the time by which a serving leader now computes TTLs @throws {Violation} */
+  /**
+   * @param timeMs a serving leader's current log time, from which it computes TTLs
+   * @throws {Violation}
+   */
   check(timeMs: number, realMs: number, faults: ReadonlySet<FaultKind>): void {
     const aheadMs = timeMs - WALL_START_MS - realMs;
     if (this.#last !== undefined) {
@@ -207,8 +210,9 @@ export class TimeChecker {
 }
 
 /**
- * Whether cluster time (log time plus the wall offset) has converged. It has not if some node's cluster time is more
- * than `WRONG_MS` ahead of a majority of the voters' wall clocks, or that far behind a majority.
+ * Whether cluster time (log time plus the wall offset) has converged, as it must after the faults end. It has not if
+ * some node's cluster time is more than `WRONG_MS` ahead of a majority of the voters' wall clocks, or that far behind a
+ * majority.
  */
 export function followsClocks(nodes: readonly { readonly clock: MachineClock; readonly replica: Replica }[]): boolean {
   const voters = nodes.filter(({ replica }) => replica.machine.conf.voters.includes(replica.raft.id));

@@ -29,7 +29,6 @@ const LONG_FREEZE_SHARE = 0.2;
 type Server = Machine | ProxyServer;
 
 interface Sent {
-  /** Resolves to true if the write is acknowledged. */
   readonly acknowledged: Promise<unknown>;
   close(): void;
 }
@@ -168,7 +167,10 @@ export class LateWrites implements Scenario {
     await Promise.all([...writes, scheduler.sleep(500)]);
   }
 
-  /** Starts a proxy whose listen queue holds a write from a client that has disconnected. The write must be dropped. */
+  /**
+   * Starts a proxy whose listen queue holds a write from a client that has disconnected. The write must be dropped,
+   * because the client may have logged out elsewhere.
+   */
   async #startBehindSocket(): Promise<void> {
     const proxy = new ProxyMachine(
       this.#world,
@@ -240,7 +242,7 @@ export class LateWrites implements Scenario {
     if (fencers.every((incarnation) => incarnation?.isAlive !== false)) this.#loggedOut.set(id, steps.join(', '));
   }
 
-  /** A node's client fails over to the next node. A proxy's client reconnects, or its user moves to another proxy. */
+  /** A node's client fails over to the next node. A proxy's client reconnects to the same proxy or another. */
   #next(server: Server): Server {
     const machines = this.#machines;
     if (!isProxy(server)) return machines[(machines.indexOf(server) + 1) % machines.length] ?? server;
@@ -295,7 +297,10 @@ export class LateWrites implements Scenario {
     return { acknowledged: reply.then(isDone), close: redis.end };
   }
 
-  /** Submits a write as the HTTP listener does. A large one may share its log entry with a client that stays connected. */
+  /**
+   * Submits a write as the HTTP listener does. A large one may share its log entry with a write whose client stays
+   * connected.
+   */
   #sendHttp({ incarnation, node }: Machine, id: string, action: 'save' | 'logout'): Sent {
     let onClose = (): void => {};
     const isLarge = this.#random.chance(0.3);

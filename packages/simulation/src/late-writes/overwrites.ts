@@ -13,8 +13,8 @@ const HEALTHY_MS = 300;
 /** The wait between giving up a write and overwriting it. The manual allows writes that are closer together to race. */
 const RACE_MS = 200;
 /**
- * Replaces `RACE_MS` in the length of the leader's pause if the run lowers internal limits, because a write may then
- * queue in its proxy.
+ * The manual's longer race window for a write that queues in its proxy, as it may if the run lowers internal limits.
+ * Such runs pause the leader correspondingly longer.
  */
 const DELAYED_MS = 1_000;
 

@@ -33,8 +33,8 @@ export interface Caller {
 }
 
 /**
- * Call when sending a request, and call the returned function when the reply arrives. It returns the range of the
- * model's states that the reply may reflect.
+ * Call when sending a request, and call the returned function when the reply arrives. It returns the range of states,
+ * in the reference model of the store, that the reply may reflect.
  */
 export function beginWindow(world: World): () => Window {
   const { leader, model } = world;

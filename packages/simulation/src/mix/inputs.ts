@@ -51,7 +51,7 @@ export class Inputs {
     return this;
   }
 
-  /** The cluster's current state, used to draw conditions that hold or only just fail. */
+  /** The cluster's current state, used to draw request preconditions that hold or only just fail. */
   get state(): State {
     return this.#world.model.history.at();
   }
@@ -85,7 +85,7 @@ export class Inputs {
     return this.random.pick(this.#names);
   }
 
-  /** Field names for a whole session or hash, which may be more numerous and longer than a patch allows. */
+  /** Field names for a whole session or hash, which may be more numerous and longer than a partial update allows. */
   wideNames(): string[] {
     const count = this.random.pick([2, 5, 16, 130]);
     const bytesMax = Math.min(NAME_BYTES_MAX, Math.floor(this.#largest() / count));
@@ -94,7 +94,6 @@ export class Inputs {
     return names;
   }
 
-  /** A unique number. */
   serial(): string {
     return String(++this.#count);
   }

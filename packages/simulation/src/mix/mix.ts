@@ -120,7 +120,6 @@ export class Mix implements Scenario {
     await this.#auditor().run(population(this.#inputs));
   }
 
-  /** Lists all sessions through some node. */
   async list(): Promise<void> {
     await this.#auditor().run([listOfAll]);
   }
@@ -282,7 +281,7 @@ export class Mix implements Scenario {
     return (this.#world.scheduler.nowMs - this.#startMs) / this.#world.profile.faultMs;
   }
 
-  /** Spreads the run's requests over its length. */
+  /** Draws the number of requests in a burst, capped so that requests are spread over the whole run. */
   #burstSize(sizeMax: number): number {
     const due = REQUESTS_PER_ENTRY * this.#world.profile.entries * Math.min(1, this.#progress + LEAD) - this.#requests;
     const size = 1 + this.#random.below(Math.min(sizeMax, Math.max(3, due)));
@@ -301,8 +300,8 @@ export class Mix implements Scenario {
   }
 
   /**
-   * Waits between waves, to spread the budget of log entries over the run. An election, restart or forwarded request
-   * may end the wait early, so that the new leader, process or route gets requests at once.
+   * Waits between waves, to spread out the budget of log entries that bounds the run's cost. An election, restart or
+   * forwarded request may end the wait early, so that the new leader, process or route gets requests at once.
    */
   async #rest(): Promise<void> {
     const { triggers, profile, counts } = this.#world;

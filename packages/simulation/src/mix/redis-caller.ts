@@ -33,7 +33,10 @@ const SHA = createHash('sha1').update(SCRIPT).digest('hex');
 interface Session {
   readonly client: RespClient;
   readonly isProxied: boolean;
-  /** The proxy checks no permissions, so the node refuses a whole request if any command in it is forbidden. */
+  /**
+   * Whether the server is a proxy that skips permission checks. The node then refuses a whole batch of commands if any
+   * is forbidden.
+   */
   readonly isUnchecked: boolean;
   database: number;
   /**
@@ -50,7 +53,7 @@ export class RedisCaller implements Caller {
   readonly #ports: CallerPorts;
   #session: Promise<Session | undefined> | undefined;
   #server: RedisServer | undefined;
-  /** The server on which the caller last gave up. It continues through another proxy, if there is one. */
+  /** The server on which the caller last gave up. The next connection uses another proxy, if there is one. */
   #avoided: RedisServer | undefined;
 
   constructor(ports: CallerPorts) {
@@ -119,7 +122,6 @@ export class RedisCaller implements Caller {
     await Promise.all(keys.map((key) => this.#send(session, 'command', [['get', key]])));
   }
 
-  /** Switches databases in the middle of a pipeline. */
   #select(session: Session): void {
     const { inputs, principal } = this.#ports;
     if (principal.scope !== undefined || session.client.hasEnded) return;

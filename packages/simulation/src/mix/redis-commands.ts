@@ -126,7 +126,7 @@ const types: Readonly<Record<string, string>> = {
 
 export interface RedisCommand {
   readonly name: string;
-  /** The command's heading in the manual. */
+  /** The command's category in the manual, such as "Strings". */
   readonly group: string;
   /** The parsed `syntax` of the command's arguments. */
   readonly parts: readonly { readonly isOptional: boolean; readonly alternatives: readonly Words[] }[];
@@ -176,7 +176,6 @@ const draws: Readonly<Record<string, (inputs: Inputs) => string | number | Words
   lookup: ({ random }) => random.pick(['a/*', 'b/*', 'a/*->1']),
 };
 
-/** The entry IDs of a random existing stream. */
 function entryIds(inputs: Inputs): string[] {
   const tree = inputs.session(inputs.key((key) => inputs.session(key)?.tree?.kind === 'stream'))?.tree;
   const rows = tree?.kind === 'stream' ? tree.members.map(decodeStreamRow) : [];
