@@ -7,7 +7,7 @@ interface Resolvers<T> {
 
 function withResolvers<T>(this: PromiseConstructor): Resolvers<T> {
   let settle: Pick<Resolvers<T>, 'resolve' | 'reject'> | undefined;
-  // biome-ignore lint/complexity/useArrowFunction: a subclass of Promise may call it with `new`.
+  // biome-ignore lint/complexity/useArrowFunction: a subclass of Promise may call the executor with `new`.
   const promise = new this<T>(function (resolve, reject) {
     settle = { resolve, reject };
   });

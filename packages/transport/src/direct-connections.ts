@@ -30,7 +30,10 @@ export function tuneSocket(socket: Socket): void {
   socket.setKeepAlive(true, tcpKeepAlive.keepAliveInitialDelay);
 }
 
-/** The channel binding (RFC 9266), known only to both ends. With a man in the middle, they get different values. */
+/**
+ * The TLS channel binding (RFC 9266), which only the two ends of this connection know. With a man in the middle, client
+ * and server get different values.
+ */
 export function bindingOf(secured: TLSSocket): string {
   return secured.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0)).toString('hex');
 }

@@ -23,8 +23,8 @@ const REFUSAL_TIMEOUT_MS = 500;
  */
 const HANDSHAKES_PER_TURN = 4;
 /**
- * A busy event loop has fewer turns per second. To keep up the handshake rate, a batch starts one extra handshake for
- * each interval of this length that it waited to run.
+ * A busy event loop has fewer turns per second. To keep up the handshake rate, a turn starts one extra handshake for
+ * each interval of this length that has passed since `#beginSoon`.
  */
 const TURN_MS_PER_HANDSHAKE = 10;
 
@@ -52,7 +52,7 @@ export class DirectListener {
   #waiting: Socket[] = [];
   /** Connection counts in the current second, by IP address. */
   readonly #recent = new Map<string, number>();
-  /** When the next batch of handshakes was scheduled. */
+  /** When `#beginSoon` was last called. */
   #dueAtMs = 0;
   readonly #acceptors: Acceptors[] = [];
   #isClosed = false;
@@ -128,7 +128,10 @@ export class DirectListener {
     });
   }
 
-  /** Closes the oldest socket that has sent nothing, so that idle sockets cannot lock out peers or administrators. */
+  /**
+   * Closes the oldest socket that has sent nothing, so that idle sockets cannot keep other nodes or an administrator's
+   * client from connecting.
+   */
   #dropSilent(): boolean {
     for (const [socket, { secured }] of this.#pending) {
       if (secured !== undefined || socket.bytesRead > 0) continue;

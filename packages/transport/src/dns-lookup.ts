@@ -76,7 +76,8 @@ const systemSources: NameSources = {
 
 /**
  * @returns at least one IP address
- * @throws an error with the code `ENOTFOUND` if the name does not exist, or `EAI_AGAIN` if that is not known
+ * @throws an error with the code `ENOTFOUND` if the name does not exist, or `EAI_AGAIN` if no name server gave a
+ *   definite answer
  */
 export async function lookUp(name: string, signal: AbortSignal, sources = systemSources): Promise<readonly string[]> {
   const config = sources.read('/etc/resolv.conf');
@@ -185,7 +186,8 @@ async function queryBoth(
   // Use a separate timer, because the resolver's own timeout fires up to a second late.
   const timers = [setTimeout(stop, query.timeoutMs)];
   signal.addEventListener('abort', stop);
-  // If this machine has only IPv4 or only IPv6, errors in the query for the other family are ignored.
+  // If this machine has only IPv4 or only IPv6, any answer for that family is conclusive, even a negative one. Errors
+  // for the other family are ignored.
   const onlyFamily = usable.length === 1 ? usable[0] : undefined;
   const queries = ([4, 6] as const).map(async (family) => {
     try {

@@ -102,7 +102,6 @@ export class FrameReader {
     return this.#partialRead === this.#length ? this.#finish(partial) : undefined;
   }
 
-  /** Returns the partial frame's buffer, grown to at least `needed` bytes. */
   #grow(needed: number): Buffer {
     const current = this.#partial;
     if (current !== undefined && current.length >= needed) return current;

@@ -12,7 +12,7 @@ const DRAIN_BYTES_MIN = 65_536;
 
 /**
  * The writing half of a channel: batches the frames of one event loop turn into a few chunks, and writes them as fast
- * as the stream accepts them. It exceeds the stream's capacity by at most one chunk.
+ * as the stream accepts them. It overshoots the stream's backpressure threshold by at most one chunk.
  */
 export class FrameSender {
   readonly #stream: ByteStream;
@@ -30,7 +30,7 @@ export class FrameSender {
     this.#stream = stream;
     this.#onError = onError;
     stream.addEventListener('drain', () => {
-      // Wait for a microtask, so that the stream flushes its own buffer first.
+      // Let the stream flush its own buffer first, which a libp2p stream does in a microtask queued before this one.
       queueMicrotask(this.#flush);
     });
   }

@@ -210,7 +210,6 @@ class Libp2pHost implements Host {
   }
 }
 
-/** Closes a connection, unless it still has streams. */
 function closeUnused(connection: Connection): void {
   // Defer the check, because libp2p removes a stream from `connection.streams` only after its close event.
   setImmediate(() => {

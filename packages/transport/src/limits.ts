@@ -1,8 +1,11 @@
 /** Resource limits of one host. The defaults suit a few dozen nodes and a thousand clients. */
 export interface HostLimits {
-  /** Longest frame that may be sent or received. */
+  /** Longest frame that may be sent or received, unless a channel overrides the limit. */
   readonly frameBytesMax: number;
-  /** The limit on open connections, applied separately to libp2p and direct TLS connections. More are refused. */
+  /**
+   * The limit on open connections, applied separately to libp2p connections and clients' plain TLS connections. More
+   * are refused.
+   */
   readonly connectionsMax: number;
   /** Limit on connections in their handshake. It must be so high that a flood of idle sockets cannot lock out peers. */
   readonly pendingConnectionsMax: number;
@@ -10,7 +13,7 @@ export interface HostLimits {
   readonly connectionsPerSecondMax: number;
   /** An incoming connection is closed if its handshake takes longer than this. */
   readonly handshakeTimeoutMs: number;
-  /** `dial` without a signal gives up after this long. */
+  /** The timeout for connecting to a peer, if the caller passes no `AbortSignal`. */
   readonly dialTimeoutMs: number;
   /** If opening a stream gets no response for this long, the connection is closed and redialled. */
   readonly streamTimeoutMs: number;

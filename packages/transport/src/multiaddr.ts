@@ -11,7 +11,6 @@ export function toMultiaddr({ host, port }: Pick<Address, 'host' | 'port'>): Mul
   return multiaddr(`/${kind}/${host}/tcp/${port}`);
 }
 
-/** Extracts the host and port, and ignores the multiaddr's other components. */
 export function hostAndPort(address: Multiaddr): Pick<Address, 'host' | 'port'> {
   const components = address.getComponents();
   const pick = (names: readonly string[]) => components.find(({ name }) => names.includes(name))?.value;

@@ -1,6 +1,6 @@
 /**
- * Resolves the host name of every outgoing connection, in nodes, clients and commands. Each name has at most one lookup in
- * progress, and no lookup waits for another. While a lookup is slow or fails temporarily, the name's last known
+ * Resolves the host name of every outgoing connection, in nodes, clients and the CLI. Each name has at most one lookup
+ * in progress, and no lookup waits for another. While a lookup is slow or fails temporarily, the name's last known
  * addresses are used.
  */
 import { isIP, type LookupFunction } from 'node:net';

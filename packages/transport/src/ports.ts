@@ -77,7 +77,7 @@ export interface Host extends Dialler {
   readonly address: string | undefined;
   /**
    * Accepts channels of one protocol.
-   * @param options.anyone also accept direct connections from clients without a peer ID. Default false.
+   * @param options.anyone also accept clients that connect without libp2p and have no peer ID. Default false.
    */
   handle(protocol: string, onChannel: (channel: Channel) => void, options?: { readonly anyone?: boolean }): void;
   /** Called when the last connection to a peer closes. The death of a peer's process is noticed within milliseconds. */

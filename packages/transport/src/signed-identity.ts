@@ -35,7 +35,7 @@ export function signedBytes(keyInfo: Uint8Array): Uint8Array {
 
 /** The prefix of an Ed25519 key in libp2p's protobuf encoding: type 1, length 32. */
 const ed25519Head = Buffer.from('08011220', 'hex');
-/** The prefix of an Ed25519 key in DER, which Node.js reads. */
+/** The prefix of an Ed25519 key in DER, the encoding that `createPublicKey` reads. */
 const ed25519InfoHead = Buffer.from('302a300506032b6570032100', 'hex');
 const ED25519_BYTES = 32;
 

@@ -4,7 +4,10 @@ import { clearTimeout, setTimeout } from './timers.ts';
 
 /** A peer that reads none of its pending data for this long is considered dead. */
 const STALLED_MS = 120_000;
-/** After `close`, how long the peer has to read the remaining data and close too, even if it keeps sending. */
+/**
+ * Once `close` has flushed all writes, how long the peer has to read the remaining data and close too, even if it keeps
+ * sending.
+ */
 const LINGER_MS = 30_000;
 
 /** Adapts a socket to the `ByteStream` of a channel. */
