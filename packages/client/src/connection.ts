@@ -201,8 +201,8 @@ export class Connection {
   }
 
   /**
-   * The client multiplies its timeouts for this node by this factor: 2 if the node's election timeout is twice the
-   * default. A raised election timeout indicates slow hosts.
+   * The client multiplies its failure detection timeouts for this node by this factor: 2 if the node's election timeout
+   * is twice the default. A raised election timeout indicates slow hosts.
    */
   get timeScale(): number {
     return Math.max(1, this.electionMs / timeouts.electionMs);

@@ -62,7 +62,7 @@ export async function deleteByUser(client: Executor, user: string, options: Dele
 
 /**
  * Refuses filters that match far more than their author meant. Only an explicit `{}` means every session.
- * @throws {RequestError} VALIDATION
+ * @throws {RequestError} VALIDATION, TOO_LARGE
  */
 function checkDeletionFilter(filter: ListFilter): void {
   checkQuery({ type: 'count', filter });
@@ -187,7 +187,7 @@ async function counted(step: Promise<Answers['delete']>, left = 1): Promise<Answ
   }
 }
 
-/** Once some sessions are deleted, turns an error that would mean "nothing was written" into a retryable TIMEOUT. */
+/** Once some sessions are deleted, turns errors that mean "nothing was written", except CONFLICT, into TIMEOUT. */
 function failAfter(deleted: number): (error: unknown) => never {
   return (error) => {
     if (deleted === 0 || !isRequestError(error) || error.code === 'CONFLICT' || mayBeApplied(error.failure))

@@ -56,8 +56,8 @@ import { SessionOrder } from './session-order.ts';
 import { GracefulAbort, SignalWatch } from './signal-watch.ts';
 
 /**
- * The failure to report if the cluster refuses a new client ID as expired. An ID takes its creation time from a node,
- * so this happens when that node is starting or lags far behind.
+ * The failure to report if the cluster also refuses a replacement client ID, as expired or as created in the future. An
+ * ID takes its creation time from a node, whose time can be wrong while it starts or lags.
  */
 const clockBehind: Failure = { code: 'NOT_READY', problem: "the node has not caught up with the cluster's time" };
 

@@ -38,7 +38,7 @@ interface HandshakeOptions extends Pick<Hello, 'clientId' | 'createdMs' | 'clust
 
 /**
  * @returns the welcome, and when the frame that it answers was sent, on the monotonic clock
- * @throws {RequestError} WRONG_CLUSTER, NOT_AUTHORISED, NOT_READY, NO_QUORUM, UPGRADE_REQUIRED, UNREACHABLE
+ * @throws {RequestError} the node's refusal; WRONG_CLUSTER, NOT_AUTHORISED, UPGRADE_REQUIRED, UNREACHABLE, VALIDATION
  */
 export async function handshake(
   channel: Channel,

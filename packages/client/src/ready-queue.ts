@@ -16,7 +16,7 @@ import type { OpenRequest } from './open-request.ts';
 import { mayHappen } from './outcome.ts';
 
 /**
- * A request is refused if its remaining time is below
+ * A request that passes `mayBeShed` is refused if its remaining time is below
  * `min(LATENCIES_NEEDED * latest latency, TIMEOUT_SHARE_NEEDED * timeout)`.
  */
 const LATENCIES_NEEDED = 3;

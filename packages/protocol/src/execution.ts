@@ -70,8 +70,8 @@ export interface LeaderView {
    */
   readonly recordsMisses?: boolean;
   /**
-   * The bytes of writes ahead of this request, logged or not yet logged. Writes executed since the leader's request
-   * queue was last empty count even after they are applied.
+   * Measures how busy the log is, so that large writes can be deferred. Returns the bytes of uncommitted writes or, if
+   * greater, of all writes executed since the leader's request queue was last empty.
    */
   backlogBytes?(): number;
   /** Why the active state machine version cannot write this ID; undefined if it can. */

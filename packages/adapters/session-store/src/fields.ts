@@ -17,7 +17,7 @@ export interface Changes {
 
 /**
  * Returns the stored form as a deep copy, because the session may change while the save is in flight.
- * @throws {RequestError} VALIDATION for values that JSON rejects, such as cycles and bigints
+ * @throws {RequestError} without a serializer, VALIDATION for values that JSON rejects, such as cycles and bigints
  */
 export function storedFields(session: object, serializer: Serializer | undefined): StoredFields {
   if (serializer === undefined) return plain(session);

@@ -12,8 +12,8 @@ export class SessionIds {
   }
 
   /**
-   * Returns the session's ID in the cluster. An ID that is invalid or over 512 bytes is always hashed, so that
-   * arbitrary text in a cookie reads as a missing session instead of causing an error.
+   * Returns the session's ID in the cluster. An ID that is invalid, or over 512 bytes with the prefix, is always
+   * hashed, so that arbitrary text in a cookie reads as a missing session instead of causing an error.
    */
   of(sessionId: string): string {
     if (this.#isHashed) return this.prefix + createHash('sha256').update(sessionId).digest('base64url');

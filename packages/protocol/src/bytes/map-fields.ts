@@ -79,7 +79,7 @@ export function spliceFields(
   return join(encodeMapHead(count), parts, sizeBytesMax);
 }
 
-/** Builds a map from encoded field values. @throws {RequestError} TOO_LARGE over `limits.valueBytesMax` */
+/** Builds a map from encoded field values. Throws like `spliceFields`. */
 export function dataOfFields(values: ReadonlyMap<string, Uint8Array | undefined>): Uint8Array {
   return spliceFields(new Uint8Array(0), new Map(), values);
 }

@@ -12,7 +12,7 @@ export interface Codec<T> {
   encode(value: T): Uint8Array;
   /**
    * @param what names the body in errors, such as `the touch command`
-   * @throws {RequestError} VALIDATION
+   * @throws {RequestError} VALIDATION; UPGRADE_REQUIRED for an unknown nested operation
    */
   decode(bytes: Uint8Array, what: string): T;
 }
@@ -20,7 +20,7 @@ export interface Codec<T> {
 /** Maps a value to one or more consecutive array elements. */
 export interface Part<T> {
   write(value: T, to: Packed[]): void;
-  /** @throws {RequestError} VALIDATION naming the part */
+  /** @throws {RequestError} VALIDATION naming the part; UPGRADE_REQUIRED for an unknown operation or version */
   read(from: Fields, name: string): T;
 }
 

@@ -8,7 +8,7 @@ import { definitionOf, definitionOfCode } from './lookup.ts';
 import type { Answers, Command, CommandType, Operation, Query, SystemResults } from './table.ts';
 
 /**
- * Encodes a command. Checks only its size as a whole; see `checkCommand` for the rest.
+ * Encodes a command. Checks only that it fits its encoding and size limit; see `checkCommand` for the rest.
  * @throws {RequestError} TOO_LARGE
  */
 export function encodeCommandBody(command: Command): Uint8Array {
@@ -63,7 +63,7 @@ export function checkQuery(query: Query): void {
 
 /**
  * Refuses a request that a cluster before state machine version 3 does not accept.
- * @throws {RequestError} TOO_LARGE
+ * @throws {RequestError} TOO_LARGE, VALIDATION
  */
 export function checkLegacyLimits(request: Command | Query): void {
   const { idBytesMax, valueBytesMax, restoreChunkBytesMax } = legacyLimits;
@@ -87,7 +87,7 @@ export function encodeResponse<O extends Operation | CommandType>(operation: O, 
 
 /**
  * Decodes the response to `operation`; a session's `data` is a view on `body`.
- * @throws {RequestError} VALIDATION
+ * @throws {RequestError} VALIDATION; UPGRADE_REQUIRED for an unknown operation in a transaction
  */
 export function decodeResponse<O extends Operation | CommandType>(operation: O, body: Uint8Array): AnyResponses[O] {
   return definitionOf(operation).answer.decode(body, `the answer to ${operation}`) as AnyResponses[O];

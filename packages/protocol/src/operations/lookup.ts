@@ -98,9 +98,8 @@ export function idsOf(command: ClientCommand): readonly string[] {
 }
 
 /**
- * The bytes that a response occupies in the cluster's cache for retries; 0 for operations with small responses. The
- * cluster refuses a client's writes once that client's share is full, so the client tracks the same total and waits
- * instead.
+ * The bytes that a response occupies in the cluster's cache for retries; 0 for operations with small responses. They
+ * count towards `limits.clientKeptBytesMax`.
  */
 export function cachedBytesOf(operation: Command['type'], response: object): number {
   const definition = definitionOf(operation);
