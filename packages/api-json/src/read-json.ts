@@ -12,7 +12,7 @@ const DEPTH_MAX = 200;
  * @param source names the text in errors
  * @param otherwise the hint for syntax errors that have no specific one
  * @param sizeBytesMax the limit on the stored value
- * @throws {RequestError} VALIDATION naming line and column, or the path to the value; TOO_LARGE
+ * @throws {RequestError} VALIDATION, with line and column for a syntax error; TOO_LARGE
  */
 export function readJson(
   bytes: Uint8Array,

@@ -2,7 +2,7 @@
 export interface HttpSettings {
   /** `host:port`; port 0 picks a free one. */
   readonly listen: string;
-  /** If the port is in use, log a warning and start without HTTP instead of failing. Default false. */
+  /** If the port cannot be bound, log a warning and start without HTTP instead of failing. Default false. */
   readonly isOptional?: boolean | undefined;
   /** Maximum number of concurrent connections. Default 4,096. */
   readonly connectionsMax?: number | undefined;

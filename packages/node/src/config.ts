@@ -82,7 +82,8 @@ export interface NodeConfig {
   readonly memoryBytesMax?: number | 'auto' | undefined;
   /**
    * Maximum size of the in-memory session cache. A cache miss reads from the storage engine, which takes tens of
-   * microseconds. Default: a third of the memory limit (a sixth below 1 GiB), at most 1 GiB.
+   * microseconds. Default: a third of the memory limit (a sixth below 1 GiB), at most 1 GiB. Without a memory limit,
+   * the memory of the container or machine counts instead.
    */
   readonly sessionMemoryBytes?: number | undefined;
   /** Bytes of log retained for lagging followers. Default 64 MiB. */
@@ -123,10 +124,11 @@ export interface NodeConfig {
    */
   readonly slowNodePolicy?: 'avoid' | 'report' | undefined;
   /**
-   * Limit on writes accepted by the leader but not yet applied; further writes fail with OVERLOADED. Default 32 MiB.
+   * Limit on writes accepted by the leader but not yet applied; further writes fail with OVERLOADED. Default 32 MiB, or
+   * less under a low memory limit.
    */
   readonly uncommittedBytesMax?: number | undefined;
-  /** Limit on committed entries queued for the state machine. Default 16 MiB. */
+  /** Limit on committed entries queued for the state machine. Default 16 MiB, or less under a low memory limit. */
   readonly unappliedBytesMax?: number | undefined;
   /** A request that takes this long is recorded in the slow log. Default 100. */
   readonly slowlogThresholdMs?: number | undefined;

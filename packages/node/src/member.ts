@@ -138,7 +138,8 @@ export class Member {
 
   /**
    * Starts the member, and resolves when a write can be committed through this node.
-   * @throws {RequestError} NOT_READY if `signal` aborts or the node is stopped before then
+   * @throws {RequestError} NOT_READY if `signal` aborts or the node is stopped before then; VALIDATION if it was
+   *   renamed to another member's name
    */
   async start(signal: AbortSignal | undefined): Promise<void> {
     const { knownMembers, knownAtIndex } = this.#parts;

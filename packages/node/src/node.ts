@@ -37,10 +37,11 @@ import { reportingSlowSyncs } from './status/slow-syncs.ts';
 import { systemPlatform } from './system-platform.ts';
 
 /**
- * Starts a node. With an empty data directory it bootstraps or joins a cluster; otherwise it resumes from its data.
- * If that data is unusable, it is moved aside and the node rejoins under a new id, which requires a quorum of the
- * other members. Resolves once the node can commit a write.
- * @throws {RequestError} VALIDATION, UNREACHABLE, NOT_AUTHORISED, WRONG_CLUSTER, NO_QUORUM, NOT_READY, CORRUPT
+ * Starts a node. With an empty data directory it bootstraps or joins a cluster; otherwise it resumes from its data. If
+ * that data is unusable, it is moved aside and the node rejoins under a new id, which requires a quorum of the other
+ * members. Resolves once the node can commit a write.
+ * @throws {RequestError} with a code such as VALIDATION, UNREACHABLE, NOT_AUTHORISED, WRONG_CLUSTER, NO_QUORUM,
+ *   NOT_READY, CORRUPT, UPGRADE_REQUIRED or NO_SPACE
  */
 export function startNode(config: NodeConfig): Promise<EmbeddedNode> {
   return startNodeOn(systemPlatform, config);

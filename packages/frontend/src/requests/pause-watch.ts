@@ -69,7 +69,10 @@ export class PauseWatch {
   #timer: Timer | undefined;
   #tickAtMs = 0;
   #tickCpuMs = 0;
-  /** When the tick timer was last set. If the last tick was late, `gapMs` is the idle time before it; otherwise 0. */
+  /**
+   * When the tick timer was last set. If the last tick was late, `gapMs` is the time between the last two ticks, not
+   * counting CPU time; otherwise 0.
+   */
   #armed = { atMs: 0, cpuMs: 0, gapMs: 0 };
   #catchUp: CatchUp | undefined;
   #held: HeldWrite[] = [];

@@ -60,7 +60,10 @@ export interface ProxiedWrite {
  * it.
  */
 export interface ProxyHandler {
-  /** The command to propose in place of a write. @throws {RequestError} VALIDATION, FORBIDDEN */
+  /**
+   * The command to propose in place of a write.
+   * @throws {RequestError} VALIDATION, FORBIDDEN; NOT_READY until the state machine version supports proxies
+   */
   commandOf(principal: Principal, write: ProxyWrite): ProxiedCommand | Promise<ProxiedCommand>;
   /** Starts a write, queuing it first if needed to throttle slow and large writes, or refuses it through `handBack`. */
   schedule(connection: ProxyConnection, write: ProxiedWrite): void;

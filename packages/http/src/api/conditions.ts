@@ -1,4 +1,7 @@
-/** `If-Match` and `If-None-Match`, as in RFC 9110 section 13. The entity tag of a session is its revision. */
+/**
+ * `If-Match` and `If-None-Match`, as in RFC 9110 section 13, except that `If-Match` accepts weak tags too. The entity
+ * tag of a session is its revision.
+ */
 import type { IncomingHttpHeaders } from 'node:http';
 import { excerpt, invalid, isRequestError, RequestError } from '@holdfast/protocol';
 import type { HttpResponse } from '../exchange/http-response.ts';
@@ -26,7 +29,8 @@ export function etagOf(revision: number): string {
 
 /**
  * Runs an operation under the request's precondition headers. A write that does not support such a header is refused.
- * @throws {RequestError} VALIDATION; CONFLICT, with status 412 if a precondition fails
+ * @throws {RequestError} VALIDATION; CONFLICT, with status 412 if a precondition fails; OVERLOADED if concurrent writes
+ *   keep changing the session
  */
 export async function runConditionally({ method, query = {}, run }: Operation, call: AnyCall): Promise<HttpResponse> {
   const { headers } = call.request;

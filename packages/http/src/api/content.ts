@@ -17,7 +17,7 @@ export interface Content<T> {
   /** The body's schema for each media type. */
   readonly schemas: Readonly<Record<string, Schema>>;
   readonly isOptional: boolean;
-  /** @throws {RequestError} VALIDATION with the position of the error, TOO_LARGE */
+  /** @throws {RequestError} VALIDATION, TOO_LARGE, OVERLOADED */
   readonly read: (request: HttpRequest) => Promise<T>;
 }
 

@@ -37,6 +37,6 @@ export interface HttpRequest {
   readonly headers: IncomingHttpHeaders;
   /** Aborts when the response ends or the client disconnects. */
   readonly signal: AbortSignal;
-  /** Reads the body. @throws {RequestError} TOO_LARGE, as soon as it is known to exceed the limit */
+  /** Reads the body. @throws {RequestError} TOO_LARGE or OVERLOADED, as soon as a limit is exceeded */
   readonly body: (sizeBytesMax: number) => Promise<Uint8Array>;
 }

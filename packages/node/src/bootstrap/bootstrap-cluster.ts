@@ -24,7 +24,7 @@ export type ClusterMembership = Pick<
 /**
  * Waits until this node belongs to the single cluster that identically configured nodes form.
  * @param keep persists the membership, before other nodes can see it
- * @throws {RequestError} VALIDATION, NOT_AUTHORISED, NOT_READY when the signal aborts
+ * @throws {RequestError} VALIDATION for an invalid `expect`; any error of `findCluster`
  */
 export async function bootstrapCluster(
   { platform, config, directory, host, listener, rootSecrets }: StartContext,

@@ -38,7 +38,8 @@ export interface FindClusterOptions extends PollNodesPorts {
 /**
  * Waits indefinitely until this node has a cluster, and logs the reason for the wait.
  * @returns the agreement with the other initial members, or an existing member's join response
- * @throws {RequestError} NOT_READY when `signal` aborts; VALIDATION for an error that waiting cannot fix
+ * @throws {RequestError} NOT_READY when `signal` aborts; VALIDATION for conflicting settings or a peer that is too old;
+ *   any error of `join` that is not retryable
  */
 export async function findCluster(options: FindClusterOptions): Promise<Agreement | JoinReply> {
   const { names, expect, saveAgreement, propose, join, clock, log, signal } = options;

@@ -28,7 +28,8 @@ export class Administration {
 
   /**
    * Resolves when the change has taken effect.
-   * @throws {RequestError} NOT_READY unless this node leads; VALIDATION for an impossible change; NO_QUORUM on timeout
+   * @throws {RequestError} NOT_READY unless this node leads; VALIDATION for an impossible change; TIMEOUT if it was
+   *   proposed and may still take effect; NO_QUORUM if it was not proposed in time, or a leadership transfer failed
    */
   async run(query: MembersQuery): Promise<Answers[MembersQuery['type']]> {
     const { replica, members } = this.#ports;
@@ -54,7 +55,7 @@ export class Administration {
 
   /**
    * Tells a node that it is about to be stopped.
-   * @throws {RequestError} VALIDATION if the node is not a member
+   * @throws {RequestError} VALIDATION if the node is not a member; UNREACHABLE or TIMEOUT if it does not respond
    */
   async drain({ nodeId, forMs }: DrainQuery): Promise<Answers['drain']> {
     const { replica, queries, drainHere, clusterEvents } = this.#ports;

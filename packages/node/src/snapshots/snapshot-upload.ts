@@ -44,7 +44,7 @@ export class SnapshotUpload {
 
   /**
    * Aborts any earlier stream, and sends the chunks starting at index `from`. Resolves when the receiver has them all.
-   * @throws {PeerError} REFUSED if `from` is outside the retained window; STALLED; CLOSED
+   * @throws {PeerError} REFUSED if `from` is outside the retained window; MALFORMED; STALLED; CLOSED
    */
   sendOn(stream: RpcStream, from: number, limiter: RateLimiter): Promise<void> {
     this.#stream?.abort(new PeerError('CLOSED', 'the snapshot transfer moved to another stream'));

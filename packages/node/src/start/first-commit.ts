@@ -8,7 +8,7 @@ type Committing = Pick<Replica, 'commands' | 'machine' | 'raft'>;
 
 /**
  * Registers this node's name and address, and commits an entry. Returns whether that succeeded in time.
- * @throws {RequestError} VALIDATION if another member has this node's name
+ * @throws {RequestError} VALIDATION if this node was renamed to another member's name
  */
 export async function commitFirst(replica: Committing, identity: MemberIdentity, timeoutMs: number): Promise<boolean> {
   try {

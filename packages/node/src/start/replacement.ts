@@ -95,7 +95,8 @@ export class SelfReplacement {
   /**
    * Requests a new ID from the members, then moves the old data aside.
    * @returns the node's new record, which has no log yet
-   * @throws {RequestError} CORRUPT if no quorum granted an ID; the data is left unchanged
+   * @throws {RequestError} CORRUPT if no quorum granted an ID; NOT_AUTHORISED if the directory is a copy. Both leave
+   *   the data unchanged.
    */
   async replace(known: NodeRecord, loss: DataLoss, host: Host, address: string): Promise<NodeRecord> {
     const { disk, directory, config, clock, randomBytes, resolveAddress } = this.#ports;
