@@ -64,7 +64,7 @@ function propose(core: Core, proposals: readonly Entry[]): StepProblem | undefin
   broadcastAppend(core);
 }
 
-/** Allows one configuration change at a time. A refused change becomes an empty entry (thesis §4.1). */
+/** Allows one configuration change at a time (thesis §4.1). As in etcd, a refused change becomes an empty entry. */
 function admitConfChange(core: Core, proposal: Entry, position: number): Pick<Entry, 'type' | 'data'> {
   const { transition, changes } = decodeConfChange(proposal.data);
   const isPending = core.pendingConfIndex > core.log.applied;

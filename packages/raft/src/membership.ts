@@ -1,4 +1,4 @@
-/** Configuration changes take effect when they are applied (thesis §4). */
+/** Configuration changes take effect when applied, as in etcd. In the Raft thesis (§4.1), they do so when appended. */
 import { ConfChangeProblem, ConfChanger } from './conf-changer.ts';
 import type { Core } from './core.ts';
 import { broadcastAppend, maybeCommit, maybeSendAppend } from './replication.ts';

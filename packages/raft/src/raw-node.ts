@@ -65,7 +65,8 @@ export class RawNode {
 
   /**
    * @param saved state from `save` to resume from; requires the same `config` and log contents
-   * @throws {RangeError} if `config` or the stored state is invalid
+   * @throws {RangeError} if `config` is invalid
+   * @throws {Error} if the stored state is invalid
    */
   constructor(config: RaftConfig, saved?: SavedRawNode) {
     this.#core = new Core(checkConfig(config));

@@ -59,9 +59,12 @@ export interface ReplicaSettings {
   readonly leasePromiseMs?: number | undefined;
   /** Keeps the cluster at its current state machine version. Default false. */
   readonly holdUpgrade?: boolean | undefined;
-  /** Limits the proposals that the leader has not yet applied. More are refused with OVERLOADED. Default 32 MiB. */
+  /**
+   * Limits the proposals that the leader has not yet applied. More are refused with OVERLOADED. Default 32 MiB, or less
+   * on a node with little memory.
+   */
   readonly uncommittedBytesMax?: number | undefined;
-  /** Limits the committed entries that are queued for applying. Default 16 MiB. */
+  /** Limits the committed entries that are queued for applying. Default 16 MiB, or less on a node with little memory. */
   readonly unappliedBytesMax?: number | undefined;
   /** Encrypts the log, the engine and snapshot files. Default: no encryption. */
   readonly keyring?: Keyring | undefined;

@@ -14,8 +14,8 @@ interface MuxerInternals {
 }
 
 /**
- * Makes yamux send a window update only when half the window is used, following its specification. By default it sends
- * one for every data frame, which costs a packet per request.
+ * Makes yamux send a window update only when half the window is used. By default it sends one for every data frame,
+ * which costs a packet per request.
  */
 export function withLazyWindows<Muxer extends StreamMuxer>(
   create: () => StreamMuxerFactory<Muxer>,

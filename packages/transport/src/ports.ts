@@ -65,7 +65,8 @@ export interface Dialler {
   /**
    * Opens a channel. `address` is `host:port` or a multiaddr, with or without a peer id.
    * @param options.peerId refuse the connection unless the peer has this identity
-   * @throws {TransportError} `UNREACHABLE`, `PROTOCOL_NOT_SUPPORTED`, `WRONG_PEER`, `ABORTED`
+   * @throws {TransportError} `INVALID_ADDRESS`, `UNREACHABLE`, `PROTOCOL_NOT_SUPPORTED`, `WRONG_PEER`, `ABORTED`,
+   *   `CLOSED`
    */
   dial(address: string, protocol: string, options: { peerId?: string; signal?: AbortSignal }): Promise<Channel>;
   close(): Promise<void>;

@@ -51,7 +51,7 @@ export class Membership {
   /**
    * Resolves when `nodeId` is a member, as a learner unless it is a voter already.
    * @throws {RequestError} NOT_READY on a node that does not lead; NO_QUORUM if the change could not be proposed within
-   * `timeoutMs`; TIMEOUT if it was proposed and may still take effect; VALIDATION for an id that was removed
+   *   `timeoutMs`; TIMEOUT if it was proposed and may still take effect; VALIDATION for an id that was removed
    */
   async addLearner(nodeId: NodeId, timeoutMs: number): Promise<void> {
     if (this.#ports.isRemoved(nodeId)) {
@@ -64,8 +64,9 @@ export class Membership {
 
   /**
    * Removes a voter or learner, whose ID is refused from then on. Resolves when a majority of the remaining voters
-   * knows that durably. Only the leader can do this; to remove itself, it first transfers leadership.
-   * @throws {RequestError} as `addLearner`; VALIDATION if the node is not a member, or the rest would have no quorum
+   * knows that durably. A leader asked to remove itself transfers leadership instead, and throws NOT_READY.
+   * @throws {RequestError} NOT_READY, NO_QUORUM or TIMEOUT as in `addLearner`; VALIDATION if the node was never a
+   *   member, or the rest would have no quorum or leader
    */
   async remove(nodeId: NodeId, timeoutMs: number): Promise<void> {
     const change = changeOf({ type: 'ConfChangeRemoveNode', nodeId });

@@ -20,7 +20,7 @@ type Members = Pick<Collection, 'kind' | 'size' | 'range'>;
 const PAGE_BYTES = 1_048_576;
 const empty = new Uint8Array(0);
 
-/** @throws {RequestError} VALIDATION if the session is not a collection */
+/** @throws {RequestError} VALIDATION if the session is not a collection; NOT_SUPPORTED if an old CLI reads a stream */
 export function memberPage(
   machine: SessionMachine,
   record: SessionRecord,

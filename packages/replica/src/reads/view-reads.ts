@@ -26,7 +26,7 @@ interface ViewReadsPorts {
 export interface ViewWaits {
   /** The query found a session expired, but no applied entry's timestamp has reached that expiry yet. */
   readonly forTime?: (read: WaitingRead) => void;
-  /** The query was the first to read a session, which a quota may evict as unused until this read is replicated. */
+  /** The query was a session's first read. Until the read count is replicated, a quota may evict the session as unused. */
   readonly forCounts?: (read: WaitingRead, nowMs: number) => void;
 }
 

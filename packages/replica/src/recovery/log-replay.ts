@@ -42,7 +42,7 @@ export function checkUntil(until: LogIndex | undefined, appliedIndex: LogIndex, 
 
 /**
  * @param until the first entry that is not applied. By default, the whole log is applied.
- * @throws {ApplyFailure} after which the machine is unusable
+ * @throws {ApplyFailure | StorageError} or UPGRADE_REQUIRED; the machine is then unusable
  */
 export async function replayLog(
   { disk, directory, report }: StorageBootPorts,

@@ -40,7 +40,7 @@ export interface SalvageBase {
  * 2. An intact snapshot that the log continues from, or the empty state if the log is complete.
  * 3. The readable part of such a checkpoint or snapshot.
  * 4. The newest state that the log does not continue from.
- * @throws {RequestError} CORRUPT if there is none
+ * @throws {RequestError} CORRUPT if there is none; VALIDATION for an engine of version 0.1.0
  */
 export async function openSalvageBase(sources: SalvageSources): Promise<SalvageBase> {
   const { engines, log, snapshotFiles, options } = sources;

@@ -124,7 +124,10 @@ export class Backups {
     return { position: { index, term }, info, chunks, release: () => Promise.resolve() };
   }
 
-  /** @throws {RequestError} VALIDATION if the backup is not open here, or the chunk is too old or too far ahead */
+  /**
+   * @throws {RequestError} VALIDATION if the backup is not open here, or the chunk is too old or too far ahead;
+   *   BACKUP_GAP if no member supplies its entries
+   */
   async read(backupId: string, number: number): Promise<Answers['backup-read']> {
     const backup = this.#open.get(backupId);
     if (backup === undefined) throw refused('this backup is not in progress on this node', 'backup-not-open');

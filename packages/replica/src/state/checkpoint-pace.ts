@@ -46,9 +46,9 @@ const STOP = 2.5;
 /** Throttling pauses applying for a share of each window of this length. */
 const THROTTLE_WINDOW_MS = 40;
 /**
- * An entry cannot be interrupted, so applying can overrun the window's pause and starve background work, which gets one
- * short slice per event loop turn. After applying for at least this long, the pause is therefore proportional:
- * `applyMs * LONG_APPLY_PAUSE_FACTOR * (backlog - HURRY)`
+ * Applying an entry cannot be interrupted, so slow entries could leave a checkpoint almost no time to run. If applying
+ * took at least this long, throttling ignores `THROTTLE_WINDOW_MS`, and delays the next entry by
+ * `applyMs * LONG_APPLY_PAUSE_FACTOR * (backlog - HURRY)`.
  */
 const LONG_APPLY_MS = 10;
 const LONG_APPLY_PAUSE_FACTOR = 4;

@@ -54,7 +54,7 @@ export class KeyRotation {
 
   /**
    * Reports the keys in use. With `rotate`, first starts a rotation, unless all data already uses the newest key.
-   * @throws {RequestError} VALIDATION when the node does not encrypt, or its key file cannot be used
+   * @throws {RequestError} VALIDATION if `rotate` is set, but the node does not encrypt or its key file cannot be used
    */
   async report(rotate: boolean): Promise<Answers['keys']> {
     const { name, keyring } = this.#ports;

@@ -63,7 +63,7 @@ export function respOf(reply: Reply): Resp {
   return RespClient.parse(writer.take().toString('latin1'));
 }
 
-/** @throws {ReplyError} NOPERM */
+/** @throws {ReplyError} NOPERM, or ERR for a key that is too long */
 export function callOf({ principal, database }: Unit, words: Words): Call {
   const args = words.map((word) => Buffer.from(word, 'latin1'));
   const command = executableOf(args[0] as Buffer);
