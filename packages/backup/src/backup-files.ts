@@ -24,7 +24,10 @@ export interface KeyOptions {
   readonly warn?: ((warning: string) => void) | undefined;
 }
 
-/** @throws {StorageError} when a manifest is damaged */
+/**
+ * @throws {RequestError} VALIDATION for an invalid path
+ * @throws {StorageError} if a manifest or the key file is unusable
+ */
 export async function openBackup(directory: string, { encryptionKeyFile, warn }: KeyOptions): Promise<BackupDirectory> {
   checkPath(directory);
   await refuseFile(directory);
@@ -56,7 +59,8 @@ async function refuseFile(directory: string): Promise<void> {
 /**
  * Creates the directory if necessary and locks it against concurrent backups.
  * @returns a function that releases the lock
- * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `IO`
+ * @throws {RequestError} VALIDATION for an invalid path
+ * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `NO_SPACE`, `IO`
  */
 export async function lockBackup(directory: string): Promise<() => Promise<void>> {
   checkPath(directory);

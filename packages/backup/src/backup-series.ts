@@ -52,7 +52,7 @@ export class BackupSeries {
     this.#directory = resolve(options.directory);
   }
 
-  /** Returns the wall clock time of the newest backed-up state, or null if there is none. Throws as `take` does. */
+  /** Returns the wall clock time of the newest backed-up state, or null if there is none. Throws as `openBackup` does. */
   async newestMs(): Promise<number | null> {
     const newest = await this.#newest();
     if (newest === undefined) return null;

@@ -51,7 +51,7 @@ export interface StateAtPoint
 /**
  * @param progress receives the number of log entries replayed
  * @param salvage leave out what is damaged instead of failing
- * @throws {RequestError} CORRUPT; {StorageError}
+ * @throws {RequestError | StorageError} if the backup is damaged, unreadable or too new, or temporary storage fails
  */
 export async function stateAt(
   source: ReplaySource,

@@ -84,7 +84,8 @@ async function copyExisting(
 
 /**
  * Makes the cluster remove its expired sessions, which is a side effect of `stats`. The backup may hold a live version
- * of such a session. Until the expired one is removed, a restore treats it as existing, not as deleted.
+ * of such a session. Removing one that expired early records a deletion, so that a restore omits that version. With
+ * `includeDeleted`, the removal instead frees the ID for it.
  * @returns false if the request failed or timed out. Expired sessions may then remain, which must not stop the restore.
  */
 export async function sweep(client: BackupClient): Promise<boolean> {

@@ -9,7 +9,7 @@ import { verifyParts } from './verify-parts.ts';
 /**
  * Performs every step of restoring the backup's latest state, except for the upload.
  * @param progress receives the progress in bytes
- * @throws {RequestError | StorageError} CORRUPT or `BACKUP_DAMAGED`
+ * @throws {RequestError | StorageError} CORRUPT or `BACKUP_DAMAGED` for damage; other codes if it cannot be checked
  */
 export async function verifyBackup(backup: BackupDirectory, parts: BackupLinks, progress: ProgressSink): Promise<void> {
   const [full, ...incremental] = parts;

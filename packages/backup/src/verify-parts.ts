@@ -7,7 +7,7 @@ import type { ProgressSink } from './ports.ts';
 
 /**
  * Verifies the checksums of the incremental backups that follow the full backup in `parts`.
- * @throws {RequestError | StorageError} CORRUPT or `BACKUP_DAMAGED`
+ * @throws {RequestError | StorageError} CORRUPT or `BACKUP_DAMAGED` for damage; other codes if they cannot be read
  */
 export async function verifyParts(
   backup: Pick<BackupDirectory, 'read'>,

@@ -101,6 +101,7 @@ export class LocalCluster {
    * Starts all nodes and the proxy, and resolves when all serve. Nodes with data from an earlier run start together,
    * because they need a quorum to serve. New nodes join afterwards.
    * @throws {NodeFailed} with the error of the first process that fails
+   * @throws {RequestError} VALIDATION if the first node has no data, but others do
    */
   async start(): Promise<void> {
     const isKnown = ({ directory }: LocalNode): boolean => existsSync(join(directory, 'node.json'));

@@ -24,7 +24,7 @@ export interface InputOptions {
  * Reads the value of `store`, the fields of `patch` or `save`, or the document of `txn`.
  * @param argument JSON, `-` for standard input, or `@FILE`; default: standard input, if it is piped
  * @returns bytes with `raw`, and otherwise any JSON value
- * @throws {RequestError} VALIDATION with the position of the error, TOO_LARGE
+ * @throws {RequestError} VALIDATION for missing, unreadable or invalid input; TOO_LARGE
  */
 export async function readValue(io: Io, argument: string | undefined, options: InputOptions): Promise<unknown> {
   const { bytes, source } = await readBytes(io, argument, options);
@@ -72,7 +72,7 @@ async function readInputFile(path: string): Promise<Uint8Array> {
   }
 }
 
-/** @throws {RequestError} VALIDATION naming line and column */
+/** @throws {RequestError} VALIDATION, TOO_LARGE */
 function parseJson(bytes: Uint8Array, source: string, { raw }: InputOptions): unknown {
   if (source === ARGUMENT_SOURCE && /^'[[{"]/.test(Buffer.from(bytes.subarray(0, 2)).toString())) {
     throw usageError(

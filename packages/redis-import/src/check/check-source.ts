@@ -112,7 +112,10 @@ async function examine(connection: RedisConnection, scope: Scope, isEncrypted: b
   return { address: connection.address, uptimeMs, sampledKeys: sample.measuredKeys, size, findings };
 }
 
-/** Estimates a node's memory and disk by the manual's sizing formulas. @param serverBytes Redis's total data size */
+/**
+ * Estimates a node's memory and disk, approximating the manual's sizing table.
+ * @param serverBytes Redis's total data size
+ */
 function sizeOf(sample: KeySample, serverBytes: number | undefined, scope: Scope): SourceCheck['size'] {
   let { keys, sizeBytes: dataBytes } = sample;
   // Prefer the server's total: a sample either misses rare huge keys or overweights them.

@@ -66,8 +66,9 @@ export class SessionCopier {
   }
 
   /**
-   * Deletes the Redis keys that have no session, and gives the other keys their session's expiry. Otherwise a session
-   * that expires after this sweep, but before it is copied, would leave its old key behind.
+   * Deletes the Redis keys that have no session, except for protected streams and module keys. Keys with a session get
+   * its expiry. Otherwise a session that expires after this sweep, but before it is copied, would leave its old key
+   * behind.
    */
   async sweep(database: number, keys: readonly Buffer[]): Promise<void> {
     const { reader, streams, outcomes, warn } = this.#context;

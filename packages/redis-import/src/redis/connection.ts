@@ -117,7 +117,7 @@ export class RedisConnection {
     return results;
   }
 
-  /** For optional commands: an error is returned, not thrown. */
+  /** For optional commands: returns an error reply instead of throwing it, unless Redis is unavailable. */
   async tryCall(command: RedisCommand): Promise<RedisReply> {
     return (await this.pipeline([command]))[0] ?? null;
   }

@@ -55,7 +55,10 @@ export class ApplicationWrites {
     return this.#written.has(id);
   }
 
-  /** @throws {RequestError} NOT_READY once after the cluster is recovered from quorum loss, to force a full sync */
+  /**
+   * @throws {RequestError} NOT_READY once after the cluster is recovered from quorum loss, to force a full sync;
+   *   VALIDATION if applications have written more than `WRITTEN_MAX` keys
+   */
   async poll(): Promise<void> {
     const { end, lost } = await this.#replay(this.position, (event) => {
       this.change ??= describe(event);

@@ -49,7 +49,7 @@ export interface KeyCommand extends Named {
   readonly isLinear?: boolean;
   /** A `read` command never changes anything. */
   readonly access: 'read' | 'write';
-  /** @throws {ReplyError} before it has changed anything */
+  /** @throws {ReplyError} before it has changed anything, except for a script's error or an `Abort` */
   readonly run: (keyspace: Keyspace, call: Call) => Reply;
   /** Returns the value and TTL if the call is valid and only stores a string. */
   readonly plainSet?: (call: Call) => PlainSet | undefined;

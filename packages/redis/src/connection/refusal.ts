@@ -28,7 +28,7 @@ export function refusalOf(
 
 /**
  * Checks permissions, except for commands on keys, which the `Call` constructor checks later.
- * @throws {ReplyError} NOPERM
+ * @throws {ReplyError} NOAUTH, NOPERM
  */
 export function authorize(command: Command, args: readonly Buffer[], session: ClientSession): void {
   if (command.kind === 'database') {

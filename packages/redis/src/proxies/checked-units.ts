@@ -17,8 +17,8 @@ const HINT = 'send only what a Redis connection would accept';
 
 /**
  * @param requester carries the identity with which the proxy's connection authenticated
- * @throws {ReplyError} for a command or key that this identity may not use
- * @throws {RequestError} VALIDATION
+ * @throws {ReplyError} for a command or key that is invalid, or that this identity may not use
+ * @throws {RequestError} VALIDATION, TOO_LARGE
  */
 export function checkedUnits(encoded: Uint8Array, requester: Requester): Unit[] {
   let sizeBytes = 0;

@@ -123,7 +123,7 @@ export class MessageService {
   }
 }
 
-/** @throws {ReplyError} */
+/** @throws {ReplyError | RequestError} */
 function checked(requester: Requester, { database, isSharded, channel, message }: ProxyPublication): Publication {
   checkDatabase(database);
   return publicationIn(requester, database, [

@@ -59,7 +59,7 @@ export function decodeValue(data: Uint8Array): Value {
   return type === 'hash' ? decodeHash(data) : decodeSet(data);
 }
 
-/** @throws {RequestError} TOO_LARGE */
+/** @throws {RequestError} TOO_LARGE, only for a hash */
 export function encodeValue(value: Value | EncodedValue): Uint8Array {
   if (value instanceof EncodedValue) return value.data;
   if (value instanceof Map) return dataOfFields(value);
