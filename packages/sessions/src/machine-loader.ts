@@ -29,7 +29,7 @@ export interface LoaderOptions extends SessionMachineOptions {
 
 /**
  * Loads the last checkpoint of an engine, or starts a new state if it has none.
- * @throws {RequestError} UPGRADE_REQUIRED, or CORRUPT
+ * @throws {RequestError} UPGRADE_REQUIRED, VALIDATION; {StorageError} `ENGINE_DAMAGED`
  */
 export async function loadMachine(engine: Engine, options: LoaderOptions): Promise<Loaded> {
   const root = readRoot(engine);

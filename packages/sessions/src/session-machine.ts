@@ -108,7 +108,7 @@ export class SessionMachine {
 
   /**
    * Loads the state from `engine`, or starts a new one if the engine is empty. Closes the engine's previous machine.
-   * @throws {RequestError} UPGRADE_REQUIRED; CORRUPT if the engine must be cleared and rebuilt from snapshot and log
+   * @throws {RequestError} UPGRADE_REQUIRED, VALIDATION; {StorageError} `ENGINE_DAMAGED` if the engine must be rebuilt
    */
   static async open(engine: Engine, options: SessionMachineOptions): Promise<SessionMachine> {
     await owners.get(engine)?.close();
@@ -244,7 +244,7 @@ export class SessionMachine {
   /**
    * Applies one committed entry. Entries come in order, each once; an empty payload only advances the applied index.
    * @throws {RequestError} UPGRADE_REQUIRED for a version or command this code does not know, CORRUPT for a damaged
-   *   batch. The entry is not applied then, and the node must stop.
+   *   batch. None of the entry is persisted then, and the node must stop.
    * @param revisionMax once the state reaches this revision, the entry's remaining commands are skipped. No further
    *   entry may then be applied.
    */
@@ -299,7 +299,7 @@ export class SessionMachine {
   /**
    * One page of sessions, ordered by shard and ID, as of one moment at or after the call. Expired ones are left out.
    * @param nowMs the time at which expiry is judged
-   * @throws {RequestError} VALIDATION for a cursor that is malformed, or from another cluster or filter
+   * @throws {RequestError} NOT_READY; VALIDATION for a cursor that is malformed, or from another cluster or filter
    */
   async list(page: ListPage, nowMs = this.#state.logTimeMs): Promise<Answers['list']> {
     this.#refuseScans();
@@ -350,7 +350,7 @@ export class SessionMachine {
   /**
    * Writes everything applied before the call as a checkpoint, then compacts in proportion to the bytes written.
    * Entries may be applied meanwhile.
-   * @throws what the engine threw; {RequestError} NO_SPACE if the disk is too full
+   * @throws what the engine threw; {RequestError} NOT_READY once closed, NO_SPACE if the disk is too full
    */
   flush({ compacts = true, rest }: { readonly compacts?: boolean; readonly rest?: Rest } = {}): Promise<void> {
     return this.#flusher.flush(compacts, rest);
@@ -375,7 +375,7 @@ export class SessionMachine {
    * Streams the whole state at one applied index from a frozen view, while applying continues. Always call `release`,
    * even if the chunks were not read to the end.
    * @param options.withoutMembers for a backup: omits the members, tokens and requests to retain the log
-   * @throws {StorageError} `ENGINE_DAMAGED`, as may the chunks; it is also reported to the engine
+   * @throws as `flush`, or NOT_READY while a restore is partly applied. Reading the chunks may throw `ENGINE_DAMAGED`.
    */
   async snapshotChunks(options: SnapshotOptions = {}): Promise<StateSnapshot> {
     this.restores.refuseWhileMoving();

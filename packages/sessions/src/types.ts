@@ -68,7 +68,7 @@ export interface Applied {
   readonly commands: readonly BatchCommand[];
   /** One per command of the batch, in its order. */
   readonly replies: readonly Reply[];
-  /** The cost of the commands' reads and writes, in bytes. The same on every node. */
+  /** The commands' processing cost, measured in bytes read and written (see `WorkMeter`). The same on every node. */
   readonly workBytes: number;
 }
 
@@ -130,7 +130,7 @@ export interface SessionMachineOptions {
   readonly blocks?: Partial<BlockOptions>;
   /** The supported state machine versions. Default: `builtInVersions`. */
   readonly versions?: MachineVersions;
-  /** State of an empty engine. Default: index 1, term 1, node 1 the only voter, as every log begins. */
+  /** State of an empty engine. Default: index 1, term 1, node 1 the only voter. */
   readonly bootstrap?: Bootstrap;
   readonly observer?: ApplyObserver;
 }

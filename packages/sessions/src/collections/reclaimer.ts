@@ -21,8 +21,8 @@ export function namesLiveCollection(job: Uint8Array): boolean {
 export class Reclaimer {
   readonly #records: HiddenRecords;
   /**
-   * The collections that the current command has added to keys or removed from them, by collection ID. `balance` is
-   * additions minus removals: -1 for a deletion, and 0 for a rename. `head` is the latest root record.
+   * The collections that the current command has created, deleted or renamed, by collection ID. `balance` is 1, -1 or 0
+   * respectively. `head` is the latest root record.
    */
   readonly #moves = new Map<number, { readonly balance: number; readonly head: Uint8Array }>();
 

@@ -88,7 +88,7 @@ export function retryExecution(): Reply {
 
 /**
  * Changes nothing, and returns the collections as the effects would leave them.
- * @throws {RequestError} QUOTA_EXCEEDED; VALIDATION or TOO_LARGE for member changes
+ * @throws {RequestError} QUOTA_EXCEEDED, VALIDATION, TOO_LARGE
  */
 export function checkEffects(context: Context, operations: readonly Effect[]): PagedCollection[] {
   const drafts = draftCollections(context, operations);

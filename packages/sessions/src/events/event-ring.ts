@@ -24,7 +24,7 @@ const capacityBytes = { first: 4_096, max: 131_072 } as const;
 export class EventRing {
   readonly #kind: number;
   readonly #countMax: Threshold;
-  /** Oldest first; each has an event that is not dropped. Only the last may be open. */
+  /** Oldest first; each has an event that is not dropped. Only the last may accept new events. */
   #pages: EventPage[] = [];
   #count = 0;
   #dataBytes = 0;

@@ -1,6 +1,6 @@
 /**
  * A row of the session table. Its value is: u32 hash of user and tags, u32 hash of field revisions, u32 head length,
- * head, data.
+ * head, data. On disk, data over 1 KiB has a separate row.
  */
 import type { Address, Row } from '@holdfast/tables';
 import { textOf } from '../bytes.ts';

@@ -63,7 +63,7 @@ export class Restores {
     if (refusal !== undefined) throw new RequestError(refusal);
   }
 
-  /** @throws what the engine threw; {RequestError} CORRUPT */
+  /** @throws what the engine threw; {RequestError} VALIDATION for a malformed chunk, NOT_READY once closed */
   finish(isStopped: () => boolean): Promise<void> {
     return finishRestore(this.#ports, isStopped);
   }

@@ -16,7 +16,10 @@ import { type ItemBytes, itemKinds } from '../snapshots/snapshot-items.ts';
 import { loadReadableSegment, SetDamage } from './readable-segments.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
-/** Reads every block of the checkpoint. Undefined if its root is unreadable. @throws {RequestError} UPGRADE_REQUIRED */
+/**
+ * Reads every block of the checkpoint. Undefined if its root is unreadable.
+ * @throws {RequestError} UPGRADE_REQUIRED, VALIDATION
+ */
 export function readCheckpoint(engine: Engine, hashBytes: HashBytes): Checkpoint | undefined {
   const root = unlessDamaged(() => readRoot(engine));
   if (root === undefined) return undefined;

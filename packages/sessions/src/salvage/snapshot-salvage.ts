@@ -83,7 +83,7 @@ export function mayBeLost({ lostHashes }: Salvage, id: string): boolean {
 
 /**
  * @param read the chunks of a snapshot, which is read several times
- * @throws {RequestError} CORRUPT if the snapshot itself fails its checksum, UPGRADE_REQUIRED
+ * @throws {RequestError} CORRUPT or VALIDATION if the snapshot itself is unreadable; UPGRADE_REQUIRED
  */
 export async function salvageSnapshot(read: () => AsyncIterable<Uint8Array>, hashBytes: HashBytes): Promise<Salvage> {
   const items = () => verifiedItems(preambles.state, read(), hashBytes);

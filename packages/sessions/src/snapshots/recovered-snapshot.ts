@@ -23,7 +23,7 @@ const sessionKinds: readonly number[] = [itemKinds.session, itemKinds.userIndex,
 /**
  * Applies `recovered` to a snapshot, drops backups' requests to retain the log, and recounts quota usage. Everything
  * else is kept, so a retried write is still applied once and tokens stay valid.
- * @throws {RequestError} CORRUPT
+ * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED, VALIDATION
  */
 export function recoveredSnapshot(
   chunks: AsyncIterable<Uint8Array>,

@@ -21,7 +21,10 @@ const integer: Header = { short: 0, shortMax: 127, long: [0xcc, 0xcd, 0xce] };
 const array: Header = { short: 0x90, shortMax: 15, long: [undefined, 0xdc, 0xdd] };
 const text: Header = { short: 0xa0, shortMax: 31, long: [0xd9, 0xda, 0xdb] };
 
-/** u16 ID length, u32 value length, ID, the row's value, and `overflow` (session data too large for the row). */
+/**
+ * u16 ID length, u32 value length, ID, value, and `overflow` (session data too large for the row). The value is the
+ * row's, without its first 12 bytes, which the receiver recomputes.
+ */
 export function writeSessionItem(out: ByteBuffer, { bytes, keyAt, valueAt, end }: Row, overflow?: Uint8Array): void {
   out.uint16(valueAt - keyAt);
   out.uint32(end - valueAt - RECORD_HEAD_AT);

@@ -54,7 +54,7 @@ function withReads(item: Uint8Array, access: Uint8Array): Uint8Array {
   return merged;
 }
 
-/** Reads only the beginning of a snapshot. @throws {RequestError} CORRUPT, UPGRADE_REQUIRED */
+/** Reads only the beginning of a snapshot. @throws {RequestError} CORRUPT, UPGRADE_REQUIRED, VALIDATION */
 export async function snapshotInfo(chunks: AsyncIterable<Uint8Array>, hashBytes: HashBytes): Promise<StateInfo> {
   for await (const { kind, payload } of verifiedItems(preambles.state, chunks, hashBytes)) {
     if (kind === itemKinds.state) return infoOf(decodeState(payload));

@@ -112,7 +112,7 @@ export class BackupDirectory {
 
   /**
    * Yields a part's data in verified chunks. Only a complete iteration verifies the whole file.
-   * @throws {StorageError} `BACKUP_DAMAGED`, `KEY_MISSING`, `IO`
+   * @throws {StorageError} `BACKUP_DAMAGED`, `NEWER_VERSION`, `KEY_MISSING`, `IO`
    */
   async *read(part: BackupPart): AsyncGenerator<Uint8Array> {
     const { number, clusterId, keyId } = part;
@@ -204,7 +204,7 @@ export class BackupWriter {
     return this.#file.write(chunk);
   }
 
-  /** Adds the part to the backup, durably. @throws {StorageError} `NO_SPACE`, `IO` */
+  /** Adds the part to the backup, durably. @throws {StorageError} `NO_SPACE`, `IO`, `BACKUP_DAMAGED` */
   async commit(): Promise<BackupPart> {
     await this.#file.commit();
     return this.#finish();

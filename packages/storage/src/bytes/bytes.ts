@@ -3,7 +3,7 @@ import { ByteBuffer, viewOf } from '@holdfast/base';
 
 export { viewOf };
 
-/** Binary encoding. All numbers on disk are little-endian. A counter is a safe integer (below 2^53) in eight bytes. */
+/** Little-endian binary encoding. A counter is a safe integer (below 2^53) in eight bytes. */
 const TWO_32 = 2 ** 32;
 const SAFE_HIGH_MAX = 2 ** 21;
 

@@ -30,7 +30,10 @@ export async function readAgreement(disk: Disk, directory: string): Promise<Agre
   throw unusable(`${directory}/${FILE}`, 'missing or invalid fields', START_OVER_HINT);
 }
 
-/** Durably stores the agreement, or removes the file if given null. @throws {StorageError} `NO_SPACE`, `IO` */
+/**
+ * Durably stores the agreement, or removes the file if given null.
+ * @throws {StorageError} `NO_SPACE` or `IO` when storing; the system's error when removing
+ */
 export async function writeAgreement(disk: Disk, directory: string, agreement: Agreement | null): Promise<void> {
   if (agreement !== null) return replaceJsonFile(disk, directory, FILE, agreement);
   await disk.remove(`${directory}/${FILE}`);

@@ -4,7 +4,7 @@ import { readJsonFile, replaceJsonFile } from './json-file.ts';
 
 export const COPY_MARKER_FILE = 'copy.json';
 
-/** The original node's address, or undefined if this directory is not marked. @throws {StorageError} `DIRECTORY_UNUSABLE` */
+/** The original node's address, or undefined if this directory is not marked. @throws as `readJsonFile` */
 export async function readCopyMarker(disk: Disk, directory: string): Promise<string | undefined> {
   const hint = 'this directory was marked as a copy: start the node with an empty one';
   const marker = await readJsonFile(disk, directory, COPY_MARKER_FILE, hint);

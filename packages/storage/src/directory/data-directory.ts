@@ -31,7 +31,7 @@ export class DataDirectory {
   /**
    * Creates the directory if needed, and locks it before any other access. On a full disk, the ballast (a file that
    * only reserves space) is removed so that the lock can be created.
-   * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `NO_SPACE`
+   * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `NO_SPACE`, `NOT_SUPPORTED`
    */
   static async open(path: string): Promise<DataDirectory> {
     try {

@@ -42,7 +42,7 @@ const held = new Set<HeldLock>();
 /**
  * Locks a directory against other processes, even in other containers, and against other callers in this process. The
  * system releases the lock when the process ends, so it is never stale. Nothing else in the directory is accessed.
- * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `NO_SPACE`
+ * @throws {StorageError} `DIRECTORY_LOCKED`, `DIRECTORY_UNUSABLE`, `NO_SPACE`, `NOT_SUPPORTED`
  */
 export async function acquireLock(directory: string): Promise<DirectoryLock> {
   // `lockBySystem` uses LevelDB, which tracks this process's locks by path, so the path must be canonical.

@@ -48,7 +48,7 @@ export async function commitRecovery(disk: Disk, directory: string, record: Node
  * Completes a recovery that has written `recovery.json`, and removes leftover work directories. Call it before reading
  * the data directory.
  * @returns whether a recovery was completed
- * @throws {StorageError}
+ * @throws a `StorageError`, or the system's error
  */
 export async function settleRecovery(disk: Disk, directory: string): Promise<boolean> {
   const { staging, replay } = recoveryWorkPaths(directory);

@@ -8,7 +8,7 @@ import type { RecordFormat, RecordOptions } from './record-format.ts';
 
 /**
  * @param isNew the database holds nothing
- * @throws {StorageError} `KEY_MISSING`, `ENGINE_DAMAGED`
+ * @throws {StorageError} `KEY_MISSING`, `ENGINE_DAMAGED`, `NEWER_VERSION`
  */
 export async function openRecords(
   database: LevelDatabase,

@@ -65,7 +65,7 @@ export class KeyTable {
   /**
    * Opens the table and begins an epoch. Returns undefined if there is neither a table nor a keyring.
    * @param isNew the engine is empty
-   * @throws {StorageError} `KEY_MISSING`, `ENGINE_DAMAGED`
+   * @throws {StorageError} `KEY_MISSING`, `ENGINE_DAMAGED`, `NEWER_VERSION`
    */
   static async open(
     database: LevelDatabase,

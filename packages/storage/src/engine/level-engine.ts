@@ -49,9 +49,7 @@ export class LevelEngine implements Engine {
     this.#hasMarkers = database.supports.permanence !== false;
   }
 
-  /**
-   * @throws {StorageError} `ENGINE_DAMAGED`, `ENGINE_FAILED`, `ENGINE_FULL`, `ENGINE_LOCKED`, `NOT_SUPPORTED`, `KEY_MISSING`
-   */
+  /** @throws {StorageError} as `openDatabase` and `openRecords` */
   static async open(options: LevelEngineOptions): Promise<LevelEngine> {
     const database = await openDatabase(options);
     try {

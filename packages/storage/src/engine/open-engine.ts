@@ -16,7 +16,7 @@ export interface EngineOptions {
   readonly backend: string;
   /** Created if it does not exist. Not used by the memory engine. */
   readonly directory: string;
-  /** Value compression. Not used by the memory engine. Default: brotli for values of at least 1 KiB. */
+  /** Value compression. Not used by the memory engine. Default: brotli for values from 1 KiB to 2 MiB. */
   readonly compression?: Compression | undefined;
   /** Encrypts the values. Not used by the memory engine. Default: none. */
   readonly sealing?: EngineSealing | undefined;
@@ -27,7 +27,7 @@ export interface EngineOptions {
 /**
  * Opens the state machine's store.
  * @throws {StorageError} `ENGINE_DAMAGED` (the caller must move the directory aside and rebuild the store),
- *   `ENGINE_LOCKED`, `ENGINE_FAILED`, `ENGINE_FULL`, `NOT_SUPPORTED`, `KEY_MISSING`
+ *   `ENGINE_LOCKED`, `ENGINE_FAILED`, `ENGINE_FULL`, `NOT_SUPPORTED`, `KEY_MISSING`, `NEWER_VERSION`
  */
 export async function openEngine(options: EngineOptions): Promise<Engine> {
   const { backend, directory, compression, sealing, yieldTurn = setImmediate } = options;
@@ -56,7 +56,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   return LevelEngine.open({ ...common, kind: 'external', open, existed, encoding: views });
 }
 
-/** Checks that the backend can be loaded, before any files are created. @throws {StorageError} `NOT_SUPPORTED` */
+/** Checks that a custom backend can be loaded, before any files are created. @throws {StorageError} `NOT_SUPPORTED` */
 export async function checkBackend(backend: string): Promise<void> {
   if (!isBuiltIn(backend)) await loadEngineModule(backend);
 }

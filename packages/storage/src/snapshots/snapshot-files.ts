@@ -134,7 +134,7 @@ export class SnapshotFiles {
 
   /**
    * Yields verified chunks. Only a complete iteration verifies the whole file.
-   * @throws {StorageError} `SNAPSHOT_DAMAGED`, `SNAPSHOT_MISSING`, `IO`
+   * @throws {StorageError} as `readSnapshot`
    */
   read(meta: SnapshotMeta): AsyncGenerator<Uint8Array> {
     return readSnapshot(this.#disk, this.#pathOf(meta), this.#clusterId, this.#envelope);

@@ -74,7 +74,7 @@ export class BlockIo {
     return this.#filling.sizeBytes >= this.options.batchBytes;
   }
 
-  /** @throws {StorageError} `ENGINE_DAMAGED` if the block is missing or the engine finds it corrupt */
+  /** @throws {StorageError} `ENGINE_DAMAGED` if the block is missing or corrupt; {RequestError} NOT_READY once closed */
   read(number: number): Block {
     // After `close`, installing a snapshot may have cleared the engine and reused this block number.
     if (this.#isClosed) throw closed();

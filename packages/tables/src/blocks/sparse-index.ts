@@ -26,8 +26,9 @@ export class SparseIndex {
   readonly #valueBytes: number;
   readonly #filter: BloomFilter;
   readonly #firstOrdinals: Uint16Array;
-  /** Checksums for each block: the hash of its first key, and that hash mixed with the sizes of its rows. */
+  /** The hash of each block's first key, to detect damage. */
   readonly #firstHashes: Uint32Array;
+  /** Each of `#firstHashes` mixed with the sizes of that block's rows. */
   readonly #layoutHashes: Int32Array;
   /** The fence (a prefix of the first key) of every `#stride`th block. */
   #fences: string[] = [];
