@@ -9,8 +9,8 @@ import { percent } from './wording.ts';
  */
 const UNMANAGED_SHARE_MAX = 0.9;
 /**
- * If tombstones exceed this share of used memory, a low-memory finding names them as the cause. That is rare with the
- * disk backend, which keeps them on disk.
+ * If tombstones exceed this share of used memory, a low-memory finding names them as the cause. With the disk backend,
+ * that takes very many tombstones for the node's size.
  */
 const TOMBSTONE_SHARE_MAX = 0.2;
 
