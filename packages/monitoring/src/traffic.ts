@@ -99,7 +99,7 @@ export class Traffic {
   }
 }
 
-/** Removes the port, if any. An in-process client's address has none. */
+/** Removes the port, if any. An internal caller, such as `cache eviction`, has none. */
 function hostOf(address: string): string {
   return /^(\[.*\]|[^:]*):\d+$/.exec(address)?.[1] ?? address;
 }

@@ -136,7 +136,10 @@ export interface NodeConfig {
   readonly ignoredSettings?: readonly string[] | undefined;
   /** Describes the settings that have changed since the start and need a restart, for display in `doctor`. */
   readonly changedSettings?: (() => readonly string[]) | undefined;
-  /** Called once, early in startup. The application should then call `onReload` whenever it reloads the root secrets. */
+  /**
+   * Called once, before the node waits for its peers. The application should then call `onReload` whenever it reloads
+   * the root secrets.
+   */
   readonly watchRootSecrets?: ((onReload: (reload: SecretsReload) => void) => void) | undefined;
   readonly log: Logger;
   /** Aborts startup. */

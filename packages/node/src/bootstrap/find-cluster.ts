@@ -83,7 +83,7 @@ function isComplete(found: readonly PollResult[]): boolean {
   return nodes.size === new Set(found.map(({ name }) => name)).size;
 }
 
-/** Returns a retryable error as a `problem` instead of throwing it, because the cluster may soon regain its quorum. */
+/** Returns a retryable error as a `problem` instead of throwing it, because a cause such as no quorum may pass. */
 async function tryToJoin(
   { clusterId }: Extract<Step, { kind: 'join' }>,
   found: readonly PollResult[],

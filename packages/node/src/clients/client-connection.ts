@@ -48,7 +48,7 @@ const openRequestsMax = new Threshold('node.openRequests', 4_096, [2, 8]);
 const openBytesMax = new Threshold('node.openRequestBytes', 16 * 1_048_576, [128, 8_192]);
 /** Above this backlog of replies, the node stops reading from the client. */
 const QUEUED_BYTES_MAX = 4 * 1_048_576;
-/** Above this backlog of replies, further queries are answered with OVERLOADED. They are safe to retry. */
+/** Above this backlog of replies, queries that are safe to retry are answered with OVERLOADED. */
 const queuedQueryBytesMax = new Threshold('node.queuedQueryReplyBytes', 16 * 1_048_576, [256, 8_192]);
 /** Batched replies are sent before their frame would exceed this size. An error reply counts as `FAILURE_BYTES`. */
 const replyFrameBytes = new Threshold('node.replyFrameBytes', 2 * 1_048_576, [64, 4_096]);

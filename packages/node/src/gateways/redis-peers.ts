@@ -13,7 +13,7 @@ const WAITING_BYTES_MAX = 32 * 1_048_576;
 const FLUSH_MS = 2_000;
 
 export interface OwnRedisPort extends OwnListeners, Pick<ExecutionEnvironment, 'info'> {
-  /** This node's Redis address, to which a stopping peer may send its clients. Null unless this node is ready for them. */
+  /** This node's Redis address, to which peers may send their clients. Null unless this node is ready for them. */
   readonly offer: () => OtherPort | null;
   readonly shared: SharedState;
 }
