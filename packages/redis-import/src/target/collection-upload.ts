@@ -10,7 +10,7 @@ type Destination = Pick<Load, 'id' | 'ifRevision' | 'ttlMs' | 'tags'>;
 
 const STEP_MEMBERS_MAX = 1_000;
 const STEP_BYTES_MAX = 256 * 1_024;
-/** Each step renews this TTL, so the staging session expires only if the import stops. */
+/** Each step renews this TTL, so the staging session expires if the import stops or stalls. */
 const STAGING_TTL_MS = 120_000;
 
 /**

@@ -74,7 +74,7 @@ export interface ClusterAccess {
   /** Resolves when all responsive nodes have the caller's current subscriptions in their subscriber counts. */
   announceSubscriptions(requester: Requester): Promise<unknown>;
   /**
-   * Call after a connection authenticates with another token. Resolves once invalidations and pub/sub messages arrive
+   * Call after a connection authenticates with another token. Resolves once key changes and pub/sub messages arrive
    * under that token.
    */
   onTokenChange(session: Caller): Promise<void>;

@@ -6,7 +6,7 @@ import { isOwnFault } from '../execution/problems.ts';
 import { failed } from '../execution/run-dispatcher.ts';
 import type { Run } from '../execution/unit.ts';
 
-/** Fewer GETs than this are sent individually. A batch of one gains nothing, and needs a retry if its value is large. */
+/** Fewer GETs than this are sent individually. A batch of one gains nothing, and the node may leave its key unread. */
 const batchKeysMin = new Threshold('proxy.getBatchKeysMin', 2, [1, 1]);
 /** A connection's GETs are not batched if its last read returned at least this many bytes. */
 const unbatchedReadBytes = new Threshold('proxy.unbatchedReadBytes', LARGE_READ_BYTES, [1, 16]);
