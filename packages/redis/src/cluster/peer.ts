@@ -1,8 +1,8 @@
 import { type Clock, Threshold, type Timer } from '@holdfast/base';
 
 /**
- * A peer is marked `isSilent` if a request goes unanswered for silenceMs + min(last response time, silenceMs). The
- * second term allows for a distant or slow peer.
+ * A peer is marked `isSilent` if it answers none of its pending requests for silenceMs + min(last response time,
+ * silenceMs). The second term allows for a distant or slow peer.
  */
 const silenceMs = new Threshold('redis.peerSilenceMs', 300, [1, 100]);
 /** The timeout is split into this many consecutive timers, so that a pause of this process uses up only one of them. */

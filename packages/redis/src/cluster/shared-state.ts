@@ -48,7 +48,10 @@ export class SharedState {
     this.cursors = new ScanCursors(this.#peers, random());
   }
 
-  /** Sends subscriber counts periodically. This updates new or restarted peers, and detects a peer's recovery. */
+  /**
+   * Sends subscriber counts periodically. This updates new or restarted peers, retries failed updates, and detects a
+   * peer's recovery.
+   */
   start(clock: Clock): void {
     this.#timer = clock.after(REPAIR_INTERVAL_MS, () => this.start(clock));
     this.backlog.trim(clock.monotonicMs());

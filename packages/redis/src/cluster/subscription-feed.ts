@@ -15,7 +15,7 @@ export class SubscriptionFeed {
   #sequence = 0;
   #last = Promise.resolve();
   #isQueued = false;
-  /** Whether the last update failed. If so, SUBSCRIBE and UNSUBSCRIBE reply without waiting for this peer's update. */
+  /** Whether the last update failed. If so, clients that subscribe or unsubscribe do not wait for this peer's update. */
   isFailing = false;
 
   constructor(

@@ -1,6 +1,6 @@
 /**
  * The versions of SCAN, FLUSHDB, PUBLISH and the like that run atomically inside a script or transaction. Outside
- * those, SCAN and FLUSHDB work in batches (`databases.ts`), so they can handle a database of any size.
+ * those, the database commands work in batches (`databases.ts`), so they can handle a database of any size.
  */
 import { crc32 } from 'node:zlib';
 import type { Keyspace } from '../execution/keyspace.ts';

@@ -12,7 +12,7 @@ import { requireAccess, requireKeys } from './permissions.ts';
  */
 const readsSomeKeys = /^eval|^bitop$|^copy$|^pfmerge$|^sort$|store$/;
 
-/** An unconditional SET. */
+/** An unconditional SET or SETEX. */
 interface PlainSet {
   readonly value: Uint8Array;
   readonly ttlMs: number | undefined;
