@@ -9,7 +9,10 @@ export class OpenRequest {
   readonly operationCode: number;
   readonly body: Uint8Array;
   readonly isWrite: boolean;
-  /** The sessions that the request writes, or reads linearizably. It waits for this client's earlier writes to them. */
+  /**
+   * The sessions that the request writes, or reads linearizably. It waits for this client's earlier writes to them.
+   * Empty for a proxy's writes.
+   */
   readonly ids: readonly string[];
   timeoutMs: number;
   /** The caller set no timeout, so the timeout grows with the cluster's election timeout. */

@@ -48,7 +48,10 @@ export interface Authentication extends Pick<Authenticator, 'clock' | 'anonymous
 
 export interface AuthenticatorOptions {
   readonly mode: AuthMode;
-  /** Without a quorum, tokens stop working after `tokenGraceMs`. This extends that time for stale reads by ID. Default 0. */
+  /**
+   * Without a quorum, all but monitor tokens stop working after `tokenGraceMs`. This extends that time for stale reads
+   * by ID. Default 0.
+   */
   readonly staleReadGraceMs?: number;
   readonly clock: { monotonicMs(): number; after(delayMs: number, run: () => void): { cancel(): void } };
   /** Reports a failed authentication. `tokenName` is the name that the caller claimed, and is unverified. */

@@ -33,7 +33,10 @@ export class IdentityPools {
     this.#ports = ports;
   }
 
-  /** Numbers a new write. Returns undefined if each of the token's client IDs has too many writes in flight. */
+  /**
+   * Numbers a new write. Returns undefined if each of the token's client IDs has reached its limit on writes in flight
+   * or on cached response bytes.
+   */
   begin(token: string, keptBytesMax: number | undefined, nowMs: number): Ticket | undefined {
     const pool = this.#pools.get(token) ?? this.#create(token, nowMs);
     pool.usedAtMs = nowMs;
