@@ -29,7 +29,8 @@ export class ServedCertificate {
     this.#port = port;
     this.current = certificate;
     this.#report = report;
-    // An expired certificate only causes a warning: the member must start even if no client trusts this port.
+    // A certificate outside its validity period only causes a warning: the member must start even if no client trusts
+    // this port.
     this.#warnOnce(certificate.problemAt(Date.now()));
   }
 

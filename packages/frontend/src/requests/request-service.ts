@@ -96,7 +96,7 @@ interface PreparedWrite {
   readonly scoped: { readonly scope: NonNullable<Principal['scope']>; readonly command: ClientCommand } | undefined;
 }
 
-/** Writes whose log entry is small, but which make every node copy the whole session. */
+/** Writes whose log entry holds only the request, but which make every node copy the whole session. */
 const rewrites: ReadonlySet<string> = new Set(['touch', 'persist', 'patch', 'save', 'increment', 'regenerate', 'txn']);
 const LATE_WARNING_EVERY_MS = 10_000;
 

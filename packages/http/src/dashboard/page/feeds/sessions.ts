@@ -41,7 +41,7 @@ export async function findSessions(conditions: URLSearchParams, cursor: string |
   return (await (await callApi(`v1/sessions?${query}`)).json()) as SessionPage;
 }
 
-/** Parses a size such as `2000`, `500k` or `1.5 MiB`. @throws {ApiError} */
+/** Parses a size as the CLI accepts it (`2000`, `500k`) or this page shows it (`1.5 MiB`). @throws {ApiError} */
 function bytesIn(size: string): number {
   const [, amount, unit = ''] = /^\s*(\d+(?:\.\d+)?)\s*([kmg]?)(?:i?b)?\s*$/i.exec(size) ?? [];
   if (amount !== undefined) return Math.ceil(Number(amount) * 1_024 ** ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase()));
