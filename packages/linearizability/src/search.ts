@@ -192,7 +192,7 @@ class Search {
     const front = this.#front();
     const results = front.candidates.map((operation) => this.#results(this.#state, operation, front, this.#fromNs));
     for (const [index, operation] of front.candidates.entries()) {
-      // A read-only operation that fits now can always go first, so no alternative needs trying.
+      // An operation that never changes the state can go first if it fits now, so no alternative needs trying.
       if (operation.isPassive && results[index]?.includes(this.#state)) return [{ operation, next: this.#state }];
     }
     if (!this.#tried.isNew(this.#state, this.#optionalUsed)) return [];

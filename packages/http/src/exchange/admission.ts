@@ -38,7 +38,7 @@ export function refuseForeignPages(
       "send the request from a server or from the node's dashboard",
     );
   }
-  // Any site may link to the dashboard. Cross-site image and script loads carry no Origin, and are rejected here.
+  // Any site may link to any route. Cross-site image and script loads carry no Origin, and are rejected here.
   const site = headers['sec-fetch-site'];
   const isLink = method === 'GET' && headers['sec-fetch-mode'] === 'navigate';
   if (origin === undefined && (site === 'cross-site' || site === 'same-site') && !isLink) {

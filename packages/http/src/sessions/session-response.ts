@@ -30,8 +30,8 @@ function withRevision(response: HttpResponse, { revision }: SessionMetadata): Ht
 }
 
 /**
- * The milliseconds to add to a stored timestamp to get wall clock time. Stored timestamps use a separate clock, with
- * which the leader stamps Raft entries.
+ * The milliseconds to add to a stored timestamp to get the members' wall clock time, which the API uses. Stored
+ * timestamps use a separate clock, with which the leader stamps Raft entries.
  */
 export function wallOffsetOf({ service }: Requester): number {
   return service.state.wallOffsetMs();

@@ -13,7 +13,7 @@ export function dashboardUrl({ http, address, state }: NodeOverview): string | u
   return `${location.protocol}//${http.replace(/^(0\.0\.0\.0|\[::\])(?=:)/, host)}/${location.hash}`;
 }
 
-/** Links to the other nodes' dashboards, for when this node stops responding. */
+/** Links to the other nodes' dashboards, for when this node's updates stop. */
 export function otherDashboards(overview: Overview | undefined): Child {
   const others =
     overview?.nodes.filter((node) => node.name !== overview.toldBy && dashboardUrl(node) !== undefined) ?? [];
