@@ -38,7 +38,10 @@ export class RequestStorage {
     this.#write(sessionId, this.#store.destroy(sessionId));
   }
 
-  /** Awaits all writes, then resets the time to live of sessions that were only read. @throws {RequestError} */
+  /**
+   * Awaits all writes. Then, unless `disableTouch` is set, resets the time to live of sessions that were only read.
+   * @throws {RequestError}
+   */
   async settle(): Promise<void> {
     await Promise.all(this.#writes);
     if (this.#settings.disableTouch) return;
