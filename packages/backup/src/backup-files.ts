@@ -41,7 +41,8 @@ export async function openBackup(directory: string, { encryptionKeyFile, warn }:
 }
 
 /**
- * Refuses a URL, even if a local directory has that name, because the user might believe the backups are remote.
+ * Refuses URLs and similar mistakes, even if a local directory has that name, because the user might believe the
+ * backups are remote.
  * @throws {RequestError} VALIDATION
  */
 export function checkPath(directory: string): void {

@@ -1,4 +1,4 @@
-/** A backup streams from one node, so it must restart if the client fails over from a slow or dead node. */
+/** A backup streams from one node, so it must restart if the client leaves that node, as when it is slow or down. */
 import { failureOf, reasonOf } from '@holdfast/protocol';
 
 const ATTEMPTS_MAX = 4;

@@ -228,7 +228,7 @@ export class SessionWrites {
     await this.#availability.watch(this.#save(baseline, { set }, { ...ttl, ...options }));
   }
 
-  /** Returns undefined if the touch would change no field and barely move the expiry. */
+  /** Returns undefined if the touch would barely move the expiry and change nothing else. */
   touch(
     baseline: Baseline,
     set: StoredFields,
