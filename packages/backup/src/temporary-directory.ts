@@ -51,7 +51,7 @@ export async function temporaryDirectory(prefix: string): Promise<TemporaryDirec
  */
 let removing: Promise<void> = Promise.resolve();
 
-/** Removes the directories that killed processes have left. */
+/** Removes the directories that killed or crashed processes have left. */
 export function removeAbandoned(prefix: string): Promise<void> {
   const removed = removing.then(() => removeUnused(prefix));
   removing = removed.catch(() => {});

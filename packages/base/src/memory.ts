@@ -5,7 +5,7 @@ export interface Cache {
   resize(sizeBytesMax: number): void;
 }
 
-/** The interface through which caches and internal queues use the node's memory budget. */
+/** The node's memory budget, as seen by components that hold no client buffers. */
 export interface MemoryPressure {
   /** Whether memory is so short that writes that add data must be refused. */
   readonly isExhausted: boolean;

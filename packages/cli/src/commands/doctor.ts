@@ -41,8 +41,8 @@ export function doctorCommand(io: Io): Command {
         else print(output, health);
         const { verdict, checks } = health;
         if (verdict.level === 'bad') throw new ExitWith(exitCodes.notReady);
-        // `--strict` ignores the `commands` check. One client's unsupported Redis command triggers that check for an
-        // hour, which must not block deployments.
+        // `--strict` ignores the `commands` check. One client's unsupported Redis command or aborted script triggers
+        // that check for an hour, which must not block deployments.
         const failsStrict =
           options.strict === true && checks.some(({ name, level }) => level !== 'good' && name !== 'commands');
         if (verdict.level === 'warning' || failsStrict) throw new ExitWith(exitCodes.needsAttention);
