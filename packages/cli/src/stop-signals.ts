@@ -1,4 +1,4 @@
-/** Handles stop requests: signals, and the exit of the parent process. */
+/** Handles stop requests: signals, and the exit of `holdfast dev` or the package runner that started this process. */
 import { isatty } from 'node:tty';
 import { exitCodes } from './exit-codes.ts';
 import type { StopReason } from './io.ts';
