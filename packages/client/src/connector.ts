@@ -57,7 +57,10 @@ export class Connector {
   #connecting: AbortController | undefined;
   /** Requests are waiting for a connection. */
   #isWanted = false;
-  /** Counts failed rounds of dials and lost connections since the last reply, for the backoff. */
+  /**
+   * Counts failed rounds of dials and lost main connections, for the backoff. A reply resets it, unless its node is
+   * full.
+   */
   #failures = 0;
   #failedAtMs = 0;
   #leaderLostAtMs = Number.NEGATIVE_INFINITY;

@@ -187,7 +187,10 @@ async function counted(step: Promise<Answers['delete']>, left = 1): Promise<Answ
   }
 }
 
-/** Once some sessions are deleted, turns errors that mean "nothing was written", except CONFLICT, into TIMEOUT. */
+/**
+ * Once some sessions are deleted, turns errors that mean "nothing was written", except CONFLICT, into TIMEOUT, which
+ * leaves that open and invites a retry.
+ */
 function failAfter(deleted: number): (error: unknown) => never {
   return (error) => {
     if (deleted === 0 || !isRequestError(error) || error.code === 'CONFLICT' || mayBeApplied(error.failure))

@@ -5,8 +5,8 @@ import type { OpenRequest } from './open-request.ts';
 const quietMs = new Threshold('client.quietMs', timeouts.quietClientMs, [50, 5_000]);
 
 /**
- * Replaces the client ID before the first write after a long idle period. The cluster forgets idle IDs and refuses
- * their writes. If it forgot an ID between two attempts of a write, that write's outcome could not be determined.
+ * Replaces the client ID before the first write in a long time. The cluster forgets IDs that do not write, and then
+ * refuses them. If it forgot an ID between two attempts of a write, that write's outcome could not be determined.
  */
 export class IdentityRenewal {
   readonly #steadyMs: () => number;

@@ -40,7 +40,7 @@ interface Move {
 export class NodeChoice {
   readonly #environment: Environment;
   readonly #connector: Connector;
-  /** Spaces out the searches to replace a slow or draining node. They are futile while all nodes are equally slow. */
+  /** Spaces out the searches to replace a slow, draining or full node. They are futile while all nodes are alike. */
   readonly #backoff: Backoff;
   /** Connections whose distance has been compared with that of the other nodes. */
   readonly #compared = new WeakSet<Connection>();

@@ -12,7 +12,7 @@ interface KnownNode {
   readonly isLocal: boolean;
   /** Breaks ties between nodes: random if `spreads` is true, and otherwise 0, which keeps the given order. */
   readonly randomRank: number;
-  /** When the node last failed or was left as unhealthy. Undefined if it has been found healthy since. */
+  /** When the node was last found unsuitable, for example failed, slow or full. Undefined if found healthy since. */
   avoidedAtMs: number | undefined;
 }
 
@@ -74,7 +74,7 @@ export class NodeList {
     return (this.#find(address)?.avoidedAtMs ?? Number.NEGATIVE_INFINITY) >= sinceMs;
   }
 
-  /** @param atMs when the node failed; undefined marks it as healthy */
+  /** @param atMs the new `avoidedAtMs`; undefined marks the node as healthy */
   setAvoided(address: string, atMs: number | undefined, member?: string): void {
     const node = this.#find(address);
     if (node === undefined) return;
