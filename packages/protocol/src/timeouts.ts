@@ -25,7 +25,7 @@ export const timeouts = {
   attemptMsMax: 3_000,
   /** A proxy refuses a write with less than this left of its timeout, because sending it would risk an unknown outcome. */
   attemptMsMin: 500,
-  /** If the local replica has not answered a lookup or small write after this long, the node tries a peer. */
+  /** If the local replica has not answered an `isQuick` query or small write after this long, the node tries a peer. */
   failoverMs: 2_000,
   /** A proposal that is still unapplied after this long may have been lost, and is sent again. */
   resendMs: 1_000,
@@ -86,8 +86,8 @@ export const timeouts = {
     redialMsMax: 60_000,
     balanceMs: 50_000,
     /**
-     * The client probes a node's liveness once a write or lookup has waited `probeAfterMs`, and every `streamProbeMs`
-     * while a watch or scan waits. The probe times out after `probeMs`.
+     * The client probes a node's liveness once a write or `isQuick` query has waited `probeAfterMs`, and every
+     * `streamProbeMs` while a watch or scan waits. The probe times out after `probeMs`.
      */
     probeAfterMs: 100,
     streamProbeMs: 300,
@@ -100,7 +100,10 @@ export const timeouts = {
     patienceMs: 150,
     patienceMsMax: 2_000,
     busyMsMax: 1_500,
-    /** A connection that is silent for this long is dropped. `soleSilenceMs` applies if no other node is known. */
+    /**
+     * A connection that is silent for this long is dropped, even if no better node was found. `soleSilenceMs` applies
+     * if no other node is known.
+     */
     silenceMs: 2_500,
     soleSilenceMs: 5_000,
     /**

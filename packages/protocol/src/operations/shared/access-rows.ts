@@ -2,7 +2,7 @@ import { plainBytes, setText } from '../../bytes/in-place.ts';
 import { readText } from '../../bytes/layout.ts';
 import { malformed } from '../../bytes/pack.ts';
 
-/** New reads of one session. They are ignored if the session has been recreated since `createdRevision`. */
+/** New reads of one session. They are ignored if it has been removed or recreated since `createdRevision`. */
 export interface Access {
   readonly id: string;
   readonly createdRevision: number;
