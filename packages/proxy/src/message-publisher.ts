@@ -6,7 +6,7 @@ import type { Upstream } from './upstream.ts';
 const BATCH_BYTES = 262_144;
 const OVERHEAD_BYTES = 256;
 /**
- * With this many bytes waiting, messages from scripts and transactions are refused. A plain PUBLISH counts toward its
+ * With this many bytes waiting, messages from scripts and transactions are refused. Any other message counts toward its
  * connection's limit on pending input instead.
  */
 const UNAWAITED_BYTES_MAX = 64 * 1_048_576;

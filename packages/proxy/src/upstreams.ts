@@ -177,8 +177,8 @@ export class Upstreams {
     if (this.#unchecked.has(upstream) || upstream.ended.aborted) return;
     this.#report(this.problem);
     if (upstream.problem !== undefined) return;
-    // If an older upstream has the same token name, its token was revoked and the name reused. End that upstream,
-    // because the front end batches commands by token name and would mix the commands of the two tokens.
+    // If an older non-root upstream has the same token name, its token was revoked and the name reused. End that
+    // upstream, because the front end batches commands by token name and would mix the commands of the two tokens.
     for (const other of this.accepted.values()) {
       if (other === upstream) break;
       if (other.status?.name === upstream.status?.name && other.status?.role !== 'root') void other.end(replaced);

@@ -37,7 +37,7 @@ const responses: ReadonlySet<MessageType> = new Set<MessageType>([
   'MsgUnreachable',
 ]);
 
-/** Whether the message is a response, which a node accepts only from members of its configuration. */
+/** Whether the message is one of the responses that a node accepts only from members of its configuration. */
 export function isResponse(type: MessageType): boolean {
   return responses.has(type);
 }
