@@ -111,8 +111,8 @@ export interface Message {
   readonly reject: boolean;
   readonly rejectHint: LogIndex;
   /**
-   * The request ID in ReadIndex messages, or the ReadIndex round's ID in heartbeats. In a vote request,
-   * `CAMPAIGN_BY_TRANSFER` marks a leadership transfer.
+   * The request ID in ReadIndex messages, or the ReadIndex round's ID in heartbeats and their responses. In a vote
+   * request, `CAMPAIGN_BY_TRANSFER` marks a leadership transfer. Otherwise 0.
    */
   readonly context: number;
   /** Only in storage messages: to be delivered once the work is durable (append) or applied (apply). */

@@ -27,7 +27,7 @@ export class KeySample {
   readonly notes = new KeyNotes();
   readonly backlogs = new KeyNotes();
   measuredKeys = 0;
-  /** The estimated number of keys with the prefix, extrapolated from the sample. */
+  /** The number and total size of the keys with the prefix, extrapolated from the sample. */
   keys = 0;
   sizeBytes = 0;
   isComplete = true;

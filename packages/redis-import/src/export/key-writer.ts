@@ -109,7 +109,7 @@ export class KeyWriter {
 
   /**
    * Runs a transaction. If Redis disconnects, as it does for an oversized value, the error names the key with the
-   * largest value.
+   * largest value, provided that value reaches `BULK_LIMIT_BYTES_MIN`.
    * @param stagedKey the real key, which errors name instead of its staging key
    */
   async #transaction(commands: readonly RedisCommand[], stagedKey?: Buffer): Promise<readonly RedisReply[]> {

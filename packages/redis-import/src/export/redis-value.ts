@@ -17,7 +17,7 @@ export interface RedisValue {
   readonly type: 'string' | Exclude<CollectionKind, 'stream'>;
   /** The arguments after the key in SET, HSET, SADD, RPUSH or ZADD. */
   readonly args: readonly Argument[];
-  /** Whether the conversion lost information: a number or object became text, or an array lost its duplicates. */
+  /** Whether the conversion lost information: a non-string value became text, or an array lost its duplicates. */
   readonly isConverted: boolean;
 }
 
