@@ -48,7 +48,7 @@ export const limits = {
   /** How long a node keeps a watcher waiting for the next event. */
   watchWaitMsMax: 60_000,
   cursorBytesMax: 2_048,
-  /** The length of a node name, address, peer ID or nonce. */
+  /** The length of a node name, address, nonce, or peer, backup or restore ID. */
   nameBytesMax: 512,
   /** Requests or replies in one frame, commands in one batch. */
   itemsPerFrameMax: 65_535,
@@ -64,11 +64,12 @@ export const limits = {
   txnOperationsMax: 128,
   /** The highest per-user session limit, and the most sessions of a user that one command deletes. */
   sessionsPerUserMax: 1_000,
-  /** IDs in one command that deletes or expires sessions, or records their reads. */
+  /** IDs or collection members in one command. */
   idsPerCommandMax: 1_000,
   /**
-   * Once a `delete`, `expire` or `delete-unchanged` has removed this much data, it stops and reports how many IDs are
-   * left. The limit does not apply to transactions and deletions by user, which must be atomic.
+   * Once a `delete`, `expire`, `evict` or `delete-unchanged` has removed this much data, it stops and reports how many
+   * IDs are left. The limit does not apply to transactions or, from state machine version 4, deletions by user, which
+   * must be atomic.
    */
   endedBytesPerCommandMax: 4 * 1_048_576,
   /** Watch events for deletions and expiries include the session's data, up to this total per command. The rest omit it. */
