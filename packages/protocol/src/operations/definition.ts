@@ -57,10 +57,7 @@ export interface Query<R extends { readonly type: string }, A> extends Definitio
    * from its local view.
    */
   readonly isLinearizable: (request: R) => boolean;
-  /**
-   * Whether a node serves the query even while starting, stopping, installing a snapshot or lacking a quorum. Default
-   * false.
-   */
+  /** Whether a node serves the query at any time, even while not ready or lacking a quorum. Default false. */
   readonly isAlwaysServed?: boolean;
   /** Whether the query is a simple lookup, with no scan and no work by other nodes. Default false. */
   readonly isQuick?: boolean;

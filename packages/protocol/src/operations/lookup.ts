@@ -132,7 +132,7 @@ export function isLinearizable(query: Query): boolean {
   return definition.kind === 'query' && definition.isLinearizable(query);
 }
 
-/** Whether a node serves the query even while starting, stopping, installing a snapshot or lacking a quorum. */
+/** Whether a node serves the query at any time, even while not ready or lacking a quorum. */
 export function isAlwaysServed(query: Query): boolean {
   const definition = definitionOf(query.type);
   return definition.kind === 'query' && definition.isAlwaysServed === true;

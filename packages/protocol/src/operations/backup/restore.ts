@@ -62,10 +62,10 @@ export const restoreBegin = write({
 
 /**
  * For a restore in `merge` mode, copies the next batch of existing sessions into the staging area, so that the commit
- * need not block other requests. Repeat it until `isDone` before sending any chunk. It also resets the restore's idle
- * timer.
+ * need not block other requests. Send the first before any chunk, and repeat it until `isDone`. It also resets the
+ * restore's idle timer.
  *
- * From state machine version 6, it has a second job. If a flush or `delete-by-user` arrives during the restore, this
+ * From state machine version 6, it has a second job. If a flush or a deletion by user arrives during the restore, this
  * command removes the affected sessions from the staging area. A node proposes it for that purpose before a commit.
  */
 export interface RestoreCopyCommand {

@@ -18,6 +18,6 @@ export const access = systemWrite({
       checkCount(lastAccessedAt, 'the access time');
     }
   },
-  /** `counted` excludes accesses to sessions that have since been removed or recreated. */
+  /** `counted` excludes dropped accesses, such as those to removed sessions, unless the separate access table is in use. */
   answer: response<{ readonly counted: number }>({ counted: integer }),
 });

@@ -16,7 +16,7 @@ export interface Expired {
   readonly removed: number;
   /** Sessions swept since the previous command with `endsCleanup`, including by this command. */
   readonly removedSinceLastCleanup: number;
-  /** The number of trailing IDs left unprocessed, because one command may remove only a limited number of bytes. */
+  /** The number of trailing IDs left unprocessed, because the command reached its limit on removed bytes or work. */
   readonly left: number;
 }
 

@@ -5,7 +5,7 @@ import { sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
 
-/** A new quota counts only the changes made after it was set. This command adds the sessions that already existed. */
+/** A quota counts from zero when created, and after a restore or recovery. This adds the sessions that existed then. */
 export interface QuotaBaselineCommand extends Scope {
   readonly type: 'quota-baseline';
   /** The log index at which the quota began to count. A baseline for any other index is ignored. */
@@ -39,6 +39,6 @@ export const evict = systemWrite({
   code: 146,
   since: sinceVersion.quotas,
   request: request<EvictCommand>('evict', { prefix: text, db: integer, ids: each(text, 'id') }),
-  /** `left` counts trailing IDs left unprocessed, because one command may remove only a limited number of bytes. */
+  /** `left` counts trailing IDs left unprocessed, because the command reached its limit on removed bytes or work. */
   answer: response<{ readonly evicted: number; readonly left: number }>({ evicted: integer, left: integer }),
 });

@@ -11,7 +11,7 @@ export interface DeletedUnchanged {
   readonly deleted: number;
   /** Live sessions that were kept because their revision differed. */
   readonly changed: number;
-  /** The number of trailing sessions left unprocessed, because one command may remove only a limited number of bytes. */
+  /** The number of trailing sessions left unprocessed, because the command reached its limit on removed bytes or work. */
   readonly left: number;
 }
 

@@ -9,7 +9,7 @@ export interface DeleteCommand {
 }
 export interface Deleted {
   readonly deleted: number;
-  /** The number of trailing IDs left unprocessed, because one command may remove only a limited number of bytes. */
+  /** The number of trailing IDs left unprocessed, because the command reached its limit on removed bytes or work. */
   readonly left: number;
 }
 
