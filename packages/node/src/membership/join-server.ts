@@ -59,8 +59,8 @@ export function joinServer(options: JoinServerOptions): RpcServer<JoinHello> {
   async function admit(hello: JoinHello, stream: RpcStream): Promise<void> {
     const { peerId, address, loopback } = stream.channel.remote;
     const caller = { address, isLocal: loopback };
-    // Joining requires a root secret, and during a rotation there are two. This node sends its auth code first, before
-    // it can tell which secret the joiner has. The joiner therefore chooses one with `useNextSecret`.
+    // A join is authenticated by a root secret, never an access token. During a rotation there are two. This node sends
+    // its auth code before it can tell which one the joiner has, so the joiner chooses with `useNextSecret`.
     const token = authenticator.rootSecrets.at(hello.useNextSecret ? -1 : 0);
     if (token === undefined && !loopback)
       throw refused('this member does not accept joins from other machines', NO_TOKEN_HERE);

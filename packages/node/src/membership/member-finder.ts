@@ -14,7 +14,10 @@ import type { Member, MemberDirectory } from './member-directory.ts';
 /** The delay before the first search. It lets Raft connect first to the members that have not moved. */
 const FIRST_POLL_MS = 250;
 const PAUSE_MS_MAX = 2_000;
-/** The longest pause between searches while there is a leader. It is long because a missing member may be gone for good. */
+/**
+ * The longest pause between searches while there is a leader. It is long because a missing member may be gone for good,
+ * and its address reassigned.
+ */
 const LED_PAUSE_MS_MAX = 15_000;
 const REST_MS = 1_000;
 

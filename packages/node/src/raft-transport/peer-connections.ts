@@ -147,7 +147,7 @@ export class PeerConnections {
   /**
    * Sends one frame per peer and lane, or several if the messages do not fit in one. Messages that cannot be queued are
    * dropped and reported to `onUnreachable`.
-   * @throws {RangeError} for a message that is larger than a frame
+   * @throws {RangeError} for a message that is node-local, cannot be encoded, or is larger than a frame
    */
   send(messages: readonly Message[]): void {
     this.#options.tap?.sent(messages);

@@ -108,7 +108,7 @@ export class Failover implements FailoverSink {
     return this.#isSuspect && this.#ports.isEnabled() ? this.#ports.remote.sink : undefined;
   }
 
-  /** The timeout of the local attempt. It is shortened for lookups and small writes, to leave time for a retry on a peer. */
+  /** The local attempt's timeout. It is shortened for quick queries and small writes, to leave time to retry on a peer. */
   #localMs(timeoutMs: number, isQuickRequest: boolean): number {
     const isCut = isQuickRequest && this.#ports.isEnabled() && localAttemptMs.isExceededBy(timeoutMs);
     return isCut ? localAttemptMs.value : timeoutMs;
