@@ -35,7 +35,7 @@ export interface ServingNode extends RunningNode {
   client(options?: EmbeddedClientOptions): Client;
 }
 
-/** One run of a node, from start to stop. A node restarts in-process to rebuild a damaged storage engine. */
+/** One run of a node, from start to stop. A node restarts in-process if its storage engine is damaged or out of space. */
 export interface NodeIncarnation extends RunningNode {
   readonly endpoint: LocalEndpoint;
 }

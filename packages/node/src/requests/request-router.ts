@@ -23,7 +23,7 @@ import type { ConsistencyCheck } from '../membership/consistency-check.ts';
 import type { ClusterSlowLog } from '../status/cluster-slow-log.ts';
 import type { ClusterView } from '../status/cluster-view.ts';
 
-/** The timeout of the Raft proposals that this node makes to serve an administrative query. */
+/** The timeout to report when a Raft proposal made for an administrative query has an unknown outcome. */
 const COMMAND_TIMEOUT_MS = 5_000;
 const onlyForClients: Failure = { code: 'NOT_SUPPORTED', problem: 'this operation needs a native connection' };
 

@@ -100,7 +100,7 @@ export const queries = {
   'allocate-member': query(12_000, joinRequest, mapped(bytes, joinReply.encode, joinReply.decode)),
   /** Tells a peer that is about to be stopped to send its clients elsewhere. */
   drain: query(4_000, members({ forMs: integer }), empty),
-  /** Returns the peer's Redis address, so that the sender can move its clients there before it stops. */
+  /** Returns the peer's Redis address, so that the sender can move its clients there, for example before it stops. */
   'redis-port': query(1_000, empty, otherPort),
   /** Exchanges Redis and Sentinel addresses, and the choice of the master. */
   'redis-endpoints': query(1_000, sentinelReport, sentinelReport),

@@ -9,7 +9,7 @@ interface FetchSourcesPorts {
   readonly random: () => number;
 }
 
-/** The members to ask for a snapshot or entries: connected followers, starting at a random one, then the leader. */
+/** Whom to ask for a snapshot or entries: connected followers and learners, starting at a random one, then the leader. */
 export function fetchSources(
   { directory, selfNodeId, isPeerConnected, random }: FetchSourcesPorts,
   lead: NodeId,

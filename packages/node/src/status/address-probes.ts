@@ -33,8 +33,8 @@ interface Probe {
 
 /**
  * Checks each member's advertised address. A wrong one can otherwise go unnoticed, because Raft also works over
- * connections that the member opened itself. If a member is down, the probe checks whether another node has taken its
- * address.
+ * connections that the member opened itself. If a member is down, the probe checks whether it is starting, or a node
+ * without its data has taken its address.
  */
 export class AddressProbes {
   readonly #ports: AddressProbesPorts;
