@@ -20,8 +20,8 @@ export function decodeValue(bytes: Uint8Array): unknown {
 }
 
 /**
- * Decodes session data, or returns the raw bytes if they are not valid msgpack. One malformed session therefore cannot
- * fail a whole listing, or be lost by a request that deletes and returns it.
+ * Decodes session data, or returns the raw bytes if `decodeValue` refuses them. One undecodable session therefore
+ * cannot fail a whole listing, or be lost by a request that deletes and returns it.
  */
 export function decodeStored(bytes: Uint8Array): unknown {
   try {

@@ -48,7 +48,7 @@ export function fieldValueProblem(value: Uint8Array): string | undefined {
  * Returns the data with fields set or removed. Existing fields keep their order; new ones follow in the order given.
  * @param fields the result of `readFields(data)`
  * @param changes the new msgpack value of each field; undefined removes the field
- * @throws {RequestError} TOO_LARGE over `sizeBytesMax`; VALIDATION for too many fields
+ * @throws {RequestError} TOO_LARGE over `sizeBytesMax`; VALIDATION for too many fields or nested values
  */
 export function spliceFields(
   data: Uint8Array,
