@@ -4,7 +4,10 @@ import type { SystemCommands } from '../writes/system-commands.ts';
 import { type CountedSession, ReadCounts } from './read-counts.ts';
 
 const FLUSH_INTERVAL_MS = 1_000;
-/** Once this many sessions have unreplicated read counts, a flush starts early and further sessions go uncounted. */
+/**
+ * Once this many sessions have unreplicated read counts, a flush starts early. Until it does, further sessions go
+ * uncounted.
+ */
 const SESSIONS_MAX = 131_072;
 /** Limits the total size of the counted sessions' IDs, with the same effect as `SESSIONS_MAX`. */
 const BYTES_MAX = 32 * 1_048_576;

@@ -8,10 +8,11 @@ const COMMAND_TIMEOUT_MS = 5_000;
 /** A wall clock jump is recorded only after this many consecutive polls show it, as network delays make clocks look slow. */
 const pollsMin = new Threshold('replica.clockStepPolls', 6, [1, 3]);
 /**
- * How often an idle leader appends an empty entry after the wall clocks were set back.
+ * How often an idle leader appends an empty entry while recently set-back wall clocks are still behind.
  *
  * If the cluster then restarts, it cannot tell downtime from a correction of the clocks, so the time since its last
- * entry does not count against TTLs. Without these entries, idle time before the stop would go uncounted too.
+ * entry, up to the jump's size, does not count against TTLs. Without these entries, idle time before the stop would go
+ * uncounted too.
  */
 const idleMs = new Threshold('replica.clockIdleMs', 10_000, [500, 2_000]);
 /** A cluster restart is reported if its downtime is this long, or expires this many sessions. */

@@ -11,7 +11,10 @@ import { ReadCounter } from './read-counter.ts';
 import { Sweeper } from './sweeper.ts';
 import { VersionSwitch } from './version-switch.ts';
 
-/** The background tasks that propose entries for read counts, expiry, eviction, upgrades and wall clock jumps. */
+/**
+ * The background tasks that propose entries for read counts, expiry, freeing pages, quotas, upgrades and wall clock
+ * jumps.
+ */
 export class Maintenance {
   readonly accesses: ReadCounter;
   readonly sweeper: Sweeper;
