@@ -23,9 +23,9 @@ export type PeerErrorCode =
   | 'NOT_A_MEMBER'
   /** The peer refused this node; the message says why. */
   | 'REFUSED'
-  /** The peer is busy with another snapshot. */
+  /** The peer cannot serve a snapshot now. */
   | 'BUSY'
-  /** A transfer made no progress within its timeout. */
+  /** A transfer or connection made no progress within its timeout. */
   | 'STALLED'
   | 'CLOSED';
 

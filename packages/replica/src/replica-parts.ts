@@ -76,7 +76,7 @@ export interface ReplicaSettings {
 export interface ReplicaParts {
   readonly identity: ReplicaIdentity;
   readonly environment: Environment;
-  /** The opened log, engine and state machine. */
+  /** The opened contents of the data directory. */
   readonly stored: Stored;
   readonly peers: ReplicaPeers;
   /** Executes the Redis commands of all nodes while this node is the leader. */

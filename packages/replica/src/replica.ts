@@ -260,8 +260,8 @@ export class Replica {
   }
 
   /**
-   * Waits until the cluster has recorded which state machine version this node supports, and any resulting upgrade is
-   * applied.
+   * Waits, with a timeout, until the cluster has recorded which state machine version this node supports, and any
+   * resulting upgrade is applied.
    */
   settleVersion(): Promise<void> {
     return this.#maintenance.versions.settle();

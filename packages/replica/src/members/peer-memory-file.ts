@@ -15,7 +15,7 @@ export interface PeerMemoryFilePorts {
 }
 
 /**
- * Persists the terms and log indices that peers have acknowledged, every five seconds if they have changed. A crash
+ * Persists peers' boot counters, incarnations and acknowledgments, every five seconds if they have changed. A crash
  * loses the latest updates, but other nodes have them, and each peer's next message repeats them. A missing or damaged
  * file counts as empty, since it serves only to refuse peers whose disks were rolled back.
  */

@@ -68,7 +68,7 @@ export class PeerMemory {
    *
    * A shorter log alone proves no rollback, because a later leader may have truncated it. The peer has lost data if:
    * - its term has decreased,
-   * - its log has shrunk within the same term, or
+   * - its term is unchanged, but it lacks an entry that it acknowledged in that term, or
    * - it lacks a committed entry that it had acknowledged.
    */
   admit(nodeId: NodeId, claim: PeerClaim): ClaimRefusal | undefined {

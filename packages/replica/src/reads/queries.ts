@@ -160,8 +160,8 @@ export class Queries {
   }
 
   /**
-   * Delays a session's first read until its read count is replicated, and then reruns it. Otherwise a quota could evict
-   * the session as never read, although a client has seen it.
+   * Delays an evictable session's first read until its read count is replicated, and then reruns it. Otherwise a quota
+   * could evict the session as never read, although a client has seen it.
    */
   #awaitCounts(read: WaitingRead, nowMs: number): void {
     const { accesses, notReady } = this.#ports;
