@@ -14,7 +14,7 @@ const UNINSTALL_CHANCE = 0.4;
 
 /**
  * Administers the cluster as a user would: installs nodes with `--join` and `--expect`, and sends the requests of
- * `holdfast members`. Changes one member at a time, with retries, until the voters match `wanted`.
+ * `holdfast members`. Removes or replaces one member at a time, with retries, until the voters match `wanted`.
  */
 export class Operator {
   /** Machines that should vote. */
