@@ -127,8 +127,9 @@ export const clockFaults = {
   },
 
   /**
-   * Advances one machine's uptime by a day. If a majority of voters have correct clocks, it advances the wall clock
-   * too. The node then wrongly concludes that it was suspended for a day, and that majority must overrule it.
+   * Advances one machine's uptime by a day. If a majority of voters will still have correct clocks, it advances the
+   * wall clock too. The node then wrongly concludes that it was suspended for a day, and that majority must overrule
+   * it.
    */
   'uptime-jump': ({ world, cluster }) => {
     const { faults } = world.profile;

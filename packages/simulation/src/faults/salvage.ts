@@ -102,7 +102,10 @@ async function merge(machine: SessionMachine, { chunks, revision }: Backup): Pro
   return sessionDigests(machine);
 }
 
-/** A digest of each session, by ID. It omits revisions, creation times and access counts, which a repair may change. */
+/**
+ * A digest of each session's data, user and expiry, by ID. A repair may change revisions, creation times and access
+ * counts.
+ */
 export async function sessionDigests(machine: SessionMachine): Promise<Map<string, string>> {
   const digests = new Map<string, string>();
   let cursor: string | null = null;

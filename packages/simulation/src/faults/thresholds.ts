@@ -8,7 +8,7 @@ import { Random } from '../world/random.ts';
 /** Values or hit counts, by threshold name. */
 export type ThresholdNumbers = Readonly<Record<string, number>>;
 
-/** Seeds lower these less often, because low values throttle the load so much that it reaches no other threshold. */
+/** Seeds lower these less often, because low values throttle the whole load, which may then miss other thresholds. */
 const throttles: readonly string[] = [
   'frontend.admissionBytes',
   'frontend.admissionWindow',
