@@ -258,7 +258,7 @@ export class Checker {
       const problem = `node ${nodeId} has applied ${appliedIndex}, committed is ${replica.raft.commitIndex}`;
       throw new Violation('only what is committed is applied', problem);
     }
-    // Skip the comparison while a restore is half applied. No client can read that intermediate state.
+    // Skip the comparison while a blocking restore is half applied. No client can read that intermediate state.
     if (!machine.restores.isMoving) this.#digests.checkState(nodeId, machine);
   }
 }

@@ -19,7 +19,7 @@ const LATE_MS_MAX = 5_000;
 /** Extra tolerance if machines are suspended, since nodes measure a suspension only to about a second. */
 const SLEEP_ERROR_MS = 2_000;
 
-/** A wall offset (wall time minus log time) that the cluster has recorded. It was in force until the log time `untilMs`. */
+/** A recorded wall offset (wall time minus log time). It was in force at least until the log time `untilMs`. */
 interface Recorded {
   readonly offsetMs: number;
   untilMs: number;
@@ -104,7 +104,10 @@ export class TimeChecker {
     this.#last = { aheadMs, atMs: realMs, entryMs, steps: this.#history.length, starts: [] };
   }
 
-  /** Call when a node learns of a leader. Records a full restart if a quorum of processes never saw the previous leader. */
+  /**
+   * Call when a node learns of a leader. Records a full restart if a quorum of the voters' processes never saw the
+   * previous leader.
+   */
   noteLeader(replica: Replica, incarnation: Incarnation): void {
     const { raft, machine } = replica;
     const own = this.#processes.get(raft.id);

@@ -273,7 +273,7 @@ export class LateWrites implements Scenario {
 
   /**
    * Sends a random form of the write, because a plain SET is proposed directly, while the leader must first evaluate
-   * the other forms.
+   * the other saves.
    */
   #sendRedis(machine: RedisServer, id: string, action: 'save' | 'logout'): Sent {
     const redis = connectRedis(machine);

@@ -100,7 +100,7 @@ export class Mix implements Scenario {
     this.#isOver = true;
   }
 
-  /** Suspends new requests for this long. That time and its log entries do not count toward the workload's budgets. */
+  /** No wave begins for this long. That time and its log entries do not count toward the workload's budgets. */
   pause(durationMs: number): void {
     const { scheduler, counts } = this.#world;
     const { entries } = counts;
