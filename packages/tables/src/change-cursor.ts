@@ -46,7 +46,7 @@ export async function changeCursors(...parameters: Parameters<typeof sortedChunk
   return cursors;
 }
 
-/** Sorts one partition's changed cache entries (`lists`) in chunks of bounded size, and yields a cursor for each chunk. */
+/** Sorts a frozen view of one partition's changes (`lists`) in bounded chunks, and yields a cursor for each chunk. */
 export function* sortedChunks(
   table: TableParts,
   lists: readonly Uint32Array[],

@@ -138,7 +138,7 @@ export class RunSet {
 
   /**
    * Makes a row live.
-   * @param source 0 for a new row. For a row copied by compaction, the location of the original, which is marked dead.
+   * @param source for a row copied by compaction, the location of the original, which is marked dead. Otherwise 0.
    */
   activate(segment: Segment, ordinal: number, source: number): void {
     const hash = segment.directory.hashOf(ordinal);

@@ -1,7 +1,8 @@
 export const SLAB_BYTES_MAX = 262_144;
 /**
- * Slabs are cut from blocks of this size. Above 32 MiB, malloc maps each allocation separately and unmaps it when
- * freed. It may return smaller ones to the system late or never. A block's pages cost nothing until they are written.
+ * Full-size slabs are cut from blocks of this size. Above 32 MiB, malloc maps each allocation separately and unmaps it
+ * when freed. It may return smaller ones to the system late or never. A block's pages cost nothing until they are
+ * written.
  */
 const BLOCK_BYTES = 64 * 1_048_576;
 /** Until a heap's slabs total this size, each gets its own buffer, so that small heaps never allocate a block. */
