@@ -154,8 +154,8 @@ async function search(plainName: string, plan: SearchPlan, send: Send): Promise<
     if (typeof outcome !== 'string') return outcome;
     if (outcome === 'absent') continue;
     miss = outcome;
-    // After a timeout or refusal for one search domain, skip the later ones. The name may exist in this domain, and
-    // belong to a different host in a later one.
+    // If the servers time out, refuse or are unreachable for one search domain, skip the later ones. The name may exist
+    // in this domain, and belong to a different host in a later one.
     skipsDomains ||= name !== plainName && outcome !== 'failed';
   }
   return miss;

@@ -1,7 +1,4 @@
-/**
- * A frame's parts are copied together into one chunk if each is below this size. Larger parts are written without a
- * copy.
- */
+/** Parts below this size are copied into one chunk, even across frames. Larger parts are written without a copy. */
 const COPY_BYTES_MAX = 16_384;
 /** Limits one write, so that a large frame cannot delay other streams on the same connection for long. */
 export const CHUNK_BYTES_MAX = 131_072;
