@@ -45,10 +45,13 @@ export class World {
   >;
   /** The machines that ran code during the current event. Their invariants are checked when it ends. */
   readonly touched = new Set<{ readonly node: { check(): void } | undefined }>();
-  /** The names of the machines that a fault is currently slowing down. */
+  /** The names of the machines that are currently in a lasting slowdown (`slowDown`). */
   readonly slowMachines = new Set<string>();
   readonly counts: Counts = newCounts();
-  /** The whole cluster restarted with a wrong wall clock, so sessions may have expired at any time. */
+  /**
+   * A new leader had to take the time from wall clocks, as after a full restart, and one was wrong or had jumped.
+   * Sessions may have expired at any time.
+   */
   isTimeInDoubt = false;
   /** All faults have ended: none may begin or go on. */
   hasHealed = false;
