@@ -29,7 +29,7 @@ export class LevelEngine implements Engine {
   #database: LevelDatabase;
   #records: RecordFormat;
   readonly #packer: ValuePacker;
-  /** Whether each batch writes a numbered marker, so that a gap reveals a lost batch. False for in-memory databases. */
+  /** Whether batches write numbered markers, so that a gap reveals a lost batch. False for in-memory databases. */
   readonly #hasMarkers: boolean;
   /** The number in the last marker written. Batches without a marker (see `#write`) get no number. */
   #sequence = 0;

@@ -52,7 +52,7 @@ const noSpacePatterns = [
   [/too many open files/i, 'EMFILE'],
 ] as const;
 
-/** The errno if disk space, a quota or file descriptors ran out. Otherwise undefined. */
+/** The errno if a limit was reached: disk space, quota, file size or file descriptors. Otherwise undefined. */
 export function noSpaceErrnoOf(cause: unknown, problem = messageOf(cause)): string | undefined {
   return isNoSpace(cause) ? errnoOf(cause) : noSpacePatterns.find(([words]) => words.test(problem))?.[1];
 }

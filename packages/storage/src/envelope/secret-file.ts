@@ -13,7 +13,7 @@ const WRITTEN_BY_OTHERS = 0o022;
 export interface SecretFileCheck {
   /** Why the file must not be used, and how to fix it. */
   readonly refusal?: { readonly problem: string; readonly hint: string };
-  /** Set if other users can read the file. */
+  /** Set if all users can read the file, or if this user owns it and its group can read it. */
   readonly warning?: string;
 }
 
