@@ -1,6 +1,6 @@
 import type { LogIndex, Term } from '@holdfast/raft';
 
-/** The location of an entry's data. `segment` is the number of its log file, or 0 until the entry is written. */
+/** The location of an entry's data. `segment` is its log file's in-memory `ordinal`, or 0 until the entry is written. */
 export interface EntryLocation {
   readonly segment: number;
   readonly offset: number;

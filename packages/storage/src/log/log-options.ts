@@ -30,7 +30,7 @@ export interface LogOptions {
   readonly keyring?: Keyring | undefined;
   /** The amount of log that compaction retains, so that lagging followers need no snapshot. Default 64 MiB. */
   readonly keepSizeBytes?: number | undefined;
-  /** The size of each log file, at most 1 GiB. Default a quarter of `keepSizeBytes`, clamped to between 1 and 16 MiB. */
+  /** The target size of a log file, at most 1 GiB. Default a quarter of `keepSizeBytes`, clamped to 1 to 16 MiB. */
   readonly segmentSizeBytes?: number | undefined;
   /** The size of the cache of the newest entries. Older entries are read from their files. Default 1 MiB. */
   readonly cacheBytes?: number | undefined;

@@ -131,13 +131,13 @@ export class LogWriter {
     this.#pump();
   }
 
-  /** Starts a new segment once earlier writes are durable. Without disk space, the active one stays in use. */
+  /** Starts a new segment once earlier writes are durable. If none can be allocated, the active one stays in use. */
   beginSegment(): void {
     this.#wantsSegment = true;
     this.#pump();
   }
 
-  /** Retries the writes that stalled for lack of disk space. */
+  /** Retries the writes that stalled because no segment could be allocated. */
   retry(): void {
     this.#isStalled = false;
     this.#pump();

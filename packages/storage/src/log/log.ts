@@ -138,7 +138,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#writer.failure;
   }
 
-  /** Set while there is no disk space for the next segment. The node should refuse new data until `makeSpare` succeeds. */
+  /** Set while the next segment cannot be allocated. The node should refuse new data until `makeSpare` succeeds. */
   get noSpace(): StorageError | undefined {
     return this.#spares.noSpace;
   }
@@ -214,7 +214,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
    * superseded. The entries' bytes are written later and must not change.
    *
    * @param done called once, asynchronously and in call order, when the append is durable or has failed. An append that
-   *   only advances the commit index is not synced, and a crash may lose it.
+   *   only advances the commit index, without `mustSync`, is not synced, and a crash may lose it.
    */
   append(work: AppendWork, done: (error?: StorageError) => void): void {
     if (this.#isClosed) {

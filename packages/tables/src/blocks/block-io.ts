@@ -165,7 +165,7 @@ export class BlockIo {
   }
 }
 
-/** The error for accessing state that was closed so that a snapshot can replace it. */
+/** The error for accessing state that was closed, for example so that a snapshot can replace it. */
 export function closed(): RequestError {
   return new RequestError({ code: 'NOT_READY', problem: 'this node is installing a snapshot' });
 }
