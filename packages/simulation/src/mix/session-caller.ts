@@ -245,7 +245,7 @@ export class SessionCaller implements Caller {
     return undefined;
   }
 
-  /** Whether a failure depends on the stored data, like CONFLICT, and so must match the model. */
+  /** Whether a failure, such as CONFLICT, must match the model. All other failures are refusals or unknown outcomes. */
   #isVerdict(request: Request, failure: Failure): boolean {
     const { principal, world, isCalm } = this.#ports;
     const isUnjustified = isCalm

@@ -122,7 +122,7 @@ export function watchExecutions(
   };
 }
 
-/** A key that identifies equal requests. The token's scope matters only for commands that select sessions by user. */
+/** A key that identifies equal requests. The token's scope matters only for deletions by user and per-user limits. */
 export function nameOfCommand(command: Command, scope?: Scope): string {
   const body = encodeCommandBody(command);
   const isScoped = scope !== undefined && affectedUsers(command as never).length > 0;
