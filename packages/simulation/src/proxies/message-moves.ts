@@ -13,8 +13,8 @@ const FAILURES = 2;
 const DELIVERY_MS = 5_000;
 const POLL_MS = 20;
 /**
- * How long `subscribeLate` waits before subscribing. The wait is needed because a new subscriber is allowed to receive
- * messages that were published up to a round trip earlier.
+ * How long `subscribeLate` waits before subscribing, because a new subscriber may receive messages that reached a node
+ * up to a round trip earlier.
  */
 const EARLIER_MS = 1_500;
 /**

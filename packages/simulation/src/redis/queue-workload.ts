@@ -116,7 +116,10 @@ export class QueueWorkload implements Scenario {
     await this.#checkDelivery(key, push.startsWith('Z') ? 'ZRANGE' : 'LRANGE', pushes, received, inDoubt.length);
   }
 
-  /** Checks that each element was delivered once or is still stored. Each pop with an unknown outcome may lose one. */
+  /**
+   * Checks that each acknowledged element was delivered once or is still stored. Each pop with an unknown outcome may
+   * lose one.
+   */
   async #checkDelivery(
     key: string,
     range: string,

@@ -1,4 +1,4 @@
-/** Checks that no request of a proxy or native client fails when one node fails and the majority stays healthy. */
+/** Checks that a failing node fails no request of a proxy or native client while a majority is healthy and reachable. */
 import type { Machine } from '../cluster/machine.ts';
 import { installed, type Target } from '../faults/fault.ts';
 import { breakMachine, failureModes } from '../faults/lost-minority.ts';

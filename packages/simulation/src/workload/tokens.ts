@@ -165,8 +165,8 @@ export class TokenWorkload implements Scenario {
   }
 
   /**
-   * Cuts a node off from its peers, but not from clients, for longer than `LAGGING_MS`. Another fault may reopen the
-   * links earlier.
+   * Cuts a node off from all peers or only the leader, but not from clients, for longer than `LAGGING_MS`. Another
+   * fault may reopen the links earlier.
    */
   #cutOff({ name }: Machine): void {
     if (this.#isCutOff || this.#isOver) return;
