@@ -25,6 +25,7 @@ export function readsIn(view: DataView, valueAt: number, createdRevision: number
   };
 }
 
+/** The rows must have equal keys. */
 export function isAccessOf(access: Row, { view, valueAt }: Row): boolean {
   return access.view.getFloat64(access.valueAt + at.createdRevision) === createdRevisionAt(view, valueAt);
 }

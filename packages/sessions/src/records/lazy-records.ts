@@ -100,7 +100,7 @@ export class LazyRecords {
     this.#lastRead = undefined;
   }
 
-  /** Reads a record's data from disk. The disk is unchanged during a log entry, so this works for replaced records too. */
+  /** Reads a record's data, even after its replacement or removal: stored rows do not change during a log entry. */
   readonly #read = (record: ColdRecord): Uint8Array => {
     if (this.#lastRead?.record === record) return this.#lastRead.data;
     const { table } = this.#records;

@@ -14,11 +14,11 @@ export interface MissState {
    */
   idleSinceMs: number | null;
   /**
-   * Nonzero from a salvage (a recovery that drops damaged sessions) until a backup is merged. Backups below this
-   * revision may hold the dropped sessions.
+   * Nonzero from a salvage (a recovery that drops damaged sessions) until `MissedDeletions.discard` ends the recording.
+   * Backups below this revision may hold the dropped sessions.
    */
   salvageRevision: number;
-  /** A backup whose revision or log index is below these is in doubt: restoring it could undo deletions. */
+  /** A backup whose revision or log index is below these is in doubt: restoring it could undo changes or deletions. */
   doubtedRevision: number;
   doubtedIndex: number;
   /**

@@ -28,7 +28,7 @@ const recordBytesMax = new Threshold('sessions.missedDeletionBytes', 256 * 1_048
 const ROW_OVERHEAD_BYTES = 24;
 /**
  * One row holds all recorded deletions of a user's sessions, or all database flushes. Each addition rewrites the row,
- * so it is limited to several hundred deletions.
+ * so it is limited to several hundred distinct scopes and prefixes.
  */
 const ROW_BYTES_MAX = 16_384;
 /** 0xfe and 0xfd do not occur in UTF-8, so these keys cannot collide with session IDs. */
@@ -95,8 +95,8 @@ export class MissedDeletions {
   }
 
   /**
-   * Records the removal of a session that was written after recording began. If the session expired, it may have no
-   * tombstone. Without this record, a restore would bring back its older version from the backup.
+   * Records the removal of a session that was written after recording began. It may leave no lasting tombstone, as
+   * after expiry. Without this record, a restore would bring back its older version from the backup.
    */
   noteEnded({ id, revision }: SessionRecord): void {
     if (this.isRecording && revision > this.#state.misses.sinceRevision) this.addId(id);
@@ -148,7 +148,7 @@ export class MissedDeletions {
     misses.recheckFrom = null;
   }
 
-  /** Marks backups as possibly holding deleted sessions: all backups so far, or those before a log index. */
+  /** Marks backups as possibly holding deleted or outdated sessions: all backups so far, or those before a log index. */
   doubt(doubtful: 'all' | number): void {
     const { misses, revision } = this.#state;
     if (doubtful === 'all') misses.doubtedRevision = revision + RECOVERY_REVISION_GAP;

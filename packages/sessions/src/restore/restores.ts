@@ -69,7 +69,7 @@ export class Restores {
   }
 
   /**
-   * Gives tombstones to sessions lost to disk damage, so that no backup restores an outdated version. Call it before
+   * Gives tombstones to sessions that a salvage dropped, so that no backup restores an outdated version. Call it before
    * the recovery raises the revision.
    * @param doubtful the backups that may hold other outdated sessions: all, or those before a log index
    */
@@ -107,7 +107,7 @@ export class Restores {
   }
 
   /**
-   * If a recovery dropped damaged sessions and no backup was merged since, only backups below this revision hold those
+   * If a recovery dropped damaged sessions and a merge is still expected, only backups below this revision hold those
    * sessions. Otherwise 0. Before state machine version 6, it is undefined after a recent recovery, because those
    * versions do not record whether a backup was merged.
    */
