@@ -331,7 +331,7 @@ export class SessionMachine {
     return (this.#context.hashBytes(encodeState(this.#state), 0) >>> 0).toString(16).padStart(8, '0');
   }
 
-  /** The shard hashes recorded by the `mark` command at `index`. A node remembers only its last eight marks. */
+  /** The shard hashes recorded by the `mark` command at `index`, if it is among the last eight that this node applied. */
   markAt(index: LogIndex): readonly string[] | undefined {
     return this.#runner.markAt(index);
   }

@@ -26,7 +26,7 @@ export interface Revocation {
 const markIds = {
   /**
    * The `revision` fields of these two tombstones hold a revision and a log index, respectively. Restoring a backup
-   * from before either could undo deletions.
+   * from before either could undo changes or deletions.
    */
   doubtedRevision: `${RESERVED_PREFIX}doubt:revision`,
   doubtedIndex: `${RESERVED_PREFIX}doubt:index`,

@@ -1,6 +1,6 @@
 /**
- * Replays a log on a state that has lost records. A write is skipped if its outcome could depend on a lost or doubtful
- * session. Every session that a skipped write may have changed becomes doubtful, and is dropped after the replay.
+ * Replays a log on a state that has lost records. A write is skipped if its outcome could depend on anything lost or
+ * doubtful. Every session that a skipped write may have changed becomes doubtful, and is dropped after the replay.
  */
 import {
   affectedUsers,
@@ -63,7 +63,7 @@ export class LossyReplay {
   #areEffectsInStep = true;
   /** An upper bound on the size of a lost or doubtful session. */
   #sessionBytesMax: number;
-  /** Upper bounds on the quota usage and work that the skipped writes would have added. */
+  /** Upper bounds on what skipped writes would have added to quota usage and the current entry's work. */
   readonly #uncounted = { sessions: 0, sizeBytes: 0, workBytes: 0 };
 
   private constructor(

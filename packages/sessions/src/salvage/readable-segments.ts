@@ -31,7 +31,7 @@ export class SetDamage {
   readonly hashes = new Set<number>();
   hasUnknownHashes = false;
   readonly ranges: UnreadableRange[] = [];
-  /** The IDs of readable rows whose bitmap of live rows is lost. They are dropped, as they may have been deleted. */
+  /** The IDs of readable rows whose bitmap of live rows is lost or outdated. They may have been deleted, so are dropped. */
   readonly doubtfulIds: string[] = [];
 }
 

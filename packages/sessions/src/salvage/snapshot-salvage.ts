@@ -50,7 +50,10 @@ export interface Salvage {
   readonly tombstones: number;
   /** The number of lost records of clients, events, restores and read counts. */
   readonly systemRecords: number;
-  /** The clients whose deduplication records are readable. Undefined if no client table is damaged. */
+  /**
+   * The clients with readable deduplication records, except in `spilledClients`. Undefined if no client table is
+   * damaged.
+   */
   readonly survivingClients?: ReadonlySet<string> | undefined;
   /** An unfinished restore, which is dropped. */
   readonly restore: RestoreState | undefined;
@@ -77,6 +80,7 @@ export function hasLostSessions({ lostHashes }: Salvage): boolean {
   return lostHashes?.size !== 0;
 }
 
+/** `id` must be absent from the salvaged state. */
 export function mayBeLost({ lostHashes }: Salvage, id: string): boolean {
   return lostHashes?.has(hashId(id)) ?? true;
 }
