@@ -45,7 +45,7 @@ export async function scan(database: Database, args: readonly Buffer[]): Promise
   return [next === undefined ? '0' : String(cursors.issue(next, hasRestarted || page === undefined)), found];
 }
 
-/** Treats a cursor as unknown if it belongs to a scan of another key prefix. */
+/** Treats a cursor as unknown if it belongs to a scan of another database or key prefix. */
 function ignoreForeignCursor(error: unknown): undefined {
   if (!isRequestError(error) || error.code !== 'VALIDATION') throw error;
 }
