@@ -143,7 +143,7 @@ export function outcomeOf(data: Uint8Array | null): Outcome {
 function replyOf(data: Uint8Array): Reply {
   const headBytes = headBytesOf(data[0] ?? 0xc0);
   if (headBytes !== undefined) return encodeBulk(data, headBytes) ?? pooledCopy(data.subarray(headBytes));
-  // The value is a collection, or was written through Holdfast's native protocol.
+  // The value is a collection, or was written by a non-Redis client.
   try {
     return typeOf(data) === 'string' ? decodeText(data) : new ReplyError(WRONG_TYPE);
   } catch (error) {

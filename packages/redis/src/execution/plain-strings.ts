@@ -3,6 +3,7 @@ import { type SessionEffect, storeCommand } from '@holdfast/protocol';
 import { encodeText } from '../values/text-value.ts';
 import { plainCall, type Unit } from './unit.ts';
 
+/** Undefined unless all units are unconditional SETs. */
 export function plainStores(units: readonly Unit[]): SessionEffect[] | undefined {
   const stores: SessionEffect[] = [];
   for (const unit of units) {

@@ -223,8 +223,8 @@ export async function executeOnLeader(
     if (isResultDropped(error)) throw new OutcomeUnknown();
     if (!isRequestError(error)) throw error;
     const call = units[0] && soleCall(units[0]);
-    // Retry a refused DEL as the state machine's own `delete` operation. An overloaded node reserves queue capacity for
-    // those, and they are split automatically if they are too large.
+    // Retry a refused DEL or UNLINK as the state machine's own `delete` operation. An overloaded node reserves queue
+    // capacity for those, and they are split automatically if they are too large.
     const isRefused = error.code === 'OVERLOADED' || (error.code === 'TOO_LARGE' && units.length === 1);
     if (isRefused && call?.command.inParts === deleteMany) {
       return [{ reply: await deleteMany(call) }];

@@ -23,8 +23,8 @@ import { isRead, type Outcome, type Unit } from './unit.ts';
 const SLICE_MS = 20;
 export const sliceBytes = new Threshold('redis.sliceBytes', 524_288, [1, 128]);
 /**
- * A transaction's time limit on the leader, in Raft ticks. A transaction that outlasted the election timeout of 10
- * ticks would depose the leader, and its retry would depose the next leader too.
+ * A transaction's time limit on the leader, in Raft ticks, unless followers were warned. A transaction that outlasted
+ * the election timeout of 10 ticks would depose the leader, and its retry would depose the next leader too.
  */
 const LEADER_TICKS_MAX = 8;
 const TICK_MS_MIN = 50;

@@ -153,7 +153,7 @@ export class SlowRuns {
     this.#count(costMs, sizeBytes);
     run.start((outage) => {
       this.#count(-costMs, -sizeBytes);
-      // In an outage, fail all queued batches, or they would time out one after another.
+      // If a large batch finds no quorum, fail all queued batches, or they would time out one after another.
       if (outage !== undefined && sizeBytes > 0) for (const waiting of this.#waiting.splice(0)) waiting.refuse(outage);
       if (costMs + sizeBytes > 0) this.#advance();
     });
