@@ -7,8 +7,8 @@ export const KEY_BYTES_MAX = 32_768;
 export const WRITTEN_KEYS_MAX = 25_000;
 export const writtenKeys = new Threshold('redis.writtenKeys', WRITTEN_KEYS_MAX, [2, 6]);
 /**
- * How many members of large (tree-backed) collections one atomic write may change, to bound its blocking time. Removing
- * a range counts as one.
+ * How many members of tree-backed collections (all but small hashes and sets) one atomic write may change, to bound its
+ * blocking time. Removing a range counts as one.
  */
 export const CHANGED_MEMBERS_MAX = 300_000;
 export const changedMembers = new Threshold('redis.changedMembers', CHANGED_MEMBERS_MAX, [2, 32]);

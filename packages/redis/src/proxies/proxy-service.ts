@@ -153,7 +153,7 @@ export class ProxyService implements ProxyHandler {
     }
   }
 
-  /** Turns EVALSHA into EVAL. A proxy cannot do this, because like any Redis client it may not fetch stored scripts. */
+  /** Turns EVALSHA into EVAL for a proxy that lacks the script. Like any Redis client, it may not fetch stored scripts. */
   async #withScripts(units: readonly Unit[]): Promise<Unit[]> {
     const bound: Unit[] = [];
     for (const unit of units) {
