@@ -25,7 +25,7 @@ export interface StateListener {
   onDiskPoll(): void;
 }
 
-/** Wires up the components that apply entries, write checkpoints, verify stored data, and serve snapshots and backups. */
+/** Wires up the components that update, store, verify and transfer the state machine's data. */
 export class ReplicatedState {
   readonly waiters: AppliedWaiters;
   readonly backups: Backups;
