@@ -3,8 +3,8 @@ import { changedIdsOf, decodeBatch, decodeCommandBody, HASHED_LENGTH_MAX, isRequ
 import type { LogIndex, RawNode } from '@holdfast/raft';
 
 /**
- * An entry above this size is not decoded to find its keys, so all Redis commands on the leader wait until it is
- * applied. That bounds both the decoding time and the size of the unapplied Redis writes.
+ * An entry above this size is not decoded to find its keys, so `execute` requests wait until it is applied. That bounds
+ * both the decoding time and the size of their unapplied effects.
  */
 const trackedEntryBytes = new Threshold('replica.trackedEntryBytes', 262_144, [256, 4_096]);
 
@@ -16,9 +16,9 @@ interface PendingEntry {
 }
 
 /**
- * The keys that the leader's unapplied entries may change. An entry whose keys are unknown is a barrier: no Redis
- * request is executed until it is applied. Entries not passed to `add`, such as membership changes and those of earlier
- * terms, are barriers.
+ * The keys that the leader's unapplied entries may change. An entry whose keys are unknown is a barrier: no `execute`
+ * request runs until it is applied. Entries not passed to `add`, such as membership changes and those of earlier terms,
+ * are barriers.
  *
  * Entries are decoded only when a request is about to be executed, so other traffic does not pay for it.
  */

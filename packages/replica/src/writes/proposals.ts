@@ -36,9 +36,9 @@ const BUSY_BATCHES_IN_FLIGHT_MAX = 4;
 const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
 /**
- * The minimum time for which a Redis or HTTP client's command may be proposed, even if its timeout is shorter. A batch
- * expires as soon as any of its commands does, so one very short timeout would expire the whole batch. The extra time
- * is safe, because each proposal first asks the command's `sender` whether the client still waits.
+ * The minimum time for which a command with a `sender` may be proposed, even if its timeout is shorter. A batch expires
+ * as soon as any of its commands does, so one very short timeout would expire the whole batch. The extra time is safe,
+ * because each proposal first asks the `sender` whether the client still waits.
  */
 const EXPIRY_MS_MIN = 1_000;
 

@@ -11,7 +11,7 @@ const SPARE_BYTES_BETWEEN_FLUSHES = 262_144;
 
 /** When cached replies exceed a size limit, those above this size lose their bodies first. */
 export const largeReplyBytes = new Threshold('sessions.largeReplyBytes', 1_024, [32, 256]);
-/** Reply bodies shorter than this are never dropped, since that saves little. */
+/** Shorter reply bodies, including the `retry` reply to `effects`, are never dropped, since that saves little. */
 const DROPPED_BODY_BYTES_MIN = 16;
 
 const reader = new PackReader();

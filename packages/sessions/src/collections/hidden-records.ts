@@ -17,8 +17,8 @@ export interface PageStore {
 }
 
 /**
- * Stores collections' pages and the jobs that free them. Changes affect the state hashes that replicas compare, but
- * cause no watch event, tombstone or new revision.
+ * Stores collections' pages and the jobs that free them, while an entry or restore is applied. Changes affect the state
+ * hashes that replicas compare, but cause no watch event, tombstone or new revision.
  */
 export class HiddenRecords implements PageStore {
   readonly #state: Counters;

@@ -118,6 +118,7 @@ export class Page {
     throw new Error('a branch has fewer entries than its parent counts');
   }
 
+  /** The entry's name must not be on an overflow page. */
   compareName(at: number, name: Uint8Array): number {
     const { buffer } = this;
     const start = at + this.#headerBytes;
