@@ -43,7 +43,10 @@ interface ApplierParts {
   readonly observer: ApplyObserver | undefined;
 }
 
-/** Applies log entries in order: advances log time, expires idle clients, and runs each command at most once. */
+/**
+ * Applies log entries in order: advances log time, expires state such as idle clients and abandoned restores, and runs
+ * each command at most once.
+ */
 export class EntryApplier {
   readonly #parts: ApplierParts;
   #isApplying = false;

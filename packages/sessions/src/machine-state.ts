@@ -57,8 +57,8 @@ export interface MachineState extends WallOffset {
   /** Always empty before version 4. Not encoded if it is empty and `lastRound` is null. */
   quotas: QuotaTable;
   /**
-   * The last pipelined batch of Redis requests that had results applied from the log, and the number of those results.
-   * Until there is such a batch, this is null and not encoded.
+   * The last pipelined `ExecutionRound` that had results applied from the log, and the number of those results. Until
+   * there is such a round, this is null and not encoded.
    */
   lastRound: { readonly round: number; readonly applied: number } | null;
 }

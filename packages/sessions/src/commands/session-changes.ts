@@ -116,7 +116,7 @@ export class AppliedChanges implements SessionChanges {
     return this.#put(before, after, isTouch, false);
   }
 
-  /** Applies one buffered change of a transaction. Its work was charged when it was buffered. */
+  /** Applies one buffered change of a `Draft`. Its work was charged when it was buffered. */
   applyStep({ before, after, isTouch, isReplaced }: Step): void {
     if (after !== undefined) this.#put(before, after, isTouch, isReplaced);
     else if (before !== undefined) this.remove(before);
