@@ -1,3 +1,4 @@
+import { Threshold } from '@holdfast/base';
 import type { NodeId } from '@holdfast/raft';
 import type { SessionMachine } from '@holdfast/sessions';
 import type { Clock, Timer } from '../time/clock.ts';
@@ -12,7 +13,7 @@ const CHECKPOINT_BYTES = 128 * MEBIBYTE;
  * A small session cache lowers the checkpoint trigger, but not below this size. Unwritten changes can reach `STOP`
  * times the trigger, which must still fit on a node with 256 MiB.
  */
-const CHECKPOINT_BYTES_MIN = 8 * MEBIBYTE;
+const checkpointBytesMin = new Threshold('replica.checkpointBytesMin', 8 * MEBIBYTE, [4_096, 16_384]);
 /**
  * Log growth also triggers a checkpoint, to bound the replay after a crash. Log bytes count only with this weight,
  * because repeated changes replay cheaply: only a session's first change reads the engine.
@@ -50,7 +51,7 @@ const THROTTLE_WINDOW_MS = 40;
  * took at least this long, throttling ignores `THROTTLE_WINDOW_MS`, and delays the next entry by
  * `applyMs * LONG_APPLY_PAUSE_FACTOR * (backlog - HURRY)`.
  */
-const LONG_APPLY_MS = 10;
+const longApplyMs = new Threshold('replica.longApplyMs', 10, [0, 2]);
 const LONG_APPLY_PAUSE_FACTOR = 4;
 const LONG_APPLY_PAUSE_MS_MAX = 750;
 /**
@@ -125,7 +126,7 @@ export class CheckpointPace {
     // Large entries use the actual trigger, because a few would use up the remaining memory. They need no proportional
     // pause, because background work runs while the next one is received.
     const backlog = this.#isLastEntryLarge ? this.#backlog() : this.#easedBacklog();
-    if (applyMs >= LONG_APPLY_MS && !this.#isLastEntryLarge && backlog > HURRY && backlog < STOP) {
+    if (!this.#isLastEntryLarge && backlog > HURRY && backlog < STOP && longApplyMs.isReachedBy(applyMs)) {
       const pauseMs = applyMs * LONG_APPLY_PAUSE_FACTOR * (backlog - HURRY);
       return clock.monotonicMs() - this.#appliedAtMs < Math.min(pauseMs, LONG_APPLY_PAUSE_MS_MAX);
     }
@@ -206,7 +207,9 @@ export class CheckpointPace {
   /** The size of unwritten changes that triggers a checkpoint. */
   #triggerBytes(): number {
     const { machine, checkpointBytes = CHECKPOINT_BYTES } = this.#ports;
-    return Math.min(checkpointBytes, Math.max(CHECKPOINT_BYTES_MIN, machine().memory.budgetBytes / 2));
+    const halfCacheBytes = machine().memory.budgetBytes / 2;
+    const limitBytes = checkpointBytesMin.isReachedBy(halfCacheBytes) ? halfCacheBytes : checkpointBytesMin.value;
+    return Math.min(checkpointBytes, limitBytes);
   }
 
   #weightedBytes(): number {
