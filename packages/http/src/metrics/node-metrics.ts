@@ -129,7 +129,7 @@ const sessions: readonly Metric[] = [
   ),
   gauge(
     'holdfast_tombstones',
-    'Records of deleted keys, which keep a restore from undoing logouts.',
+    'Estimated number of records of deleted keys, which keep a restore from undoing logouts.',
     ({ tombstones }) => tombstones.count,
   ),
   gauge(
