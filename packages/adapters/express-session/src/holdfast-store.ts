@@ -69,7 +69,7 @@ export class HoldfastStore extends Store {
     return deliver(this.#set(sessionId, session), callback);
   }
 
-  /** Resets the time to live. Does nothing if the session does not exist. */
+  /** Resets an existing session's time to live, subject to the `disableTouch` and `touchAfterMs` options. */
   override touch(sessionId: string, session: SessionData): Promise<void>;
   override touch(sessionId: string, session: SessionData, callback?: Callback): void;
   override touch(sessionId: string, session: SessionData, callback?: Callback): Promise<void> | undefined {
@@ -82,7 +82,7 @@ export class HoldfastStore extends Store {
     return deliver(this.#store.destroy(sessionId), callback);
   }
 
-  /** Returns all live sessions, each with its `id`, without updating their read counts or last access times. */
+  /** Returns all live, decodable sessions, each with its `id`, without updating their read counts or last access times. */
   override all(): Promise<(SessionData & { id: string })[]>;
   override all(callback: Callback<(SessionData & { id: string })[]>): void;
   override all(callback?: Callback<(SessionData & { id: string })[]>): Promise<unknown> | undefined {

@@ -1,6 +1,6 @@
 import type { CookieTtlOptions, SessionStoreOptions } from '@holdfast/session-store';
 
-/** Store options. Those shared with other express-session stores have the same meaning. */
+/** Options shared with other express-session stores have the same meaning, but `serializer` applies per field. */
 export interface HoldfastStoreOptions
   extends Omit<SessionStoreOptions, 'onUnavailable' | 'onAvailability' | 'onSaved'>,
     CookieTtlOptions {

@@ -14,7 +14,7 @@ export interface Found {
 interface PutOptions {
   /** Default: no expiry. */
   readonly ttlMs?: number | undefined;
-  /** The maximum lifetime from the key's creation, regardless of later writes. Default: unlimited. */
+  /** The maximum lifetime from the key's creation. Each put replaces this limit. Default: unlimited. */
   readonly lifetimeMs?: number | undefined;
 }
 
@@ -193,7 +193,7 @@ function unlessApplied(error: unknown): undefined {
   if (!isRequestError(error) || error.code !== 'RESULT_DROPPED') throw error;
 }
 
-/** Estimates an entry's size, for paging. Keyv and unstorage pass strings or bytes; other values count as 0. */
+/** Estimates an entry's size, for paging. Values other than strings and bytes count as 0. */
 function bytesOf({ value }: Entry): number {
   return typeof value === 'string' || value instanceof Uint8Array ? value.length : 0;
 }

@@ -51,7 +51,7 @@ export abstract class KeyvStoreBase extends EventEmitter {
 
   /**
    * Iterates over the keys and values of a namespace in no particular order. Entries created or deleted during
-   * iteration may or may not appear. Fetches 500 entries at a time; the timeout applies to each fetch.
+   * iteration may or may not appear. Fetches up to 500 entries at a time; the timeout applies to each fetch.
    */
   async *iterator(namespace: string | undefined = this.namespace): AsyncGenerator<[string, unknown], void> {
     const scope = scopeOf(namespace);

@@ -16,9 +16,7 @@ export interface HoldfastStoreOptions extends SessionStoreOptions {
   readonly ttlMs?: Duration | undefined;
 }
 
-/**
- * Options that koa-session passes to every call. Versions before 6.1 omit the context.
- */
+/** Options that koa-session passes to `get` and `set`. Versions before 6.1 omit the context. */
 interface CallOptions {
   readonly ctx?: { readonly session?: unknown };
   readonly rolling?: boolean | undefined;

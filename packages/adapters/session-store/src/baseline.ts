@@ -23,7 +23,7 @@ export class Baseline {
   readonly #read: () => StoredFields;
   #fields: StoredFields | undefined;
 
-  /** @param read decodes the fields on demand, since most requests have no changes to compare with them */
+  /** @param read decodes the fields when they are first needed */
   constructor(
     id: string,
     metadata: SessionMetadata,

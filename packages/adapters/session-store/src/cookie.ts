@@ -18,7 +18,7 @@ export interface CookieTtlOptions {
    * its result applies even if the cookie has an expiry. Default one day.
    */
   readonly ttl?: Duration | ((session: SessionFields) => Duration) | undefined;
-  /** Sessions never expire. Default false. */
+  /** New sessions get no time to live; `lifetimeMs` still applies. Default false. */
   readonly disableTTL?: boolean | undefined;
 }
 

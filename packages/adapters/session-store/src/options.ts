@@ -66,8 +66,8 @@ export interface SessionStoreOptions {
    */
   readonly format?: 'fields' | 'json' | undefined;
   /**
-   * How to resolve concurrent changes to a field. The later save overwrites the field (`merge`, the default), replaces
-   * the whole session (`last-write`), or fails (`reject`).
+   * How to resolve concurrent changes to a field. The later save overwrites the field (`merge`, the default) or fails
+   * (`reject`). With `last-write`, saves always replace the whole session.
    */
   readonly conflict?: ConflictPolicy | undefined;
   /** Returns the session's user; called on every save. Required for `destroyByUser` and `userLimit`. */
@@ -93,7 +93,7 @@ export interface SessionStoreOptions {
   readonly onUnavailable?: 'error' | 'stale-read' | undefined;
   /** Called when the cluster becomes unavailable and when it recovers. */
   readonly onAvailability?: ((isAvailable: boolean, failure?: Failure) => void) | undefined;
-  /** Called after a save that conflicted with another request, or was dropped because the session had ended. */
+  /** Called after a save that overwrote a concurrent change, or was dropped because the session had ended. */
   readonly onSaved?: ((saved: SavedEvent) => void) | undefined;
 }
 export interface SavedEvent {

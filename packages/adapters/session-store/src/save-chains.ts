@@ -20,7 +20,7 @@ export type Prepare = (base: Baseline | Creation) => Send | undefined;
 /** The most session IDs tracked for one object. It bounds memory if an application saves one object under many IDs. */
 const IDS_PER_OBJECT_MAX = 8;
 
-/** If the retry of a save fails with one of these errors, neither attempt was applied. */
+/** If a save's retry fails with one of these errors, the save is treated as not applied. */
 const refusals: readonly FailureCode[] = [
   'CONFLICT',
   'USER_LIMIT',
