@@ -4,7 +4,7 @@ export interface HttpSettings {
   readonly listen: string;
   /** If the port cannot be bound, log a warning and start without HTTP instead of failing. Default false. */
   readonly isOptional?: boolean | undefined;
-  /** Maximum number of concurrent connections. Default 4,096. */
+  /** Maximum number of concurrent connections. Default 4,096. Memory and file descriptor limits may lower it. */
   readonly connectionsMax?: number | undefined;
   /** Additional hostnames allowed in the Host header. Unknown names are rejected to prevent DNS rebinding. */
   readonly names?: readonly string[] | undefined;

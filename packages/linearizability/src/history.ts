@@ -24,7 +24,7 @@ export interface Output {
 
 interface Call {
   readonly client: number;
-  /** The node that received the request. */
+  /** The node that the client initially used; empty if unknown. */
   readonly node: string;
   readonly key: string;
   readonly callNs: number;
@@ -75,7 +75,7 @@ export interface TouchOperation extends Call {
   readonly ttlMs?: number | null;
 }
 
-/** An operation in a history. Add new kinds here, in `format.ts` and in `session-model.ts`. */
+/** An operation in a history. Add new kinds here and wherever `op` is inspected. */
 export type Operation =
   | StoreOperation
   | CreateOperation

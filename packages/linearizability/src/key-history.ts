@@ -41,7 +41,7 @@ export interface PreparedOperation {
   readonly revisionAtMost: number | null;
 }
 
-/** The value of `sees` for an operation that neither read nor expected a value. */
+/** The value of `sees` for an operation that is matched to no write. */
 const NOBODY = -3;
 
 /** A response that no order can explain. */

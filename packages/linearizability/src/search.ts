@@ -41,7 +41,7 @@ interface Step {
   moveNumber: number;
 }
 
-/** The operations that may be ordered next, and their earliest return time. */
+/** The required operations that may be ordered next, and their earliest return time. */
 interface Front {
   readonly candidates: readonly PreparedOperation[];
   readonly untilNs: number;

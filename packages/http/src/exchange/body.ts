@@ -3,7 +3,7 @@ import { finished } from 'node:stream';
 import { RequestError, tooLarge } from '@holdfast/protocol';
 import { ClientBuffers } from './client-buffers.ts';
 
-/** The limit on the total size of all buffered request bodies. */
+/** The limit on the total size of buffered request bodies. A small memory budget lowers it. */
 export const HELD_BYTES_MAX = 256 * 1_048_576;
 /** The most bytes of an unread request body that `dropRest` reads and discards before the response is sent. */
 const REST_BYTES_MAX = 48 * 1_048_576;

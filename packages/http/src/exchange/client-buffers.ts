@@ -55,7 +55,7 @@ export class ClientBuffers implements BufferHolder {
     );
   }
 
-  /** Counts a body in advance, so that an upload that would exceed the memory budget is disconnected before it is read. */
+  /** Counts a body in advance, so that the memory budget's next check sees the upload's full size. */
   expectBody(sizeBytes: number): void {
     this.#announcedBytes = sizeBytes;
   }

@@ -17,7 +17,7 @@ export function json(document: unknown, status = 200): HttpResponse {
   return { status, headers: { 'content-type': 'application/json' }, body: `${JSON.stringify(document)}\n` };
 }
 
-/** Uses the same format as the command line's errors with `--json`. */
+/** Uses the command line's `--json` error format, without its `reason` field. */
 export function errorDocument(error: unknown): { readonly error: object } {
   const failure = failureOf(error);
   return {
@@ -46,7 +46,7 @@ export function failed(error: unknown): HttpResponse {
   };
 }
 
-/** Overrides the default hints that name command line options. */
+/** Adapts some default hints to the HTTP API. */
 function hintOf(failure: Failure): string {
   switch (failure.code) {
     case 'OUTCOME_UNKNOWN':

@@ -42,7 +42,7 @@ export function counter(name: string, help: string, read: (meters: Meters) => Re
   return metric('counter', name, help, ({ meters }) => read(meters));
 }
 
-/** A gauge that is available from the start of the process. */
+/** A gauge that is read even before the node has loaded its data directory. */
 export function nodeGauge(name: string, help: string, read: (scrape: Scrape) => Reading): Metric {
   return metric('gauge', name, help, read);
 }

@@ -1,4 +1,4 @@
-/** The schemas of response bodies. */
+/** The named schemas, mostly of response bodies. */
 import { collectionKinds, eventTypes } from '@holdfast/protocol';
 import { overview } from '../cluster/overview-schema.ts';
 import { slowLog } from '../cluster/slow-log-schema.ts';

@@ -18,7 +18,7 @@ interface Cell {
   readonly shown: Child;
   /** A smaller second line. */
   readonly below?: Child | undefined;
-  /** A tooltip with the exact value. */
+  /** A tooltip, such as the exact value. */
   readonly hint?: string | undefined;
 }
 

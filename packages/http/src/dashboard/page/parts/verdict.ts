@@ -66,7 +66,7 @@ export function verdict(feed: ClusterFeed, isWhole: boolean): Child {
         'ul',
         {},
         ...findings.map(({ text, command: helps }, at) => {
-          // If several findings suggest the same command, show it only beside the last, which names the affected node.
+          // If several findings suggest the same command, show it only beside the last.
           const isLast = findings.map((finding) => finding.command).lastIndexOf(helps) === at;
           return vnode(
             'li',
