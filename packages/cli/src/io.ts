@@ -104,7 +104,8 @@ export interface Io {
   commandLine(): Uint8Array | undefined;
   nowMs(): number;
   /**
-   * Returns undefined if stdout is not a terminal. While the screen is open, Ctrl-C is a key press, not a signal.
+   * Returns undefined if stdout is not a terminal. While the screen is open, Ctrl-C is a key press, not a signal,
+   * unless stdin is redirected.
    * @param onChange called with each pressed key, or with undefined after a resize
    */
   openScreen(onChange: (key: string | undefined) => void): Screen | undefined;
@@ -114,7 +115,7 @@ export interface Io {
   startNode(settings: NodeSettings): Promise<StartedNode>;
   /** Runs this same program with other arguments. */
   spawnNode(args: readonly string[]): NodeProcess;
-  /** Routes stop requests to `listener` instead of ending the process. */
+  /** Routes the first stop request to `listener` instead of ending the process. */
   onStop(listener: (reason: StopReason) => void): void;
   /** Routes SIGUSR2 to `listener` instead of ending the process. */
   onUserSignal(listener: () => void): void;

@@ -52,7 +52,7 @@ export class LocalCluster {
     this.nodes = Array.from({ length: nodes }, (_, index) => {
       const [name, address] = [`n${index + 1}`, `127.0.0.1:${port + index}`];
       const data = join(directory, name);
-      // A node that has already joined ignores --join, so it is safe to pass on every start.
+      // A node that has already joined does not join again, so --join is safe on every start.
       const joining = index === 0 ? [] : ['--join', `127.0.0.1:${port}`];
       const child: LocalProcess = new LocalProcess(io, {
         name,

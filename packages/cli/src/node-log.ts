@@ -5,7 +5,7 @@ import type { Io, LogLevel, NodeSettings } from './io.ts';
 
 /** Log lines are dropped while this many bytes await the reader of stderr, to bound the node's memory. */
 const BACKLOG_BYTES_MAX = 1_048_576;
-/** Mass deletions are always logged, because an operator needs the timestamp to restore the data from just before. */
+/** Mass deletions ignore the log level, because an operator needs the timestamp to restore the data from just before. */
 const massDeletions: ReadonlySet<unknown> = new Set(['flushall', 'flushdb', 'delete-matching']);
 
 /**

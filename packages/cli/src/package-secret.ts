@@ -8,8 +8,8 @@ import type { Io } from './io.ts';
 import { variablesIn } from './start/settings-file.ts';
 
 /**
- * Returns the path of the root secret, if all `nodes` are in the local node's cluster and the one that responds demands
- * a token.
+ * Returns the root secret's path, if all `nodes` match addresses in holdfast.env and the one that responds demands a
+ * token.
  */
 export async function packageTokenFile(
   io: Io,

@@ -11,7 +11,7 @@ import { openScreen } from './top/screen.ts';
 
 /** Time that a child process gets to shut down before it is killed. */
 const STOP_GRACE_MS = 60_000;
-/** How long an exiting process waits for stalled readers of its stdout and stderr. */
+/** How long to wait at exit for stalled output readers, after running a node or receiving a stop request. */
 const READER_GRACE_MS = 2_000;
 
 export interface ProcessIo extends Io {

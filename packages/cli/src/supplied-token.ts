@@ -25,7 +25,7 @@ export async function readSuppliedToken(path: string, name: string, warn: (text:
 
 /**
  * Returns the existing token named `wanted.name`, if any.
- * @throws {RequestError} VALIDATION if it has a different secret or different rights
+ * @throws {RequestError} VALIDATION if it has different rights or, unless expired, a different secret
  */
 export async function findSuppliedToken(
   io: Io,

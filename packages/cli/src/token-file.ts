@@ -10,7 +10,7 @@ const TOKEN_BYTES_MAX = 4_096;
 
 /**
  * Reads a token, ignoring surrounding whitespace and a byte-order mark.
- * @param warn called if other users can read the file
+ * @param warn called if the file is too widely readable
  * @throws {RequestError} VALIDATION: unreadable, writable by others, not UTF-8, empty, or too long
  */
 export async function readToken(path: string, warn: (warning: string) => void, hint: string): Promise<Uint8Array> {

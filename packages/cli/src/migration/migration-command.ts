@@ -55,7 +55,7 @@ export class Migration {
     this.#progress = new ProgressLine(io, flags.json !== true);
   }
 
-  /** From now on, an OS signal stops the migration gracefully through `#stop`, instead of ending the process. */
+  /** Makes the first stop signal end the migration gracefully through `#stop`, instead of ending the process. */
   handleSignals(): void {
     this.#io.onStop((reason) => {
       this.#stopped = reason;

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 
 const POLL_MS = 5_000;
-/** Changes to these variables are not reported, because they matter only while the data directory is empty. */
+/** Changes to these variables are not reported, because a node joins or bootstraps only at its first start. */
 const forFirstStart = ['HOLDFAST_JOIN', 'HOLDFAST_EXPECT'];
 
 export interface SettingsFile {
