@@ -62,7 +62,7 @@ export interface RestoreOptions extends PointOptions {
   readonly resumeTtls?: boolean | undefined;
   /** Called once per phase. `total` is in bytes (verify), log entries (replay) or sessions (restore). */
   readonly progressOf?: ((part: 'verify' | 'replay' | 'restore', total: number) => ProgressSink) | undefined;
-  /** Called when the cluster has registered the restore. No deletion that is sent from then on is undone. */
+  /** Called when the cluster has registered the restore. From state machine version 5 on, no later deletion is undone. */
   readonly onRegistered?: (() => void) | undefined;
   /**
    * Called once before the restore registers. If the returned signal aborts before the commit, the restore is cancelled
@@ -78,7 +78,7 @@ export interface PendingSalvage {
   readonly revision: number;
   /**
    * The path of a better backup to restore: the newest one from before the recovery, in the same parent directory as
-   * the requested backup. Null if none is newer than the requested backup.
+   * the requested backup. Null if there is none, or it is the requested one.
    */
   readonly backup: string | null;
 }

@@ -1,4 +1,4 @@
-/** Temporary directories that are removed on exit or, after a kill, by the next process that creates one. */
+/** Temporary directories that are removed on exit or, after a kill, when another is created with the same prefix. */
 import { existsSync, rmSync } from 'node:fs';
 import { lstat, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -19,7 +19,7 @@ export function withoutIPv4Mapping(host = ''): string {
 }
 
 /**
- * Socket options for every listener and every connection between nodes. A probe after 30 s of silence finds dead peers,
+ * TCP keep-alive options for listeners and connections between nodes. A probe after 30 s of silence finds dead peers,
  * and keeps firewalls from forgetting an idle connection.
  */
 export const tcpKeepAlive = { keepAlive: true, keepAliveInitialDelay: 30_000 } as const;

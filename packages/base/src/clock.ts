@@ -1,4 +1,4 @@
-/** All code that waits or reads the time receives a `Clock`, so that tests can control time. */
+/** Code that tests run in simulated time must wait and read the time through a `Clock`. */
 export interface Timer {
   /** Has no effect once the timer has fired. */
   cancel(): void;
@@ -17,8 +17,8 @@ export interface Clock {
   /** Milliseconds since 1970 by this machine's clock; may jump. */
   wallMs(): number;
   /**
-   * This thread's CPU time, or the whole process's as a fallback. If a clock lacks this method, callers treat all
-   * elapsed time as CPU time.
+   * This thread's CPU time, or the whole process's as a fallback. Without this method, execution time limits count all
+   * elapsed time as CPU time; pause and latency detection count none.
    */
   cpuMs?(): number;
   /** The time that the event loop has spent waiting for events. If this method is absent, the loop counts as idle. */

@@ -9,7 +9,7 @@ export interface Cache {
 export interface MemoryPressure {
   /** Whether memory is so short that writes that add data must be refused. */
   readonly isExhausted: boolean;
-  /** Scales the size limits of queues whose contents cannot be dropped, such as replication queues. At most 1. */
+  /** Scales the size limits of queues, such as replication queues. At most 1. */
   readonly queueScale: number;
   /** Reports an allocation of about this size, so that memory use is also checked during long synchronous work. */
   allocated(sizeBytes: number): void;

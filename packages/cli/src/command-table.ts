@@ -1,4 +1,4 @@
-/** Every command, in the order of `--help`. Only the one that runs is loaded. */
+/** Every command, in the order of `--help`. Each is loaded on demand. */
 import type { Command } from 'commander';
 import type { Io } from './io.ts';
 

@@ -113,7 +113,7 @@ async function bringUp(io: Io, cluster: LocalCluster): Promise<void> {
 
 function printWhatNext(io: Io, cluster: LocalCluster, keptDirectory: string | undefined): void {
   const last = cluster.nodes.at(-1);
-  // List all nodes, so that the printed commands still work after the user has killed one.
+  // List all nodes, so that `status` and `store` still work after the user has killed one.
   const node = ` --node ${cluster.nodes.map(({ address }) => address).join(',')}`;
   const end = keptDirectory === undefined ? 'its data is removed' : `the data stays in ${keptDirectory}`;
   const lines = [

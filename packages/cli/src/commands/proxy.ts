@@ -133,7 +133,7 @@ async function runProxy(io: Io, options: ProxyOptions, ignoredVariables: readonl
   exitAfter(reason);
 }
 
-/** Returns the listener passed by socket activation (sd_listen_fds(3)), unless `LISTEN_PID` names another process. */
+/** Returns the listener passed by socket activation (sd_listen_fds(3)), if `LISTEN_PID` names this process. */
 function inheritedDescriptor({ LISTEN_PID: pid, LISTEN_FDS: count = '0' }: Io['env']): number | undefined {
   if (pid !== String(process.pid) || count === '0') return undefined;
   if (count === '1') return 3;
