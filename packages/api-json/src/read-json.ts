@@ -1,4 +1,4 @@
-/** Parses user-supplied JSON, and rejects values that would not be stored exactly. */
+/** Parses user-supplied JSON, and rejects values that cannot be stored. */
 import { invalid, limits, tooLarge } from '@holdfast/protocol';
 import { jsonHint } from './json-hint.ts';
 import { findLostNumber } from './json-numbers.ts';
@@ -20,8 +20,8 @@ export function readJson(
   otherwise: string,
   sizeBytesMax: number = limits.commandBytesMax,
 ): unknown {
-  // A size limit above that of one stored value means that the input can hold several, as a transaction does. Allow
-  // twice as many items (JSON keys and values) then.
+  // With a size limit above that of one stored value, the input may be a transaction holding several. Allow twice as
+  // many items (JSON keys and values) then.
   const itemsMax = (sizeBytesMax > limits.valueBytesMax ? 2 : 1) * limits.valueItemsMax;
   if (bytes.length > Math.min(sizeBytesMax, itemsMax)) checkSize(bytes, source, sizeBytesMax, itemsMax);
   const text = decodeText(bytes, source).replace(/^\ufeff/, '');

@@ -1,4 +1,4 @@
-/** Strict UTF-8 decoding for users' files and piped input. */
+/** Strict UTF-8 decoding for user input. */
 import { invalid, textOfBytes } from '@holdfast/protocol';
 
 /**

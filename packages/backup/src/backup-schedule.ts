@@ -9,7 +9,7 @@ import type { BackedUpNode, BackupClient, BackupLog } from './ports.ts';
 
 const POLL_MS_MIN = 200;
 const POLL_MS_MAX = 5_000;
-/** How long `stop` waits for an aborted backup. Only a hung disk takes longer. */
+/** How long `stop` waits for an aborted backup, which a hung disk or slow verification can delay. */
 const STOP_MS_MAX = 1_000;
 /** The minimum interval between progress reports to the node. */
 const REPORT_EVERY_MS = 10_000;

@@ -176,8 +176,9 @@ function isTooLong(parts: readonly BackupPart[]): boolean {
 }
 
 /**
- * Whether `error` means that the chain cannot be extended, for one of these reasons:
- * - The Raft log since its last part is gone.
+ * Whether `error` means that the chain cannot be extended:
+ * - The Raft log since its last part is gone or has diverged.
+ * - The state machine version changed.
  * - The chain is damaged, or was written by another cluster or a newer release.
  * - Its encryption key is missing.
  * - It is unencrypted, but a key is now configured.

@@ -16,7 +16,7 @@ const removedName = /^\d{8}T\d{6}Z\.removed$/;
 
 export interface RemovalOptions extends KeyOptions {
   readonly directory: string;
-  /** The number of intact chains to keep, including the newest. */
+  /** How many intact chains (judged by file sizes) to keep, including the newest. */
   readonly keep: number;
   readonly client: BackupClient;
   readonly log: BackupLog;
@@ -49,8 +49,8 @@ export async function removeOldBackups(options: RemovalOptions, progress: Progre
     const backup = await ofCluster(path, clusterId, options);
     if (backup === undefined) continue;
     const chain = linksOf(backup, path);
-    // `holdfast recover` adds `RECOVERY_REVISION_GAP` to the revision, so a jump between two chains reveals a recovery.
-    // Half the gap is enough evidence: the jump is smaller if the recovered node was behind the older chain.
+    // `holdfast recover` adds at least `RECOVERY_REVISION_GAP` to the revision, so a jump between two chains reveals a
+    // recovery. Half the gap suffices: the jump is smaller if the recovered node was behind the older chain.
     const precedesRecovery = keptRevision - (chain.at(-1) ?? chain[0]).revision > RECOVERY_REVISION_GAP / 2;
     const isKept = whole < keep || (precedesRecovery && (await salvageRevisionOf(client)) !== 0);
     if (!isKept) old.unshift(path);

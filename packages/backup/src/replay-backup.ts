@@ -35,7 +35,7 @@ export interface BackupLoss {
 
 export interface StateAtPoint
   extends Pick<StateInfo, 'revision' | 'logTimeMs' | 'wallOffsetMs' | 'sessions' | 'sizeBytes'> {
-  /** The last log entry that is fully included. */
+  /** Log entries up to this index are fully included. */
   readonly index: number;
   /**
    * Yields the sessions in chunks. Some checks run after the last chunk, so commit the restore only once the iteration

@@ -22,9 +22,10 @@ export async function isOtherClusterInDoubt(client: BackupClient): Promise<boole
 }
 
 /**
- * Returns the revision at which `recover --salvage` dropped damaged sessions that have not been restored yet. Backups
- * from before that recovery have lower revisions.
- * @returns 0 if there is none, and undefined if the node cannot tell, as before 0.6.0 or state machine version 6
+ * Returns the revision at which `recover --salvage` dropped damaged sessions. Backups from before that recovery have
+ * lower revisions.
+ * @returns 0 if there is none or the cluster has forgotten it, as after any restore or seven days; undefined if the
+ *   node cannot tell, as before 0.6.0 or state machine version 6
  */
 export async function salvageRevisionOf(client: BackupClient): Promise<number | undefined> {
   return (await statusOf(client, { backup: { revision: 0, index: 0 }, withSalvage: true }))?.salvageRevision;

@@ -89,11 +89,11 @@ export class SessionStore {
   /**
    * Saves a session. With a baseline, saves only the changes, including those to the user and time to live. Without
    * one, or with the option `conflict: 'last-write'`, replaces the session.
-   * @param ttlMs time to live from now; null means no expiry, or unchanged when only changes are saved
+   * @param ttlMs time to live from now; null means no expiry, or unchanged given a baseline
    * @param base the baseline from a read or the previous save, or a `SaveChain`, which orders saves and tracks their
    *   baseline
    * @returns the next baseline, or undefined if the save was dropped because the session had ended
-   * @throws {RequestError} CONFLICT with `conflict: 'reject'`, USER_LIMIT, TOO_LARGE, VALIDATION
+   * @throws {RequestError} CONFLICT with `conflict: 'reject'`, USER_LIMIT, QUOTA_EXCEEDED, TOO_LARGE, VALIDATION
    */
   save(
     sessionId: string,
@@ -178,7 +178,7 @@ export class SessionStore {
     return this.#inPages((options) => this.#count(options));
   }
 
-  /** Destroys all sessions under this prefix. */
+  /** Destroys all sessions under this prefix. An empty prefix spares Redis databases other than 0. */
   clear(): Promise<void> {
     return this.#inPages(async (options) => {
       await Promise.all(this.#creations.endAll());

@@ -28,7 +28,7 @@ import { saveChanges, saveWhole } from './whole-save.ts';
 export interface SavedState {
   readonly fields: StoredFields;
   readonly user: string | undefined;
-  /** The time to live from now. Null means no expiry, except that a save of changes keeps the current TTL. */
+  /** The time to live from now. Null means no expiry, or keeps the current TTL given a baseline. */
   readonly ttlMs: number | null;
 }
 
@@ -178,8 +178,8 @@ export class SessionWrites {
   }
 
   /**
-   * In `stale-read` mode, skips a touch during an outage. A lost touch only shortens a session, which is better than
-   * failing or delaying a request that needed no more than a read.
+   * In `stale-read` mode, skips a touch during an outage. A lost touch usually just shortens a session, which is better
+   * than failing or delaying a request that needed only a read.
    */
   async unlessUnavailable<T>(touch: () => Promise<T>, ifSkipped: T): Promise<T> {
     if (this.#settings.onUnavailable !== 'stale-read') return touch();
