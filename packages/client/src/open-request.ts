@@ -26,14 +26,17 @@ export class OpenRequest {
   readonly decode: ResponseDecoder;
   /** Resolve to `undefined` instead of failing with NOT_FOUND. */
   readonly absentAsUndefined: boolean;
-  /** An upper bound on the size of the response that the cluster caches for retries. 0 for queries; undefined if unknown. */
+  /**
+   * An upper bound on the size of the response that the cluster caches for retries. 0 except for `take` and
+   * transactions; undefined if unknown.
+   */
   readonly cachedBytesMax: number | undefined;
   resolve: (response: unknown) => void = ignore;
   reject: (error: unknown) => void = ignore;
   settled = false;
   signal: AbortSignal | undefined;
 
-  /** The number of earlier writes to the same sessions that must finish first. */
+  /** The number of sessions whose earlier writes must finish first. */
   blockers = 0;
   /** `identity` and `sequence` form a write's request ID. It is set at the first send or by the caller. Retries keep it. */
   identity: Identity | undefined;

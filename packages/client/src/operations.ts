@@ -131,7 +131,10 @@ export abstract class Operations {
     return this.submit({ type: 'persist', id }, options, decodeResponse, true) as Promise<SessionMetadata | undefined>;
   }
 
-  /** Sets and removes top-level fields. The data must be an object. Returns undefined if the session does not exist. */
+  /**
+   * Sets and removes top-level fields. The data must be an object. Returns undefined for a missing session, or fails
+   * with CONFLICT if `ifRevision` is set.
+   */
   patch(
     id: string,
     changes: FieldChanges,
@@ -150,7 +153,10 @@ export abstract class Operations {
     return attempt(() => this.execute(saveCommand(id, baseRevision, changes, options), options));
   }
 
-  /** Increments a numeric top-level field; a missing field counts as 0. Returns undefined if the session does not exist. */
+  /**
+   * Increments a numeric top-level field; a missing field counts as 0. Returns undefined for a missing session, unless
+   * `create` is set.
+   */
   increment(id: string, field: string, options: IncrementOptions = {}): Promise<Answers['increment'] | undefined> {
     const command = incrementCommand(id, field, options);
     return this.submit(command, options, decodeResponse, true) as Promise<Answers['increment'] | undefined>;

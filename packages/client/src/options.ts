@@ -53,7 +53,8 @@ export interface RequestOptions {
   readonly signal?: AbortSignal | undefined;
   /**
    * The id from an `OUTCOME_UNKNOWN` failure, to retry that write without applying it twice. Fails with CLIENT_EXPIRED
-   * if the result is no longer retained: after 1,023 later writes, or 1 MiB of `take` and transaction results.
+   * or RESULT_DROPPED if the result is gone, for example after 1,023 later writes, or 1 MiB of `take` and transaction
+   * results.
    */
   readonly requestId?: string | undefined;
 }

@@ -45,7 +45,7 @@ export interface WatchOptions extends EventFilter {
 export interface WatchEvent<T> {
   readonly type: SessionEvent['type'];
   readonly id: string;
-  /** Revision of the change. All events of one transaction, expiry sweep or deletion share a revision. */
+  /** Revision of the change. All events of one transaction, or one batch of expiries or deletions, share it. */
   readonly revision: number;
   /**
    * Cursor for resuming after this event with `watch({ from: next })`. Its format is `REVISION.ORDER`, where ORDER is a
@@ -102,7 +102,7 @@ export class Watch<T> implements WatchApi<T> {
   }
 
   /**
-   * Starts the watch. Every matching write acknowledged after this resolves is delivered.
+   * Starts the watch. Every matching write sent after this resolves is delivered.
    * @returns the revision from which events are delivered
    * @throws {RequestError} on a timeout or invalid options
    */

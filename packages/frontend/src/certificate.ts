@@ -9,7 +9,7 @@ import { invalid, problemOf } from '@holdfast/protocol';
 export interface CertificateFiles {
   readonly certificateFile: string;
   readonly keyFile: string;
-  /** If set, clients need a certificate issued by one of the CAs in this file. */
+  /** If set, clients, except HTTP probes, need a certificate from a CA in this file. */
   readonly clientCaFile?: string | undefined;
 }
 

@@ -4,12 +4,12 @@ import { isSameAuthCode, storedKeyOf, tokenNameOf, type Verifier } from '@holdfa
 export interface Credential {
   /** Null if the caller claims to have the root secret. */
   readonly tokenName: string | null;
-  /** Set if the caller has sent the secret itself. */
+  /** Set if the listener has the secret itself. */
   readonly password?: Uint8Array;
   matches(verifier: Verifier): boolean;
 }
 
-/** A token or root secret that was sent as it is, over HTTP or the Redis protocol. */
+/** A token or root secret that the caller has sent, or has proved to know. */
 export function passwordCredential(password: Uint8Array): Credential {
   const given = storedKeyOf(password);
   return { tokenName: tokenNameOf(password), password, matches: ({ storedKey }) => isSameAuthCode(given, storedKey) };

@@ -1,4 +1,7 @@
-/** Limits the total cost of a node's writes in progress (the window), and divides it fairly among the connections. */
+/**
+ * Limits the total cost of a node's native-protocol writes in progress (the window), and divides it fairly among the
+ * connections.
+ */
 import { type Clock, Threshold } from '@holdfast/base';
 import { MovingAverage, sampleMs } from '@holdfast/protocol';
 

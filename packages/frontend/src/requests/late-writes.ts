@@ -12,7 +12,10 @@ const gaveUpMs = new Threshold('frontend.gaveUpMs', timeouts.gaveUpMs, [300, 800
 const lateMs = new Threshold('frontend.lateWriteMs', timeouts.closedClientMs, [100, 1_000]);
 /** A request may have waited this long in its socket, during a process pause that was too short to be detected. */
 const UNDETECTED_MS = 250;
-/** The minimum lifetime of a write's Raft proposal, once its client has waited beyond `timeouts.shortClientMs`. */
+/**
+ * The base lifetime of a write's Raft proposal, once its client has waited beyond `timeouts.shortClientMs`.
+ * `proposalValidity` may extend or shorten it.
+ */
 export const renewalMs = new Threshold('frontend.renewalMs', 250, [100, 200]);
 
 export const lateWrite: Failure = {

@@ -41,7 +41,7 @@ export class OutgoingRequest implements WriteSender {
   /** May omit the source of its Lua scripts. After a deferral, it is replaced by a request that includes the source. */
   request: ListenerRequest;
   readonly principal: Principal;
-  /** The clients whose commands the request carries. Empty for the node's own requests. */
+  /** The directly connected clients whose commands the request carries, if any. */
   readonly senders: Sender[];
   /** Called once, before the caller gets the result. */
   onEnd: ((failure?: Failure) => void) | undefined;

@@ -171,7 +171,7 @@ export class PauseWatch {
     if (pauseMs.isReachedBy(pausedMs) && (this.#catchUp === undefined || isLong)) {
       this.#catchUp = {
         sinceMs: this.#catchUp?.sinceMs ?? this.#tickAtMs,
-        // A further pause extends the deadline by its length, to leave time for reading the additional input.
+        // Another long pause extends the deadline by its length, to leave time for reading the additional input.
         untilMs: this.#catchUp === undefined ? nowMs + CATCH_UP_MS_MAX : this.#catchUp.untilMs + pausedMs,
         tickMs: Math.min(TICK_MS, pausedMs * CATCH_UP_TICK_SHARE),
         isLong,
