@@ -26,9 +26,9 @@ export interface TouchOptions extends RequestOptions {
   /** A new time to live. Default: unchanged. */
   readonly ttlMs?: number | undefined;
   /**
-   * Skip the write if the expiry would move by less than this fraction of the time to live; 0.01 avoids nearly all
-   * writes for busy sessions. A skipped touch is a linearizable read: it returns the current metadata, and its access
-   * is recorded within a second. Default 0: always write.
+   * Skip the write if the time to live is unchanged and the expiry would move by less than this fraction of it; 0.01
+   * avoids nearly all writes for busy sessions. A skipped touch is a linearizable read: it returns the current
+   * metadata, and its access is normally recorded within seconds. Default 0: always write.
    */
   readonly skipBelow?: number | undefined;
 }

@@ -27,8 +27,8 @@ import { type ClientOptions, checkOptions, type RequestOptions, type Settings, s
  *
  * Requests issued in the same event loop turn are batched, so prefer `Promise.all` to sequential `await`s.
  *
- * Methods reject with a `RequestError`, whose `failure` describes the cause. After `OUTCOME_UNKNOWN`, retry the write
- * with the failure's `requestId`; it will not be applied twice.
+ * Unless aborted, methods reject with a `RequestError`, whose `failure` describes the cause. After `OUTCOME_UNKNOWN`,
+ * retry the write with the failure's `requestId`; it will not be applied twice.
  */
 export class Client extends Operations implements AsyncDisposable {
   readonly #settings: Settings;
@@ -67,7 +67,7 @@ export class Client extends Operations implements AsyncDisposable {
 
   /**
    * Add this to a session timestamp to get the time on the nodes' wall clocks. It is 0 unless those clocks have jumped,
-   * and is updated with each new connection.
+   * and is updated when the client reconnects.
    */
   wallOffsetMs(): number {
     return this.#dispatcher.time.wallOffsetMs;
@@ -153,7 +153,10 @@ export class Client extends Operations implements AsyncDisposable {
   }
 }
 
-/** The session that a linearizable query reads. The query waits for this client's earlier writes to it. */
+/**
+ * The session that a linearizable query (except `read-members`) reads. The query waits for this client's earlier writes
+ * to it.
+ */
 function readIds(query: Query): readonly string[] {
   // `redis-get` is a proxy's batch of reads. Returning one ID is enough to have it routed as a linearizable read. It
   // need not wait for writes to the other IDs, because the proxy already orders each Redis connection's commands.

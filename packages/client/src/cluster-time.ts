@@ -8,7 +8,7 @@ const LEARN_EVERY_MS = 1_000;
 const reportingTime: readonly Operation[] = ['get', 'store', 'touch', 'patch'];
 
 export class ClusterTime {
-  /** The members' wall clock time minus the cluster's time, as of the latest connection. */
+  /** The members' wall clock time minus the cluster's time, from the main connection's handshake. */
   wallOffsetMs = 0;
   readonly #steadyMs: () => number;
   /** Cluster time minus `#steadyMs()`. */

@@ -106,7 +106,10 @@ export class Connection {
   hasEnded = false;
   /** The connection ended although neither side meant to close it. */
   hasBroken = false;
-  /** Consecutive NO_QUORUM or UNREACHABLE replies. After two, the client leaves the node if it knows another. */
+  /**
+   * Consecutive NO_QUORUM or UNREACHABLE replies. After two, the client leaves its main connection if it knows another
+   * node.
+   */
   refusals = 0;
   writesInFlight = 0;
   readonly #channel: Channel;

@@ -53,7 +53,6 @@ export class Connector {
   #epoch = 0;
   #connection: Connection | undefined;
   readonly #draining = new Set<Connection>();
-  /** Set while connecting. */
   #connecting: AbortController | undefined;
   /** Requests are waiting for a connection. */
   #isWanted = false;
@@ -278,7 +277,7 @@ export class Connector {
     return errors.filter(isNotAuthorised).length >= silent + untried.length;
   };
 
-  /** Opens an additional connection, which the caller must close. */
+  /** Opens a connection, which the caller must adopt or close. */
   async dial(address: string, stopped: AbortSignal): Promise<Connection> {
     const { environment, dialler, identity, token } = this.#options;
     const options = { environment, identity: identity(), clusterId: this.#clusterId, token, events: this.#events };

@@ -12,8 +12,8 @@ const { client } = timeouts;
 const probeAfterMs = new Threshold('client.probeAfterMs', client.probeAfterMs, [1, 50]);
 const patienceMs = new Threshold('client.patienceMs', client.patienceMs, [1, 100]);
 /**
- * The client waits `patienceMs * PATIENCE_FACTOR ** resends` before it tries another node. The wait grows because a
- * request that was already resent may be slow on every node.
+ * Each resend multiplies the wait before trying another node by this factor, up to `patienceMsMax`, because a request
+ * that was already resent may be slow on every node.
  */
 const PATIENCE_FACTOR = 4;
 const CHECK_MS = 50;

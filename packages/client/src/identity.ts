@@ -135,7 +135,7 @@ export class ClientIdentity implements Identity {
     if (!this.#hasCapacity(0) || this.#states.includes(ABANDONED_UNCOUNTED)) this.#giveUpLowest();
   }
 
-  /** False once the window has moved past the write. A caller can still retry such a write by its request ID. */
+  /** False once the window has moved past the write. Retrying such a write may fail with CLIENT_EXPIRED. */
   #isInWindow(sequence: number): boolean {
     return sequence >= this.#lowest && sequence < this.#next;
   }

@@ -56,7 +56,7 @@ export class LeaderRoute {
     }
   }
 
-  /** Called when there are requests for the leader. Dials it, unless already connected or connecting. */
+  /** Called when there are requests for the leader. May dial it, unless it failed recently. */
   ensureConnected(): void {
     this.#requests += 1;
     const address = this.#address;

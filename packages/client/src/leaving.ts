@@ -39,7 +39,10 @@ export function withdrawOverdue(left: Connection, main: Connection | undefined, 
   left.drain((request) => request.sentAtMs <= sentByMs && canFollow(request, main.identity));
 }
 
-/** Whether a request can be resent on another connection. A write cannot if its client ID has since been replaced. */
+/**
+ * Whether to resend a request on another connection: only linearizable reads of keys, and writes whose client ID is
+ * still current.
+ */
 function canFollow(request: OpenRequest, identity: Identity): boolean {
   return passesQuorum(request) && (request.identity ?? identity) === identity;
 }

@@ -32,7 +32,7 @@ export class Liveness {
   owedSinceMs = Number.POSITIVE_INFINITY;
   /** The end of a stall that the node has announced in advance. */
   stalledUntilMs = Number.NEGATIVE_INFINITY;
-  /** The smoothed round-trip time of writes, linearizable reads and probes. */
+  /** The smoothed round-trip time of writes, linearizable reads of keys, and probes. */
   roundTripMs: number;
   /** The shortest round trip so far: an upper bound on the network latency to the node. */
   shortestMs: number;
@@ -140,7 +140,7 @@ export function isBackupStep({ operation }: OpenRequest): boolean {
   return operation === 'backup-begin' || operation === 'backup-read' || operation === 'backup-end';
 }
 
-/** Whether any node could serve the request. Status, backup and administrative queries must stay on their node. */
+/** Whether any node could serve the request. Status, backup and most administrative queries must stay on their node. */
 export function isMovable(operation: Operation): boolean {
   const definition = definitionOf(operation);
   if (definition.kind !== 'query' || definition.isQuick === true) return true;

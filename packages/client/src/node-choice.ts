@@ -23,7 +23,7 @@ import { Backoff, jittered, withAttemptTimeout } from './waits.ts';
 
 const balanceMs = new Threshold('client.balanceMs', timeouts.client.balanceMs, [500, 5_000]);
 /**
- * The client picks its first node without regard to distance. It therefore looks for a nearer one early, after
+ * Spreading picks the first node without measuring distance. The client therefore looks for a nearer one early, after
  * `FIRST_REVIEW_SHARE * balanceMs`.
  */
 const FIRST_REVIEW_SHARE = 1 / 20;
@@ -123,8 +123,8 @@ export class NodeChoice {
   }
 
   /**
-   * Whether this is the main connection, and its node advises clients to use another node. Such advice is ignored on
-   * the second connection, to the leader, because writes pass through the leader on any route.
+   * Whether this is the main connection, and its node advises clients to use another node. An established second
+   * connection, to the leader, stays despite such advice, because writes pass through the leader on any route.
    */
   #isAdvisedToLeave(connection: Connection): boolean {
     return connection.advice !== null && connection === this.#connector.connection;
