@@ -6,7 +6,7 @@ export interface TokenSource {
   /** The cluster's current time, against which token expiry is checked. */
   nowMs(): number;
   /**
-   * Resolves once the copy includes everything that was committed before the call.
+   * Resolves once `find` reflects everything that was committed before the call.
    * @throws {RequestError} a retryable one, within a few seconds
    */
   sync(): Promise<void>;

@@ -24,8 +24,8 @@ export interface ProxyConnection {
 }
 
 /**
- * Classifies a batch of Redis commands by its first command's name and first script's SHA-1, so that its execution time
- * can be predicted from the last batch of the same kind.
+ * Classifies a batch of Redis commands by its first script's SHA-1, or else its first command's name, so that its
+ * execution time can be predicted from earlier batches of that kind.
  */
 interface RunKind {
   readonly name: string;

@@ -63,7 +63,7 @@ export interface RequestServicePorts extends RecorderPorts {
 
 /** Takes the requests of HTTP and Redis callers, and forwards them to a peer while the local replica is unavailable. */
 export interface FailoverSink extends RequestSink, Pick<LocalState, 'submitView'> {
-  /** The local replica is unavailable, so `submitQuery` and `submitWrite` forward to a peer. `submitView` never does. */
+  /** The local replica is unavailable, so writes and queries of replicated data go to a peer. `submitView` stays local. */
   readonly isForwarding: boolean;
 }
 
@@ -122,9 +122,9 @@ const noState: AttachedMember['state'] = {
 const detached: AttachedMember = { local: refusing, failover: refusing, state: noState, birthTimeMs: () => 0 };
 
 /**
- * The only way from a listener to the replica. It checks every request against the limits, authorizes it, and records its
- * outcome. Each submission is answered exactly once, possibly before the call returns. One service lasts for the whole
- * process, across in-process restarts of the member.
+ * Passes listeners' requests to the replica. It checks each against the limits, authorizes it, and records its outcome.
+ * Each submission is answered exactly once, possibly before the call returns. One service lasts for the whole process,
+ * across in-process restarts of the member.
  */
 export class RequestService {
   readonly clock: Clock;
@@ -219,7 +219,7 @@ export class RequestService {
   }
 
   /**
-   * Submits a request of the native protocol. A write's bytes go into the log as they are.
+   * Submits a request of the native protocol.
    * @param sender set for a write that comes through a proxy
    */
   submitEncoded(
@@ -243,8 +243,7 @@ export class RequestService {
         else this.#member.local.submitQuery(query, timeoutMs, submission, number);
       } else if (definition?.kind === 'write') {
         const command = admit(submission, definition, decodeCommandBody(operationCode, body) as ClientCommand);
-        // A native client lists a filter's matches itself, so this write is all that the node sees of a deletion by
-        // filter.
+        // A native client lists a filter's matches itself, so only this write reveals a deletion by filter.
         if (command.type === 'delete-unchanged') this.audit.deletionByFilter(client.principal);
         if (sequence < 1 || lowestUnanswered < 1) {
           throw invalid(

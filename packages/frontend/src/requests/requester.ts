@@ -30,7 +30,7 @@ import { payloadBytes } from './retried-request.ts';
 export class Requester extends Operations {
   readonly service: RequestService;
   readonly principal: Principal;
-  /** Tracks whether the client still waits. Undefined for the node's own requests. */
+  /** Tracks whether the client still waits. Set only for this process's Redis and HTTP clients. */
   readonly sender: Sender | undefined;
   /** The size of this caller's last read, from which the node predicts the size of the next. */
   readonly history: { readBytes: number | undefined } = { readBytes: undefined };

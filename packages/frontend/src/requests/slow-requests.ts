@@ -24,7 +24,7 @@ export function firstIdOf(request: Request): string | undefined {
   return id ?? ('filter' in request ? request.filter.prefix : undefined);
 }
 
-/** The size of the session data and listed IDs in a response. */
+/** The size of the data and listed IDs in a response. Operations not named here count as 0. */
 export function dataBytes(operation: Operation, response: object): number {
   if (operation === 'get' || operation === 'take') return (response as Answers['get']).data.length;
   if (isRedisBatch(operation)) return (response as Answers['redis-read' | 'redis-write']).output?.length ?? 0;

@@ -20,8 +20,8 @@ const CROWDED_SHARE = 1 / 16;
 /** The approximate memory overhead of a queued write. */
 const OVERHEAD_BYTES = 512;
 /**
- * A queued write is refused once its remaining time falls to `min(MARGIN_SAMPLES * sampleMs, timeout / 2)`. The margin
- * allows for latency that varies under load.
+ * A queued write is refused once its remaining time falls to `min(MARGIN_SAMPLES * sampleMs, timeout / 2)`, or to twice
+ * the write latency if that is more. The margin allows for latency that varies under load.
  */
 const MARGIN_SAMPLES = 5;
 /** The least timeout reported to the load shedder. A write's `timeoutMs` is only the time that its client had left. */

@@ -2,7 +2,7 @@ import type { Cache } from '@holdfast/base';
 
 const SHARE_MIN = 1 / 16;
 
-/** Scales all caches of a node together, by halving and doubling. */
+/** Scales the registered caches together, by halving and doubling. */
 export class CacheSizes {
   /** The fraction of its full size that each cache may use. */
   share = 1;

@@ -1,6 +1,6 @@
 /**
- * Divides the file descriptors of the process among its listeners. A connection that arrives at the limit is not
- * refused at once: it takes a reserved slot, in which its listener serves administrators only.
+ * Divides the file descriptors of the process among its listeners. A connection that arrives at the limit takes a
+ * reserved slot, in which the native and Redis listeners serve only administrative requests.
  */
 import type { Clock, Logger } from '@holdfast/base';
 import type { ConnectionMeter, ListenerCounts, ListenerName } from '@holdfast/monitoring';
@@ -53,7 +53,10 @@ interface Bound {
 export class ConnectionLimits {
   /** Limits unfinished handshakes on the port that peers and native clients connect to. */
   readonly handshakesMax: number;
-  /** Limits all established connections to the port of peers and native clients. It exceeds the limit for clients alone. */
+  /**
+   * Limits established connections to the port of peers and native clients, separately for libp2p and direct TLS. It
+   * exceeds the limit for clients alone.
+   */
   readonly connectionsMax: number;
   readonly #ports: ConnectionLimitsPorts;
   /** Descriptors that the listeners share. */

@@ -105,7 +105,7 @@ export class MemoryBudget implements MemoryPressure {
     return Math.min(sizeBytesMax, Math.max(sizeBytesMin, Math.floor(share * this.limitBytes)));
   }
 
-  /** Sets memory aside: the budget acts as if the limit were lower by this much. */
+  /** Sets memory aside: the three escalating steps begin as if the limit were this much lower. */
   reserve(sizeBytes: number): void {
     this.#reservedBytes = sizeBytes;
   }

@@ -17,7 +17,7 @@ export interface Operation<P extends Parameters = Parameters, B = unknown> {
   readonly summary: string;
   readonly query?: P;
   readonly body?: Content<B>;
-  /** Whether this is a single write, which is applied only once if retried with its request ID. Default false. */
+  /** Whether the operation accepts a request ID, so that a retried write is applied only once. Default false. */
   readonly isRepeatable?: boolean;
   /** The response schema for each media type. */
   readonly responses: Readonly<Record<string, SchemaName | 'Bytes'>>;

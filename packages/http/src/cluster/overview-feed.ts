@@ -13,7 +13,7 @@ export class OverviewFeed {
     this.#backend = backend;
   }
 
-  /** A slow reader skips updates, and always gets the newest overview. */
+  /** A slow reader skips updates while its connection's buffers are full. */
   async *follow(signal: AbortSignal): AsyncGenerator<string> {
     yield this.#event();
     while (!signal.aborted) yield await this.#nextEvent();

@@ -1,4 +1,4 @@
-/** Formats numbers and times for display. `exactTime` is for tooltips. */
+/** Formats numbers and times for display. */
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
