@@ -34,13 +34,16 @@ export interface CollectionMember {
   readonly name: Uint8Array;
   /** A hash value or list element, as MessagePack. */
   readonly value: Uint8Array;
-  /** A sorted set member's score. In hashes and sets, a number that the collection assigns in insertion order. */
+  /**
+   * A sorted set member's score. Hashes and sets number their members in insertion order; streams derive it from the
+   * name.
+   */
   readonly score: number;
 }
 
 /**
- * Lists support `insert` and `remove`, which work by rank. The other kinds support `put` and `delete`, which work by
- * name. Sorted sets and streams also support `remove`.
+ * Only lists support `insert`, which works by rank. The other kinds support `put` and `delete`, which work by name. All
+ * support `remove`, by rank.
  */
 export type MemberChange =
   | ({ readonly type: 'put' } & CollectionMember)

@@ -14,15 +14,15 @@ export type Failure =
   | { readonly code: 'QUOTA_EXCEEDED'; readonly problem: string }
   /** Events before `revision` are no longer retained. Read the sessions again and start a new watch. */
   | { readonly code: 'COMPACTED'; readonly revision: number }
-  /** No member retains the log that an incremental backup needs. Nothing was written. */
+  /** The log that an incremental backup needs is unavailable, or does not match the backup. Nothing was written. */
   | { readonly code: 'BACKUP_GAP'; readonly problem: string }
-  /** No node answered at any of these addresses. Nothing was sent. */
+  /** No node answered at these addresses, or the request was abandoned. Nothing was written. */
   | { readonly code: 'UNREACHABLE'; readonly addresses: readonly string[]; readonly problem: string }
   /** No leader currently has a quorum. Nothing was written. */
   | { readonly code: 'NO_QUORUM'; readonly problem: string }
-  /** The node is starting, joining or stopping. Nothing was written. */
+  /** The node cannot serve the request now, as during startup. Nothing was written. */
   | { readonly code: 'NOT_READY'; readonly problem: string }
-  /** The node's queues are full. Nothing was written; try again a little later. With `isShed`, reduce the load first. */
+  /** A queue or other capacity is exhausted. Nothing was written; retry later. With `isShed`, reduce the load first. */
   | { readonly code: 'OVERLOADED'; readonly problem: string; readonly isShed?: true }
   /** Nodes lack disk space or memory. Nothing was written; reads, deletions and expiry still work. */
   | { readonly code: 'NO_SPACE'; readonly problem: string }
@@ -34,7 +34,7 @@ export type Failure =
     }
   /** Refused: the token is valid, but its role or scope does not allow the request. `problem` names the missing right. */
   | { readonly code: 'FORBIDDEN'; readonly problem: string; readonly hint: string }
-  /** A read timed out or, if `problem` is set, a multi-step operation failed partway. It is safe to retry. */
+  /** A read or membership change timed out or, with `problem`, a multi-step operation failed partway. Safe to retry. */
   | { readonly code: 'TIMEOUT'; readonly timeoutMs: number; readonly problem?: string }
   /** The write may have been applied, or may be applied later. Retrying with the same request id never applies it twice. */
   | { readonly code: 'OUTCOME_UNKNOWN'; readonly requestId: string }

@@ -143,8 +143,8 @@ export class ClusterOverview {
   }
 
   /**
-   * The leader's name, or null. Raft may still name a leader for up to a second after this node is cut off. So if no
-   * majority of the voters is up, the leader is reported only if it is another node and is itself up.
+   * The leader's name, or null. Raft may still name a leader for up to two election timeouts after this node is cut
+   * off. So if no majority of the voters is up, the leader is reported only if it is another node and is itself up.
    */
   #leader(nodes: readonly MeasuredNode[]): string | null {
     const { self, raft } = this.#ports;

@@ -18,7 +18,7 @@ export interface ClusterWatchPorts {
   readonly clusterEvents: ClusterEvents;
   readonly raft: { readonly lead: NodeId; readonly term: number };
   readonly nodes: () => readonly SeenNode[];
-  /** False during startup, when newly seen state must not cause warnings. */
+  /** False during startup, when membership and leader changes must not cause warnings. */
   readonly isServing: () => boolean;
 }
 

@@ -68,8 +68,8 @@ interface ReceivedDescriptor {
 }
 
 /**
- * Publishes this node's descriptor once a second and soon after a change, and keeps the newest of every other member. A
- * descriptor is accepted only if the member that it describes has signed it.
+ * Publishes this node's descriptor once a second and soon after `changed()`, and keeps the newest of every other
+ * member. A descriptor is accepted only if the member that it describes has signed it.
  */
 export class NodeDescriptors {
   readonly #options: NodeDescriptorsOptions;
@@ -101,7 +101,7 @@ export class NodeDescriptors {
     this.#unsubscribe?.();
   }
 
-  /** Publishes early, after a change that peers should see soon, such as the role or term. */
+  /** Publishes early, after a change that peers should see soon, such as a new leader. */
   changed(): void {
     if (this.#isClosed) return;
     const { clock } = this.#options;

@@ -3,7 +3,7 @@ import { electionTimeoutMs } from '@holdfast/replica';
 import type { NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
 
-/** How long the info is cached. Every readiness probe needs the info, and measuring memory requires file reads. */
+/** How long the info is cached. Readiness probes need the info, and measuring memory requires file reads. */
 const CACHE_MS = 1_000;
 
 /** Reports this process's memory use and settings for the cluster's health checks. */

@@ -79,7 +79,7 @@ export interface ParseCount {
   values: number;
 }
 
-/** Walks the msgpack value at `from`; returns where it ends, or what is wrong with it. For this package only. */
+/** Walks the msgpack value at `from`; returns where it ends, or what is wrong with it. */
 export function scanValue(
   bytes: Uint8Array,
   from: number,

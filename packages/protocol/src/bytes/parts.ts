@@ -17,7 +17,7 @@ export interface Codec<T> {
   decode(bytes: Uint8Array, what: string): T;
 }
 
-/** Maps a value to one or more consecutive array elements. */
+/** Maps a value to consecutive array elements. */
 export interface Part<T> {
   write(value: T, to: Packed[]): void;
   /** @throws {RequestError} VALIDATION naming the part; UPGRADE_REQUIRED for an unknown operation or version */

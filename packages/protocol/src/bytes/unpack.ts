@@ -7,8 +7,8 @@ import { float64At, textAt, uint16At } from './in-place.ts';
 const float32 = new DataView(new ArrayBuffer(4));
 
 /**
- * Decodes all types except maps and extensions. The bytes must already have been validated by `scan` in `pack.ts`.
- * Binary values are views on the input, and 64-bit integers are numbers.
+ * Decodes all types except maps and extensions. The bytes must already be validated, as by `scan` in `pack.ts`. Binary
+ * values are views on the input, and 64-bit integers are numbers.
  */
 export class Unpacker {
   protected readonly bytes: Uint8Array;
