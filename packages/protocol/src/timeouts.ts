@@ -12,8 +12,8 @@ export const timeouts = {
   electionMsMax: 4_000,
 
   /**
-   * The default request timeout of native clients, proxies and HTTP. It also caps each attempt of a write, unless a
-   * native client sets its own timeout.
+   * The default request timeout of native clients, proxies and HTTP. This plus transfer time also caps each attempt of
+   * a write, unless a native client sets its own timeout.
    */
   requestMs: 5_000,
   /** The timeout of a Redis command that is sent directly to a node, without a proxy. */
@@ -21,13 +21,16 @@ export const timeouts = {
   /** How long a node keeps resubmitting a write for which the leader replies "not applied, try again". */
   deferralsMs: 5_000,
 
-  /** The timeout of one attempt of a Redis or HTTP client's write. The attempt's Raft proposals expire by then too. */
+  /**
+   * A node's timeout for one attempt of a Redis or HTTP write, excluding transfer time. Its Raft proposals expire by
+   * then too.
+   */
   attemptMsMax: 3_000,
   /** A proxy refuses a write with less than this left of its timeout, because sending it would risk an unknown outcome. */
   attemptMsMin: 500,
   /** If the local replica has not answered an `isQuick` query or small write after this long, the node tries a peer. */
   failoverMs: 2_000,
-  /** A proposal that is still unapplied after this long may have been lost, and is sent again. */
+  /** A forwarded proposal that is still unapplied after this long may be lost, and is resent. */
   resendMs: 1_000,
   /**
    * A caller waits up to this much longer than the timeout that it passes on, so that the callee's more specific error
@@ -59,7 +62,10 @@ export const timeouts = {
   /** The cluster forgets idle client IDs, so an ID that has not written for this long is replaced before its next write. */
   quietClientMs: 240_000,
 
-  /** How long a node or proxy accepts an access token after the leader last confirmed that it is valid. */
+  /**
+   * How long a node or proxy accepts an access token after the leader last confirmed it. `--stale-read-grace` extends
+   * this for stale reads.
+   */
   tokenGraceMs: 10_000,
   /** While tokens are in use, a node confirms them every `tokenRefreshMs`, and waits up to `tokenSyncMs` for the leader. */
   tokenRefreshMs: 2_000,
@@ -111,7 +117,7 @@ export const timeouts = {
      * that have waited this long on the old one.
      */
     lagMs: 250,
-    /** The most that a deadline is extended, once, if it passed while the client's process was paused. */
+    /** The most time that a request gets, once, after the client's process was paused past its deadline. */
     graceMsMax: 250,
     /** How long a node waits for an event before it tells a watch that there was none. */
     watchWaitMs: 2_000,

@@ -58,7 +58,7 @@ export interface ClientTraffic extends TokenTraffic {
 
 /** The overall health of the cluster. */
 export interface Verdict {
-  /** `good`; `warning`: works, but somebody should act; `bad`: sessions cannot be read or written. */
+  /** `good`; `warning`: works, but somebody should act; `bad`: writes fail, and possibly reads too. */
   readonly level: 'good' | 'warning' | 'bad';
   /** Such as "Available, but a node is down". */
   readonly title: string;
@@ -67,10 +67,10 @@ export interface Verdict {
 }
 
 export interface Finding {
-  /** A stable identifier, such as `node-down`. The corresponding alert has the same name. */
+  /** A stable identifier, such as `node-down`. Alerts carry it in their `finding` label. */
   readonly code: string;
   readonly level: 'warning' | 'bad';
-  /** One sentence. */
+  /** Describes the problem. */
   readonly text: string;
   /** A suggested command, ready to copy; null if none helps. */
   readonly command: string | null;
@@ -122,7 +122,7 @@ export interface NodeOverview {
   readonly writesPerSecond: number | null;
   readonly readP99Ms: number | null;
   readonly writeP99Ms: number | null;
-  /** When the last backup by this node was taken. */
+  /** When the newest backup known to this node was taken. */
   readonly backupAtMs: number | null;
   readonly backupProblem: string | null;
   /** `host:port` of its Redis listener. The Redis fields are null without one, and absent in version 0.1.0. */

@@ -3,9 +3,9 @@ export type SlowReason = 'execution' | 'size' | 'latency';
 
 /** The parts of a request's duration, as the recording node saw them. */
 export interface SlowPhases {
-  /** Executing this Redis command, script or transaction. */
+  /** The whole duration if the reason is `execution`, otherwise 0. */
   readonly executionMs: number;
-  /** The node's thread was busy, mostly with other requests. */
+  /** The node's thread was busy with this or other work. */
   readonly busyMs: number;
   /** A write waited for this node's fsync. */
   readonly diskMs: number;
@@ -15,7 +15,7 @@ export interface SlowPhases {
 
 /** One slow request. An entry never holds a whole key, a value or the text of a script. */
 export interface SlowEntry {
-  /** Increases with time, and is unique in the cluster. */
+  /** Increases with time. The last two digits come from the node's ID. */
   readonly id: number;
   /** When the request ended, by the wall clock of `node`. */
   readonly atMs: number;
@@ -36,7 +36,7 @@ export interface SlowEntry {
   readonly database: number;
   /** SHA-1 of the script, as EVALSHA takes it. */
   readonly script: string | null;
-  /** The combined size of the request and its reply. */
+  /** The approximate size of the request plus its reply. */
   readonly sizeBytes: number;
 }
 

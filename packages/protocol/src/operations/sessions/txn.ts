@@ -111,7 +111,6 @@ export function txnCommand(transaction: Transaction): TxnCommand {
   return { type: 'txn', guards: guards.map(guardOf), thenDo: thenDo.map(commandOf), elseDo: elseDo.map(commandOf) };
 }
 
-/** Whether a value could be a guard or an operation, or a list of them. */
 function resemblesPart(value: unknown): boolean {
   return [value].flat().every((item) => 'type' in Object(item));
 }

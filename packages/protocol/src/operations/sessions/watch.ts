@@ -30,7 +30,7 @@ export interface SessionEvent extends EventCursor {
   readonly timeMs: number;
   /** Metadata after the change, or before it for a deletion or expiry. */
   readonly metadata: SessionMetadata;
-  /** The session's final data. Set only for deletions and expiries. */
+  /** The session's final data, for deletions and expiries. Null for Redis streams, or beyond a per-command size limit. */
   readonly data: Uint8Array | null;
 }
 /** All conditions must hold. */

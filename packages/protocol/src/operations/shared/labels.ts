@@ -4,7 +4,7 @@ import { choice, integer, members, nestedOrNull, type Part, textOrNull, texts } 
 export interface UserLimit {
   /** 1 to `limits.sessionsPerUserMax`. */
   readonly sessions: number;
-  /** At the limit, `reject` fails the write with USER_LIMIT and `drop-oldest` deletes the user's oldest session. */
+  /** At the limit, `reject` fails the write with USER_LIMIT and `drop-oldest` deletes the user's oldest sessions. */
   readonly whenFull: 'reject' | 'drop-oldest';
 }
 

@@ -13,7 +13,7 @@ export interface SessionMetadata {
   readonly sizeBytes: number;
   /** Number of reads since creation. Replacing the session does not reset it. */
   readonly accessCount: number;
-  /** Changes with the data, TTL, user and tags. Reads, and touches that keep the same TTL, do not change it. */
+  /** Changes with the data, TTL, lifetime, user and tags. Reads, and touches that keep the TTL, do not change it. */
   readonly revision: number;
   readonly user: string | null;
   readonly tags: readonly string[];
