@@ -5,7 +5,10 @@ import type { Clock, Replica } from '@holdfast/replica';
 
 /** A probe's timeout, and how long its result is reused. Load balancers poll about once a second. */
 const PROBE_MS = 1_000;
-/** How long a drained node keeps its connections, so that applications can finish sequences such as lock, write, unlock. */
+/**
+ * How long a drained node keeps its Redis connections, so that applications can finish sequences such as lock, write,
+ * unlock.
+ */
 const DRAIN_GRACE_MS = 5_000;
 
 export interface ReadinessPorts {
@@ -51,7 +54,7 @@ export class Readiness {
     return untilMs !== null && this.#ports.clock.wallMs() < untilMs ? untilMs : null;
   }
 
-  /** How much longer a drained node keeps its connections, so that requests in progress can finish. Undefined unless drained. */
+  /** What remains of `DRAIN_GRACE_MS`. Undefined unless `health` is `draining`. */
   get drainGraceMs(): number | undefined {
     return this.health === 'draining' ? Math.max(0, this.#graceUntilMs - this.#ports.clock.monotonicMs()) : undefined;
   }

@@ -85,7 +85,7 @@ export class RequestRouter implements RequestSink {
 
   /**
    * Whether the size limits of an old state machine version apply. False if the replica is not ready: it does not know
-   * its version yet, and refuses all requests anyway.
+   * its version yet, and refuses the affected requests anyway.
    */
   #hasLegacyLimits(): boolean {
     const { replica } = this.#ports;

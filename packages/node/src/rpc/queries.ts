@@ -29,7 +29,7 @@ export interface SentinelReport {
   /** `host:port` of the sender's Redis port. Null if it has none, or should not receive clients now. */
   readonly redis: string | null;
   readonly sentinel: string | null;
-  /** The nodes that the sender hears from and that can serve Redis clients. */
+  /** The sender's candidates for master, among itself and the nodes that it hears from. */
   readonly inService?: readonly NodeId[] | undefined;
   readonly master?: MasterChoice | undefined;
   /** The names by which clients know the master. */
@@ -76,11 +76,11 @@ const confirmation: Part<{ readonly configurationIndex: LogIndex; readonly membe
 };
 
 export const queries = {
-  /** Returns a hash of each shard's data as of log entry `index`. The peer first waits until it has applied that entry. */
+  /** Returns the shard hashes that the peer recorded at the `mark` log entry `index`. It first waits to apply that entry. */
   'hashes-at': query(5_000, members({ index: integer }), members({ shardHashes: parts.texts })),
   /** Whether the peer's replicated state contains this member. */
   'confirm-member': query(2_000, members({ nodeId: integer, peerId: text }), confirmation),
-  /** The applied log entries after the one with `index` and `term`, up to `indexMax`. */
+  /** One batch of the applied log entries after the one with `index` and `term`, at most up to `indexMax`. */
   'log-entries': query(
     5_000,
     members({ index: integer, term: integer, indexMax: integer }),
@@ -105,8 +105,8 @@ export const queries = {
   /** Exchanges Redis and Sentinel addresses, and the choice of the master. */
   'redis-endpoints': query(1_000, sentinelReport, sentinelReport),
   /**
-   * Pub/sub messages for the peer's Redis subscribers. A node that shuts down sends an empty list last, which tells the
-   * peer that it has received all of that node's messages.
+   * Pub/sub messages for the peer's Redis subscribers. A node that has sent any sends an empty list at shutdown, to say
+   * that no more follow.
    */
   'publish-numbered': query(3_000, members({ messages: each(numbered) }), empty),
   /** The peer responds once it has forwarded its pending pub/sub messages to the other members. */

@@ -18,7 +18,7 @@ export interface ServerPorts<Request, C extends Callers> {
   readonly checkRecipient?: (request: Request) => void;
   /**
    * Serves a request. The stream is closed afterwards, unless the handler has taken over its channel with
-   * `stream.detach()`. An error is reported to the caller.
+   * `stream.detach()`. Errors go to the protocol's `refuse`.
    */
   readonly handle: (request: Request, stream: RpcStream, from: C extends 'members' ? Member : undefined) => unknown;
   readonly onError?: (error: unknown, remote: Remote, request: Request | undefined) => void;
@@ -60,7 +60,7 @@ export class RpcServer<Request, C extends Callers = 'anyone'> {
     this.#ports.host.handle(this.#protocol.id, (channel) => void this.#serve(channel));
   }
 
-  /** Resets all current and future streams. */
+  /** Resets all current and future streams, except detached ones. */
   close(): void {
     this.#isClosed = true;
     for (const stream of [...this.#streams.members, ...this.#streams.others]) stream.abort(stopping());

@@ -2,7 +2,10 @@ import { Threshold } from '@holdfast/base';
 
 const handOversMax = new Threshold('node.slowHandOversMax', 3, [3, 3]);
 const WINDOW_MS = 300_000;
-/** The minimum interval between leadership transfers. It is longer than a failed transfer takes. */
+/**
+ * The minimum interval between transfers by slow leaders. With the default election timeout, a failed transfer ends
+ * sooner.
+ */
 const PAUSE_MS = 2_500;
 
 /**

@@ -8,7 +8,8 @@ import type { RequestOf } from '../rpc/queries.ts';
 
 /**
  * Asks the members in turn, and returns the first successful response.
- * @throws {RequestError} BACKUP_GAP if none supplies the entries; the message names members that did not answer
+ * @throws {RequestError} BACKUP_GAP if none supplies the entries; the message names members that failed with other
+ *   errors
  */
 export async function fetchEntries(
   queries: Pick<PeerQueries, 'query'>,

@@ -139,7 +139,7 @@ class EngineRepairs {
   }
 }
 
-/** Whether the only problem is a full disk or disk quota. */
+/** Whether a limit was reached: disk space, quota, file size or file descriptors. */
 function isFull(error: unknown): boolean {
   return error instanceof RequestError && error.code === 'NO_SPACE';
 }

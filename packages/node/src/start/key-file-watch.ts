@@ -6,10 +6,7 @@ import { describeStorageFailure, readKeyFile, StorageError } from '@holdfast/sto
 
 const POLL_MS = 5_000;
 
-/**
- * Checks that the node could restart with its encryption key file. Keys are cached, so nothing else notices a broken
- * file.
- */
+/** Checks that the node could restart with its encryption key file. Keys are cached, so a broken file could go unnoticed. */
 export class KeyFileWatch {
   problem: string | undefined;
   readonly #file: string;
