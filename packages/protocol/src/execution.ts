@@ -162,8 +162,8 @@ export interface LocalState {
   /** Visits the sessions that are live at `nowMs`, in no particular order. The caller must check access permissions. */
   visitIds(prefix: string, nowMs: number, visit: SessionVisitor): Promise<void>;
   /**
-   * Totals for each non-empty group, counting expired sessions that are not yet removed. Only the first call with a
-   * given `groupOf` function scans the sessions.
+   * Totals for each non-empty group, counting expired sessions that are not yet removed. Rescans the sessions only if
+   * `groupOf` or the whole state was replaced.
    * @param sweepUntilMs first removes the sessions that have expired by then, unless they are too many to wait for
    */
   totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>>;
@@ -174,7 +174,7 @@ export interface LocalState {
    * treat an expired session as absent either way.
    */
   removeExpired(untilMs: number): Promise<boolean>;
-  /** The size of a session's record, without the pages of a collection. It loads no data, and is 0 if unknown. */
+  /** The size of a session's data, excluding collection pages. It loads no data, and is 0 if unknown. */
   storedBytes(id: string): number;
   /** Why a key changed at a recent revision, for keyspace notifications. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
@@ -182,6 +182,9 @@ export interface LocalState {
   committed(): { readonly index: number; readonly version: number; readonly replicas: number };
   /** Wall clock time minus log time, as far as this node knows. */
   wallOffsetMs(): number;
-  /** Warns clients, and followers if this node leads, that the node may block. Resolves once the warnings are sent. */
+  /**
+   * Warns this node's followers, and its clients if a leader is known, that it may block. Resolves once the warnings
+   * are sent.
+   */
   announceStall(durationMs: number): Promise<void>;
 }

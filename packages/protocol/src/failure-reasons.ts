@@ -1,7 +1,7 @@
 /**
- * The only place that recognizes a failure by its message, which is needed when the failure has no `reason` field.
- * Nodes of earlier releases do not send that field. The state machine cannot add it, because its failures are stored
- * and must have the same bytes in every release. Do not change these messages: earlier releases match on them too.
+ * Recognizes a failure by its message when it has no `reason` field. Nodes of earlier releases do not send that field.
+ * The state machine cannot add it, because its failures are stored and must have the same bytes in every release. Do
+ * not change these messages: earlier releases match on them too.
  */
 import { describe, type Failure, type FailureCode, type FailureReason } from './errors.ts';
 

@@ -24,7 +24,7 @@ export const sinceVersion = {
    * serving.
    */
   stagedRestores: 3,
-  /** A tombstone lasts until the latest expiry that its session ever had. */
+  /** A tombstone's lifetime also covers a session's earlier, longer TTLs. */
   latestExpiry: 3,
 
   // Version 4, release 0.3.0.

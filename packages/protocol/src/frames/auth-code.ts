@@ -2,8 +2,8 @@
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 
 /**
- * HMAC-SHA-256 over the parts, each prefixed with its length so that the input is unambiguous. Callers name the
- * direction (`client`, `node`) in the first part, which prevents reflection attacks.
+ * HMAC-SHA-256 over the parts, each prefixed with its length so that the input is unambiguous. Handshakes include the
+ * sender's role as a part, which prevents reflection attacks.
  */
 export function computeAuthCode(token: Uint8Array, ...parts: readonly (Uint8Array | string)[]): Uint8Array {
   const hmac = createHmac('sha256', createHash('sha256').update(token).digest());

@@ -85,7 +85,7 @@ export interface BatchHeader {
   /** Random for each process start, so that entries from before a restart match no pending proposal. */
   readonly originIncarnation: number;
   readonly batchNumber: number;
-  /** Log time of the entry, written in place by the leader (0 until then). */
+  /** Log time of the entry, written in place by the leader. Until then, the proposal's expiry. */
   readonly timeMs: number;
 }
 

@@ -64,7 +64,7 @@ export const limits = {
   txnOperationsMax: 128,
   /** The highest per-user session limit, and the most sessions of a user that one command deletes. */
   sessionsPerUserMax: 1_000,
-  /** IDs or collection members in one command. */
+  /** IDs or collection members in one bulk command, such as `delete`. Redis commands can exceed it. */
   idsPerCommandMax: 1_000,
   /**
    * Once a `delete`, `expire`, `evict` or `delete-unchanged` has removed this much data, it stops and reports how many
@@ -72,11 +72,17 @@ export const limits = {
    * must be atomic.
    */
   endedBytesPerCommandMax: 4 * 1_048_576,
-  /** Watch events for deletions and expiries include the session's data, up to this total per command. The rest omit it. */
+  /**
+   * The session data that one command's watch events for deletions and expiries may include. Events that would exceed
+   * it omit theirs.
+   */
   eventDataBytesPerCommandMax: 16 * 1_048_576,
   /** Stored data that one transaction reads plus what it writes, from state machine version 4 on. */
   commandWorkBytesMax: 128 * 1_048_576,
-  /** Once a log entry has read and written this much stored data, its remaining commands are deferred to another entry. */
+  /**
+   * Once a log entry has read and written this much stored data, its remaining client writes are deferred to another
+   * entry, from state machine version 4. Deletions have a separate, equal budget.
+   */
   entryWorkBytesMax: 32 * 1_048_576,
   ttlMsMax: 100 * 365 * 86_400_000,
   /** Responses that the cluster caches for one client's retries. */
@@ -97,7 +103,7 @@ export const limits = {
   backupHoldsMax: 8,
   /** Concurrent chunk reads of one backup, from state machine version 3 on. */
   backupReadsMax: 8,
-  /** How long the log is retained for the next incremental backup, by the log's timestamps. */
+  /** The longest that the log is retained for the next incremental backup, by the log's timestamps. */
   backupHoldMs: 24 * 3_600_000,
 } as const;
 
