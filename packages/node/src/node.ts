@@ -71,7 +71,7 @@ export async function startNodeOn(platform: Platform, given: NodeConfig): Promis
   }
 }
 
-/** Wraps the application's callbacks, so that their errors (such as a logger's full disk) cannot end the node. */
+/** Wraps `log` and `backupStatus`, so that their errors (such as a logger's full disk) cannot end the node. */
 function withSafeCallbacks(config: NodeConfig): NodeConfig {
   const log: NodeConfig['log'] = (...entry) => {
     try {

@@ -1,4 +1,4 @@
-/** All of a node's I/O, time and randomness. `system-platform.ts` is the real platform; the simulator has its own. */
+/** A node's time, randomness and most I/O. `system-platform.ts` is the real platform; the simulator has its own. */
 
 import type { Authenticator, MemoryGauge, RequestService } from '@holdfast/frontend';
 import type { MemberGauges, ProcessGauges } from '@holdfast/monitoring';

@@ -11,7 +11,7 @@ export interface MemberContext {
   readonly log: Logger;
   /** Whether startup has completed. */
   readonly isServing: () => boolean;
-  /** Why this node refuses requests; undefined when it accepts them. */
+  /** Why this node refuses requests. If undefined, its replica may still refuse them. */
   readonly notReady: () => Failure | undefined;
   /** False if that peer has reported that it is slow, not ready or short of disk space. */
   readonly canLead: (nodeId: NodeId) => boolean;

@@ -28,8 +28,9 @@ export class Administration {
 
   /**
    * Resolves when the change has taken effect.
-   * @throws {RequestError} NOT_READY unless this node leads; VALIDATION for an impossible change; TIMEOUT if it was
-   *   proposed and may still take effect; NO_QUORUM if it was not proposed in time, or a leadership transfer failed
+   * @throws {RequestError} NOT_READY unless this node leads, or if it must remove itself; VALIDATION for an impossible
+   *   change; TIMEOUT if it was proposed and may still take effect; NO_QUORUM if it was not proposed in time, or a
+   *   leadership transfer failed
    */
   async run(query: MembersQuery): Promise<Answers[MembersQuery['type']]> {
     const { replica, members } = this.#ports;

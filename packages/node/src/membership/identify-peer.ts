@@ -12,7 +12,7 @@ export interface Responder {
 }
 
 /**
- * Identifies the node at an address. Nodes of any cluster respond, from early in their startup.
+ * Identifies the node at an address. Nodes of any cluster respond, once their storage is open.
  * @param clusterId this node's qualified cluster ID
  * @returns undefined if no running node responds, or if the address leads to this node
  */

@@ -4,7 +4,7 @@ import type { Clock, Timer } from '@holdfast/replica';
 import type { ClusterEvents } from '../status/cluster-events.ts';
 import type { MemberDirectory } from './member-directory.ts';
 
-/** The quorum counts as lost after this long without a leader. A normal election ends sooner. */
+/** The quorum counts as lost after this long without a leader. With default timeouts, a normal election ends sooner. */
 const LOST_AFTER_MS = 3_000;
 const PROGRESS_EVERY_MS = 10_000;
 const HELP =

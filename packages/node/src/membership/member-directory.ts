@@ -5,7 +5,7 @@ export interface Member {
   readonly nodeId: NodeId;
   /** The Ed25519 identity with which this member authenticates its connections. */
   readonly peerId: string;
-  /** `host:port` where it listens. */
+  /** `host:port` for dialing it. */
   readonly address: string;
   readonly name: string;
 }

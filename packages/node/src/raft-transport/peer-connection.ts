@@ -15,7 +15,10 @@ import {
 } from './peer-handshake.ts';
 import { PeerLane, type PeerLanePorts } from './peer-lane.ts';
 
-/** A peer that is silent for this long is disconnected. An idle peer sends a keep-alive every one to two seconds. */
+/**
+ * A peer silent for this long is disconnected, unless it is a leader that announced a stall. An idle peer sends a
+ * keep-alive every one to two seconds.
+ */
 const SILENCE_MS_MAX = 4_000;
 
 export interface PeerConnectionPorts extends Pick<PeerLanePorts, 'host' | 'clock' | 'random' | 'log'> {

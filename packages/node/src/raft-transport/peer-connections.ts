@@ -30,7 +30,6 @@ import {
 
 /** A control lane that is idle for this long sends an empty frame, as a keep-alive and to carry clock readings. */
 const KEEP_ALIVE_MS = 1_000;
-/** The limit on peers whose last refusal is remembered. */
 const REFUSED_MAX = 256;
 
 interface PeerIdentity extends PeerClaim {
@@ -61,7 +60,7 @@ export interface PeerConnectionsOptions extends Pick<PeerConnectionPorts, 'isOld
   /** This node's status for the header of every frame, such as its clock readings and its acknowledged term and index. */
   readonly frameInfo: () => FrameInfo;
   /**
-   * Whether that node has announced that it is blocked by long work. It is then not disconnected for being silent,
+   * Whether that node leads and has announced that long work blocks it. It is then not disconnected for being silent,
    * because a long election timeout permits stalls that exceed the limit on silence.
    */
   readonly isStalled?: (nodeId: NodeId) => boolean;
@@ -82,9 +81,9 @@ export interface PeerConnectionsOptions extends Pick<PeerConnectionPorts, 'isOld
  * Sends and receives Raft messages. Each node sends on the channels that it opened, and receives on those that its
  * peers opened. Each direction has two channels (lanes), so that entries never delay a heartbeat.
  *
- * `onMessages` gets only messages that an authenticated current member sent in its own name to this node. Queues are
- * bounded. Messages may be lost but are never altered, and keep their order within one channel. Callbacks run from
- * network events, except those that `send` triggers.
+ * `onMessages` gets only messages that an authenticated current member sent to this node, in its own name except for
+ * MsgTransferLeader. Queues are bounded. Messages may be lost but are never altered, and keep their order within one
+ * channel. Callbacks run from network events, timers, membership changes and `send`.
  */
 export class PeerConnections {
   readonly #options: PeerConnectionsOptions;
@@ -327,7 +326,6 @@ export class PeerConnections {
   }
 }
 
-/** Groups messages by peer and lane, in their original order. */
 function groupByPeer(messages: readonly Message[]): Map<NodeId, Record<LaneName, Message[]>> {
   const peers = new Map<NodeId, Record<LaneName, Message[]>>();
   for (const message of messages) {

@@ -9,7 +9,8 @@ import { compareEpoch, qualifiedClusterId, superseded } from './epoch.ts';
 
 /**
  * Refuses a recovery while any node of the cluster responds: it may belong to a quorum that is not visible from here,
- * or hold newer data. This node's own address is probed too, because the directory may be a copy.
+ * or hold newer data. Nodes excluded by earlier recoveries are ignored. This node's own address is probed too, because
+ * the directory may be a copy.
  * @param members further members to probe, besides those in `record`
  * @throws {RequestError} VALIDATION
  */

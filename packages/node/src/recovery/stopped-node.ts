@@ -31,7 +31,7 @@ interface RecoverOptions extends StoppedNodeOptions {
   readonly until?: number | undefined;
   /** Accepts a damaged directory: drops unreadable data, and truncates the log at the first entry that cannot apply. */
   readonly salvage?: boolean;
-  /** Called before anything changes. Resolves to whether to proceed. */
+  /** Called before `plan` is applied. Resolves to whether to proceed. */
   readonly confirm: (survivor: Survivor, plan: RecoveryPlan) => Promise<boolean>;
 }
 

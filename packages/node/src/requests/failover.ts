@@ -26,7 +26,7 @@ export interface FailoverPorts {
   readonly local: RequestSink & Pick<FailoverSink, 'submitView'>;
   /** A connection to another member. */
   readonly remote: { readonly sink: RequestSink | undefined; connect(): Promise<void> };
-  /** False while the node starts or stops, or has no peers. */
+  /** False while the node starts, stops, otherwise refuses requests, or has no peers. */
   readonly isEnabled: () => boolean;
   /** A linearizable read from the local replica. */
   readonly probe: (timeoutMs: number) => Promise<void>;
