@@ -42,8 +42,9 @@ export interface NodeConfig {
   /** Which clients must authenticate: `remote` (default) exempts loopback connections, `always` does not. */
   readonly auth?: 'remote' | 'always' | undefined;
   /**
-   * After 10 seconds without a quorum, a node stops accepting access tokens. For this much longer, native clients may
-   * still use them for stale reads by session ID, even if the tokens were revoked meanwhile. Default 0.
+   * After 10 seconds without a quorum, a node stops accepting access tokens, except monitor tokens. For this much
+   * longer, native clients may still use them for stale reads by session ID, even if the tokens were revoked meanwhile.
+   * Default 0.
    */
   readonly staleReadGraceMs?: number | undefined;
   /** HTTP listener for probes, metrics, the session API and the dashboard. Default: disabled. */
@@ -86,11 +87,11 @@ export interface NodeConfig {
    * the memory of the container or machine counts instead.
    */
   readonly sessionMemoryBytes?: number | undefined;
-  /** Bytes of log retained for lagging followers. Default 64 MiB. */
+  /** Bytes of log retained after compaction. The leader keeps more while a follower lags. Default 64 MiB. */
   readonly logKeepBytes?: number | undefined;
   /**
-   * Bytes of log retained for the next incremental backup, for at most a day. Past this limit, the next backup must be
-   * a full backup. 0 disables retention. Default 1 GiB.
+   * Bytes of log retained for the next incremental backup, for at most a day. Past this limit, a full backup may be
+   * needed. 0 disables retention. Default 1 GiB.
    */
   readonly backupLogBytesMax?: number | undefined;
   /** Reports the status of backups that the application takes from this node, for display in `status`. */
@@ -124,13 +125,13 @@ export interface NodeConfig {
    */
   readonly slowNodePolicy?: 'avoid' | 'report' | undefined;
   /**
-   * Limit on writes accepted by the leader but not yet applied; further writes fail with OVERLOADED. Default 32 MiB, or
-   * less under a low memory limit.
+   * Limit on writes accepted by the leader but not yet applied; further writes sent directly to it fail with
+   * OVERLOADED. Default 32 MiB, or less under a low memory limit.
    */
   readonly uncommittedBytesMax?: number | undefined;
   /** Limit on committed entries queued for the state machine. Default 16 MiB, or less under a low memory limit. */
   readonly unappliedBytesMax?: number | undefined;
-  /** A request that takes this long is recorded in the slow log. Default 100. */
+  /** Latency threshold of the slow log. Default 100. */
   readonly slowlogThresholdMs?: number | undefined;
   /** Descriptions of settings that the application could not apply. They are logged, and `doctor` shows them. */
   readonly ignoredSettings?: readonly string[] | undefined;

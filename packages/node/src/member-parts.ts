@@ -20,7 +20,7 @@ export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored'
   readonly requests: RequestService;
   /** The member list saved in this node's data directory, used until the replicated state catches up. */
   readonly knownMembers: readonly Member[];
-  /** The log index of the configuration that listed `knownMembers`. */
+  /** A log index at which `knownMembers` was current. */
   readonly knownAtIndex: number;
   /** Called with the members and their log index whenever the membership may have changed. */
   readonly onKnownMembers: (members: readonly Member[], configurationIndex: number) => void;

@@ -12,7 +12,7 @@ import { nodeAt, type PollNodesPorts, type PollResult, pollNodes } from './poll-
 import { type Candidate, decide, type Neighbour, type Step } from './rules.ts';
 import { WaitLogger, waitReason } from './waiting.ts';
 
-/** The shortest pause between polls. Other nodes need time to see a change and react. */
+/** The shortest pause while waiting for other nodes, which need time to react to changes. */
 const PAUSE_MS_MIN = 100;
 const PAUSE_MS_MAX = 1_000;
 
@@ -30,7 +30,7 @@ export interface FindClusterOptions extends PollNodesPorts {
   readonly join: (endpoints: readonly string[]) => Promise<JoinReply>;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Receives what this node is waiting for, after each poll. */
+  /** Receives what this node is waiting for, before each pause. */
   readonly onWaiting?: (waiting: string) => void;
   readonly signal: AbortSignal | undefined;
 }

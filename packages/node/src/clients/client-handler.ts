@@ -25,8 +25,8 @@ export interface ClientHandlerOptions
 
 /**
  * Passes client requests to the request service, without a promise or a timer per request. The replies of one event
- * loop turn share a frame. A connection may have 4,096 open requests with 16 MiB in total, and is paused while its
- * client does not read the replies.
+ * loop turn share a frame. A connection may have 4,096 open requests with 16 MiB in total (one large request may exceed
+ * that), and is paused while its client does not read the replies.
  *
  * At the connection limit, a few reserved slots still let operators inspect and repair the cluster. A connection that
  * requests anything else in such a slot belongs to an application, and is closed.

@@ -7,7 +7,7 @@ import type { PeerQueries } from '../rpc/peer-query.ts';
 import { MessageOutbox, type OutboxPorts } from './message-outbox.ts';
 import type { OwnListeners } from './sentinel-group.ts';
 
-/** The queue limit per member. Further messages to that member are dropped. */
+/** The queue limit per member, scaled down under a low memory limit. Further messages are dropped. */
 const WAITING_BYTES_MAX = 32 * 1_048_576;
 /** How long a flush waits for peers to accept their queued messages. A slower peer may miss them. */
 const FLUSH_MS = 2_000;
