@@ -53,13 +53,13 @@ export interface Write<R extends { readonly type: string }, A> extends Definitio
 export interface Query<R extends { readonly type: string }, A> extends Definition<R, A>, Protected<R> {
   readonly kind: 'query';
   /**
-   * Whether the response must reflect every write acknowledged before the request. If not, the receiving node responds
-   * from its local view.
+   * Whether the node waits to respond until it has applied every write acknowledged before the request. Ignored for
+   * cluster management and Redis proxy queries.
    */
   readonly isLinearizable: (request: R) => boolean;
   /** Whether a node serves the query at any time, even while not ready or lacking a quorum. Default false. */
   readonly isAlwaysServed?: boolean;
-  /** Whether the query is a simple lookup, with no scan and no work by other nodes. Default false. */
+  /** Whether a healthy node responds promptly, as for a simple lookup. Default false. */
   readonly isQuick?: boolean;
 }
 

@@ -121,7 +121,7 @@ export function isClusterQuery(query: Query): query is ClusterQuery {
 
 const proxyTypes: ReadonlySet<string> = new Set([...proxyWrites, ...proxyQueries].map(({ type }) => type));
 
-/** Whether this is a Redis proxy's operation, which a node's Redis front end handles instead of its replica. */
+/** Whether this is one of the operations designed for Redis proxies. */
 export function isProxyRequest(request: AnyRequest): request is ProxyWrite | ProxyQuery {
   return proxyTypes.has(request.type);
 }

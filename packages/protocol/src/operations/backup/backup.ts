@@ -121,7 +121,7 @@ export const backupEnd = query({
 
 /**
  * Asks every node to retain its log from an index on, for the next incremental part. Replaces the same backup's earlier
- * request. Retention ends after `limits.backupHoldMs`, or sooner on a node whose log grows too long.
+ * request. Retention lasts at most `limits.backupHoldMs`; limits on log size and backup count can end it sooner.
  */
 export interface BackupHoldCommand {
   readonly type: 'backup-hold';

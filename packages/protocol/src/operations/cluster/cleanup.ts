@@ -7,8 +7,8 @@ export interface Cleanup {
 }
 
 /**
- * Removes all expired sessions. It is a query because the request is not logged: the leader proposes separate removal
- * commands.
+ * Removes all expired sessions. It is a query because the request is not logged: the receiving node proposes separate
+ * removal commands.
  */
 export const cleanup = query({
   type: 'cleanup',

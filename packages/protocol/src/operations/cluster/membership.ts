@@ -1,9 +1,12 @@
-/** Leadership and membership changes. They are safe to repeat. Only the leader serves them; others return NOT_READY. */
+/**
+ * Leadership and membership changes. Only the leader makes them; others return NOT_READY. Those that name a node are
+ * idempotent.
+ */
 import { integer, integerOrNull, request, response, text } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 import { memberListCodec } from './members.ts';
 
-/** Transfers leadership to the voter `to`, or if that is null, to the voter that can take over soonest. */
+/** Transfers leadership to the voter `to`, or if that is null, to one that the leader chooses. */
 export interface StepDownQuery {
   readonly type: 'step-down';
   readonly to: number | null;

@@ -88,10 +88,10 @@ export const listQuotas = query({
 });
 
 /**
- * The usage above which a write is refused. Without eviction, this is the limit itself. With eviction, which needs time
- * to catch up, writes that create sessions without a user may exceed the limit by 10%. Other writes (`mayUseReserve`)
- * may exceed it by 20%, so that a flood of such sessions cannot block them. Changing this rule needs a new state
- * machine version, because log replay depends on it.
+ * The usage above which writes, except Redis stream deliveries, are refused. Without eviction, this is the limit
+ * itself. With eviction, which needs time to catch up, writes that create sessions without a user may exceed the limit
+ * by 10%. Other writes (`mayUseReserve`) may exceed it by 20%, so that a flood of such sessions cannot block them.
+ * Changing this rule needs a new state machine version, because log replay depends on it.
  * @param max one of the quota's limits
  */
 export function quotaCeiling({ evictAfterMs }: QuotaLimits, max: number, mayUseReserve: boolean): number {

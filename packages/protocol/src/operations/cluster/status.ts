@@ -32,14 +32,14 @@ export interface NodeStatus {
   /** Null if the node takes no scheduled backups, or its status is unknown. */
   readonly backup: BackupStatus | null;
 }
-/** `low`: free space is below `--disk-reserve`. `full`: the log cannot allocate its next file. */
+/** `low`: free space is below `--disk-reserve` plus unflushed data. `full`: the log cannot allocate its next file. */
 export type DiskState = 'ok' | 'low' | 'full';
 
 export interface ClusterStatus {
   readonly clusterId: string;
   /**
-   * The leader's name; null if the responding node knows none. A leader without a quorum steps down within a second,
-   * and an isolated node forgets its leader. So null means that there is no quorum, as far as this node can tell.
+   * The leader's name; null if the responding node knows none. A leader without a quorum soon steps down, and an
+   * isolated node forgets its leader. So null means that there is no quorum, as far as this node can tell.
    */
   readonly leader: string | null;
   readonly term: number;

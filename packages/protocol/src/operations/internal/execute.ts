@@ -96,8 +96,8 @@ export interface EffectsResult {
   /** `retry`: nothing was applied, and the request may be sent again under a new request ID. */
   readonly outcome: 'applied' | 'retry';
   /**
-   * Null only for a duplicate request, if the output was too long for the deduplication table and the node no longer
-   * has it cached.
+   * Null with `retry`, or for a duplicate request whose output was too long for the deduplication table and is no
+   * longer cached.
    */
   readonly output: Uint8Array | null;
 }

@@ -2,7 +2,7 @@ import { each, flag, integer, request, response, text } from '../../bytes/parts.
 import { checkHowMany, checkId } from '../../limits/check-values.ts';
 import { systemWrite } from '../definition.ts';
 
-/** The leader's expiry sweep: removes those of `ids` that have expired at the entry's time. */
+/** Removes those of `ids` that have expired at the entry's time. */
 export interface ExpireCommand {
   readonly type: 'expire';
   /**

@@ -4,7 +4,7 @@ import { limits } from '../../limits/limits.ts';
 import { write } from '../definition.ts';
 import type { Deleted } from './delete.ts';
 
-/** Removes the sessions of a user, at most `limits.sessionsPerUserMax` at once. */
+/** Removes the sessions of a user. See `left` for the limits. */
 export interface DeleteByUserCommand {
   readonly type: 'delete-by-user';
   readonly user: string;
@@ -20,8 +20,8 @@ export const deleteByUser = write({
   request: request<DeleteByUserCommand>('delete-by-user', { user: text }),
   check: ({ user }) => checkText(user, 'the user', limits.userBytesMax),
   /**
-   * `left` counts the user's sessions that remain, because they exceeded `limits.sessionsPerUserMax` or, before state
-   * machine version 4, a limit on deleted bytes. The caller must find them with `list` and delete them.
+   * `left` is nonzero if sessions remain, because they exceeded `limits.sessionsPerUserMax` or, before state machine
+   * version 4, a limit on deleted bytes. The caller must find them with `list` and delete them.
    */
   answer: response<Deleted>({ deleted: integer, left: integer }),
 });

@@ -5,7 +5,10 @@ import { limits } from '../../limits/limits.ts';
 import { metadataCodec } from '../shared/session-body.ts';
 import { part } from '../txn-part.ts';
 
-/** Moves a live session to a new ID, with its data, timestamps, user and tags. Later saves to the old ID are dropped. */
+/**
+ * Moves a live session to a new ID, with its data, creation time, expiry, user and tags. Later saves to the old ID are
+ * dropped.
+ */
 export interface RegenerateCommand {
   readonly type: 'regenerate';
   readonly id: string;

@@ -26,8 +26,8 @@ export const revokeSessions = write({
     checkPrefix(prefix);
   },
   /**
-   * The command sees only the `limits.sessionsPerUserMax` sessions that fit into the per-user index. `left` counts the
-   * user's other sessions, which were not deleted. The caller must `list` them, and delete those with the prefix.
+   * The command may miss sessions beyond the `limits.sessionsPerUserMax` that fit into the per-user index. If so,
+   * `left` is nonzero, and the caller must `list` the user's sessions and delete those with the prefix.
    */
   answer: response<Deleted>({ deleted: integer, left: integer }),
 });
