@@ -47,7 +47,7 @@ export interface ReplicaGauges {
   readonly waitingWriteBytes: number;
   readonly logBytes: number;
   readonly disk: DiskState;
-  /** Undefined if free space is not monitored. */
+  /** Undefined unless free space has been measured. */
   readonly diskFreeBytes: number | undefined;
 }
 
@@ -59,9 +59,9 @@ export interface MemberGauges extends ReplicaGauges {
   readonly voters: number;
   readonly votersUp: number;
   readonly clients: number;
-  /** Requests accepted but not yet answered. */
+  /** Native-protocol requests accepted but not yet answered. */
   readonly openRequests: number;
-  /** Replies that wait for clients to read them. */
+  /** Native-protocol replies waiting for clients to read them. */
   readonly waitingReplyBytes: number;
   /** The status of this node's scheduled backups; null if it takes none. */
   readonly backup: BackupStatus | null;

@@ -26,7 +26,7 @@ export class Meters {
   readonly eventLoop: EventLoopMeter;
   /** Expired sessions removed by log entries that this node proposed. */
   expiredSessions = 0;
-  /** How often this node campaigned. */
+  /** How often this node went from following to campaigning. */
   elections = 0;
   /** How often this node learned of a leader, itself included: after a start, an election, or a lost connection. */
   leaderChanges = 0;

@@ -48,7 +48,7 @@ const fieldTypes = {
 
   /**
    * Why this node was much slower than its peers (a `SlowCause`), and how long they waited for it on average. Reported
-   * until a minute after it recovers.
+   * until a minute after the last slow measurement.
    */
   slowCause: 'string',
   slowWaitMs: 'number',
@@ -159,7 +159,7 @@ export function reloadProblems(info: NodeInfo): [file: string, problem: string |
   ];
 }
 
-/** Collects this node's `NodeInfo`. Only members can request it; clients see only derived results. */
+/** Collects this node's `NodeInfo`. Only members can request all of it. */
 export class InfoSources {
   readonly #sources = new Map<string, () => NodeInfo>();
 

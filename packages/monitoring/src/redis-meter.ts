@@ -21,7 +21,7 @@ export class RedisMeter {
   /** Open now. */
   connections = 0;
   acceptedConnections = 0;
-  /** Refused at the connection limit. */
+  /** Connections that arrived at the connection limit, including those of administrators, who are still served. */
   rejectedConnections = 0;
   errorReplies = 0;
   /** The rate between the last two calls of `sample`. */

@@ -35,7 +35,10 @@ export interface RequestCount {
 
 /** Counts client requests by operation and outcome, and times reads and writes, including failed ones. */
 export class RequestMeter {
-  /** The latency of lookups only. Scans and blocking queries are excluded, because they are slow even on a healthy node. */
+  /**
+   * The latency of quick queries, such as lookups. Scans and blocking queries are excluded, because they are slow even
+   * on a healthy node.
+   */
   readonly reads = new Durations();
   readonly writes = new Durations();
   /** By token name. NOT_FOUND, CONFLICT and USER_LIMIT count as `ok`. */

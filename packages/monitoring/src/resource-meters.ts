@@ -1,4 +1,4 @@
-/** A node's escalating responses to memory pressure. Each includes the ones before it. */
+/** A node's escalating responses to memory pressure. */
 export type MemoryStep = 'ok' | 'shrinking-caches' | 'disconnecting-clients' | 'refusing-writes';
 
 /** The state of the memory budget, as of its last check. */

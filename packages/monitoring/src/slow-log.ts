@@ -10,8 +10,8 @@ export const slowReasons: readonly SlowReason[] = ['execution', 'size', 'latency
  */
 export const SLOW_ENTRIES_MAX = 128;
 /**
- * The limit on new `size` and `latency` entries per second, for each token and reason. `execution` entries need no
- * limit, because only so many slow executions fit into a second.
+ * The limit on new `size` and `latency` entries per second, for each token and reason. `execution` entries have no
+ * limit: apart from aborted scripts, only so many fit into a second.
  */
 const PER_SECOND_MAX = 5;
 const LARGE_BYTES = 256 * 1_024;
@@ -32,7 +32,7 @@ export type SlowRecord = Omit<SlowEntry, 'node'>;
 
 /** Logs one node's requests that are large, slow to execute or answered late. Any other request costs two comparisons. */
 export class SlowLog {
-  /** A request that takes this long in total is logged. */
+  /** A request that takes this long in total counts as slow. */
   latencyMs = 100;
   /** Slow requests since the start, including those that the rate limit left out. */
   readonly counts: Record<SlowReason, number> = { execution: 0, size: 0, latency: 0 };

@@ -4,7 +4,7 @@ import { type Check, notice, type TitledFinding, warning } from './check.ts';
 import { isUp, type JudgedCluster, type JudgedNode } from './cluster.ts';
 import { duration, keyOption } from './wording.ts';
 
-/** Backups are overdue when the latest one is this many backup intervals old. */
+/** Backups are overdue after this many backup intervals, or `OVERDUE_MS_MIN` if that is longer. */
 const OVERDUE_FACTOR = 2;
 const OVERDUE_MS_MIN = 60_000;
 

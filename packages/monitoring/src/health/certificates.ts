@@ -29,7 +29,7 @@ export const certificates: Check = {
   findings: ({ atMs, nodes }) => nodes.flatMap(servedBy).flatMap((served) => validity(served, atMs)),
 };
 
-/** How long before the end of its lifetime a credential causes a warning. */
+/** How long before its expiry a certificate causes a warning. */
 export function expiryWarningMs(lifetimeMs: number): number {
   return Math.min(EXPIRING_MS_MAX, EXPIRING_SHARE * lifetimeMs);
 }

@@ -21,7 +21,10 @@ export function bad(code: string, title: string, text: string, command: string |
   return { level: 'bad', code, title, text, command };
 }
 
-/** A finding that needs an operator, although requests work. @param problem follows "Available, but" in the title */
+/**
+ * A finding that needs an operator, although the cluster is available.
+ * @param problem follows "Available, but" in the title
+ */
 export function warning(code: string, problem: string, text: string, command: string | null = null): TitledFinding {
   return { level: 'warning', code, title: `Available, but ${problem}`, text, command };
 }

@@ -92,7 +92,7 @@ function endedByStart({ info }: JudgedNode): TitledFinding[] {
   return [notice('start-ended-sessions', text)];
 }
 
-/** A node's clock minus the cluster's time. Older nodes do not report it, and are compared with the median clock. */
+/** A node's clock minus the cluster's time. Nodes that do not report it are compared with the median clock. */
 function errorMsOf({ info, clockOffsetMs }: JudgedNode, { nodes }: JudgedCluster): number | undefined {
   if (info?.clockErrorMs !== undefined || clockOffsetMs === null) return info?.clockErrorMs;
   return clockOffsetMs - median(nodes.flatMap((node) => node.clockOffsetMs ?? []));

@@ -50,7 +50,7 @@ export interface JudgedNode extends Pick<NodeOverview, Reported> {
   readonly backupEveryMs: number | null;
   /** What answers at the address of a member that is down: a different node, or the member still loading its data. */
   readonly occupant: 'other-node' | 'starting' | null;
-  /** Null while the node is down or has not reported yet. */
+  /** Null while the node is down or has not reported recently. */
   readonly info: NodeInfo | null;
 }
 

@@ -3,7 +3,7 @@ import { bad, type Check, notice, type TitledFinding, warning } from './check.ts
 import { isUp, isVoter, type JudgedCluster, type JudgedNode, quorumOf } from './cluster.ts';
 import { argument, duration, keyOption, listed, nameAndAddress, names } from './wording.ts';
 
-/** A node is reported as down only after this long, because connections take time to open and may drop briefly. */
+/** Downtime known to be shorter than this causes no warning, because connections take time to open and may drop briefly. */
 const DOWN_AFTER_MS = 2_000;
 const RECOVER = 'holdfast recover --data DIR --dry-run';
 

@@ -1,4 +1,4 @@
-/** The health check that reports failing writes, whatever their cause. */
+/** The health check for refused and timed-out writes. */
 import type { NodeInfo } from '../node-info.ts';
 import { bad, type Check, notice, type TitledFinding, warning } from './check.ts';
 import type { JudgedCluster } from './cluster.ts';
