@@ -9,7 +9,7 @@ const DELAY_MS = 100;
 const BUSY_AFTER_MS = 120_000;
 /**
  * Slow commands cause a warning if they take this share of the thread's time. The threshold must be low, because
- * throttling keeps slow scripts to about a third of the time.
+ * throttling can keep slow scripts to about a third of the time.
  */
 const SLOW_EXECUTION_SHARE = 0.15;
 /** A thread is starved by its host if CPU time / busy time is below this: it has work, but is not being scheduled. */
