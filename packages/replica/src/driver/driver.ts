@@ -37,7 +37,7 @@ const DURABLE_END_MS = 400;
 
 /** The driver's callbacks into the rest of the replica. */
 export interface DriverWork {
-  /** Submits the queued writes and reads to Raft. Called once per turn of the event loop. */
+  /** Submits the queued writes and reads to Raft. Called before Raft's output is processed. */
   flush(): void;
   /**
    * Receives a proposal that a follower forwarded. Returning true keeps it from Raft: the callee may pass it to

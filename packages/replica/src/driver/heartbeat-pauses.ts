@@ -4,7 +4,7 @@ import type { Environment } from '../environment.ts';
 
 /** The leader pauses to send heartbeats while it processes a batch of at least this size, enough for over 10,000 keys. */
 const pauseBytes = new Threshold('replica.heartbeatPauseBytes', 131_072, [1, 4_096]);
-/** The minimum time between pauses. Each takes about 1 ms, so they slow a stream of large writes by at most 2%. */
+/** `pauseFor` leaves at least this long between pauses. Each takes about 1 ms, slowing large writes by at most 2%. */
 const INTERVAL_MS = 50;
 
 /**

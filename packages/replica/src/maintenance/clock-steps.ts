@@ -5,7 +5,7 @@ import { type MaintenancePorts, PeriodicTask } from './periodic-task.ts';
 
 const POLL_EVERY_MS = 500;
 const COMMAND_TIMEOUT_MS = 5_000;
-/** A wall clock jump is recorded only after this many consecutive polls show it, as network delays make clocks look slow. */
+/** Polling records a wall clock jump once this many consecutive polls show it, as network delays make clocks look slow. */
 const pollsMin = new Threshold('replica.clockStepPolls', 6, [1, 3]);
 /**
  * How often an idle leader appends an empty entry while recently set-back wall clocks are still behind.
@@ -52,8 +52,7 @@ export class ClockSteps extends PeriodicTask {
     const start = this.#ports.clusterClock.takeStart();
     if (start === undefined) return;
     if (start.undecidedMs > 0) this.#reportDisagreement(start.undecidedMs);
-    // Ignore errors, which occur only if this node stops leading or its state is replaced. A later poll then records
-    // the clock offset.
+    // Ignore errors, such as a timeout or replaced state. A later poll then records the clock offset.
     this.#recordCorrection(start).catch(() => {});
     this.#reportDowntime(start).catch(() => {});
   }

@@ -6,7 +6,7 @@ import type { MaintenancePorts } from './periodic-task.ts';
 import { type EvictorPorts, QuotaEvictor } from './quota-evictor.ts';
 import type { Sweeper } from './sweeper.ts';
 
-/** Short enough that a flood of writes cannot use up a tenth of a quota between two checks. */
+/** Short, so that a flood of writes rarely uses up a tenth of a quota between two checks. */
 const INTERVAL_MS = 25;
 const IDLE_INTERVAL_MS = 500;
 const SWEEP_INTERVAL_MS = 1_000;
@@ -15,7 +15,7 @@ const REPORT_INTERVAL_MS = 60_000;
 const COMMAND_TIMEOUT_MS = 5_000;
 /** After a scan that finds few sessions to evict, the next waits for this multiple of the scan's duration. */
 const PAUSE_FACTOR = 4;
-/** Replaces `PAUSE_FACTOR` while nothing has to be evicted yet. The pause is then at least `IDLE_PAUSE_MS`. */
+/** Replaces `PAUSE_FACTOR` while nothing has to be evicted yet. Scans then start at least `IDLE_PAUSE_MS` apart. */
 const IDLE_PAUSE_FACTOR = 100;
 const IDLE_PAUSE_MS = 1_000;
 

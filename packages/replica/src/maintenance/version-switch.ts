@@ -5,7 +5,7 @@ import { type MaintenancePorts, PeriodicTask } from './periodic-task.ts';
 const POLL_EVERY_MS = 1_000;
 const COMMAND_TIMEOUT_MS = 5_000;
 const SETTLE_POLL_MS = 20;
-/** A starting node waits at most this long in `settle`. It then serves anyway, and a later poll finishes the upgrade. */
+/** A starting node gives up `settle` after about this long. It then serves anyway, and a later poll finishes the upgrade. */
 const SETTLE_TIMEOUT_MS = 5_000;
 
 export interface VersionSwitchPorts extends MaintenancePorts {
@@ -19,8 +19,9 @@ export interface VersionSwitchPorts extends MaintenancePorts {
  * Upgrades the state machine version. Each node registers in the log the newest version that it can run. The leader
  * switches to the newest version that all members can run.
  *
- * With `isHeld` (the `holdUpgrade` setting), a node registers the cluster's current version instead. That blocks the
- * switch under a leader of any release, even while the node is down.
+ * With `isHeld` (the `holdUpgrade` setting), a node instead registers the cluster's current version, or
+ * `OLDEST_PEER_VERSION` if higher. That blocks further switches under a leader of any release, even while the node is
+ * down.
  */
 export class VersionSwitch extends PeriodicTask {
   readonly #ports: VersionSwitchPorts;
@@ -97,7 +98,7 @@ export class VersionSwitch extends PeriodicTask {
 
   #noteVersion(): void {
     const { version, revision, commonVersion } = this.#ports.machine();
-    // Every new cluster begins at `FIRST_VERSION`, so a switch before the first write is not reported as an upgrade.
+    // A new cluster may begin at `FIRST_VERSION`. Leaving it before the first write is not reported as an upgrade.
     const isBootstrap = version === FIRST_VERSION && revision === 0;
     if (this.#seenVersion !== undefined && version > this.#seenVersion) {
       const message = `the cluster switched to state machine version ${version}, which cannot be undone`;

@@ -151,7 +151,7 @@ export class Membership {
   /**
    * A leader does not propose its own removal, because it might leave as the only node that knows the change to be
    * committed. It transfers leadership instead, and leaves the removal to the next leader.
-   * @returns whether the change entered the log
+   * @returns whether Raft accepted the proposal, which it may still replace with an empty entry
    */
   #submit(change: ConfChange): boolean {
     const { raft, propose, transferLeader } = this.#ports;
