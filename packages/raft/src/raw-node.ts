@@ -152,7 +152,7 @@ export class RawNode {
     return this.#propose(v1 ? 'EntryConfChange' : 'EntryConfChangeV2', encodeConfChange(change));
   }
 
-  /** Applies a committed configuration change. Call it for every such entry, in log order. */
+  /** Applies a committed configuration change. All nodes must apply the same changes, in log order. */
   applyConfChange(change: ConfChange): ConfState {
     return applyConfChange(this.#core, change);
   }
@@ -170,7 +170,10 @@ export class RawNode {
     step(this.#core, createMessage('MsgTransferLeader', this.id, { from: target }));
   }
 
-  /** Forgets the leader, so that this node can grant votes again. The term stays, and campaigns still use pre-vote. */
+  /**
+   * Makes a follower forget its leader, so that it can vote once `promiseRemainingMs` is 0. The term stays, and
+   * campaigns still use pre-vote. Ignored with tick-based leases.
+   */
   forgetLeader(): void {
     this.#local('MsgForgetLeader');
   }
@@ -194,7 +197,7 @@ export class RawNode {
     step(this.#core, createMessage('MsgUnreachable', this.id, { from: id }));
   }
 
-  /** Reports the outcome of a snapshot transfer. Replication to the peer is paused until this is called. */
+  /** Reports a snapshot transfer's outcome. Replication to the peer pauses until this call, or until the peer catches up. */
   reportSnapshot(id: NodeId, delivered: boolean): void {
     step(this.#core, createMessage('MsgSnapStatus', this.id, { from: id, reject: !delivered }));
   }
@@ -276,7 +279,7 @@ export class RawNode {
   }
 
   /**
-   * Returns the node's state as plain data, excluding its `RaftConfig` and log contents. Nodes with equal state,
+   * Returns the node's state as plain data, excluding its `RaftConfig` and durable log. Nodes with equal state,
    * `RaftConfig` and log behave identically. For model checking and tests.
    */
   save(): SavedRawNode {

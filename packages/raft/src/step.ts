@@ -24,8 +24,8 @@ export function step(core: Core, message: Message): StepProblem | undefined {
       onAppendDone(core, message);
       return;
     case 'MsgStorageApplyResp':
-      // `onApplyDone` returns true when the leader must propose leaving joint consensus. The proposal is refused if too
-      // many bytes are uncommitted, or during a leadership transfer. The next apply then retries it.
+      // `onApplyDone` returns true when the leader must propose leaving joint consensus. The proposal is refused during
+      // a leadership transfer. The next apply then retries it.
       if (onApplyDone(core, message)) stepLeader(core, leaveJoint(core));
       return;
     case 'MsgVote':

@@ -20,7 +20,7 @@ export const APPLY_THREAD: NodeId = -2;
 /** Payload type of an entry: a batch of commands, or a configuration change in one of two encodings. */
 export type EntryType = 'EntryNormal' | 'EntryConfChange' | 'EntryConfChangeV2';
 
-/** One slot of the replicated log. `data` is opaque to Raft; a new leader's first entry has none. */
+/** A log entry. Raft decodes `data` only for configuration changes. A new leader's first entry has no data. */
 export interface Entry {
   readonly term: Term;
   readonly index: LogIndex;
@@ -81,8 +81,8 @@ export type MessageType =
   | 'MsgStorageApplyResp';
 
 /**
- * One message. All fields are always present, so that every message has the same shape; the meaning of `logTerm`,
- * `index`, `commit` and `context` depends on `type` as in etcd's raft.
+ * All fields are always present, so that every message has the same shape. The meaning of `logTerm`, `index`, `commit`
+ * and `context` depends on `type`.
  */
 export interface Message {
   readonly type: MessageType;
@@ -147,7 +147,10 @@ export interface Ready {
   readonly snapshot: SnapshotMeta | undefined;
   readonly committedEntries: readonly Entry[];
   readonly messages: readonly Message[];
-  /** Whether the append must be fsynced before its responses are sent: it has new entries, a new term or a vote. */
+  /**
+   * Whether new entries, a new term or a vote require an fsync before the append's responses. Snapshots need one
+   * regardless.
+   */
   readonly mustSync: boolean;
 }
 
@@ -179,7 +182,7 @@ export interface ConfChangeSingle {
 }
 /** `auto` applies a single change directly, and several through a joint configuration that is left automatically. */
 export type ConfChangeTransition = 'auto' | 'jointImplicit' | 'jointExplicit';
-/** A membership change. An empty list of changes exits joint consensus. */
+/** A membership change. An empty list with the `auto` transition exits joint consensus. */
 export interface ConfChange {
   readonly transition: ConfChangeTransition;
   readonly changes: readonly ConfChangeSingle[];

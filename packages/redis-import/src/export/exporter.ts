@@ -12,7 +12,7 @@ import { SessionCopier } from './session-copier.ts';
 
 export interface SyncResult {
   readonly upToDateAtMs: number;
-  /** Whether the cluster had no write during the final wait of `quietMs`, and all earlier writes are copied. */
+  /** Whether no exported session changed during the final wait of `quietMs`, and all earlier writes are copied. */
   readonly isQuiet: boolean;
 }
 
@@ -54,7 +54,7 @@ export class Exporter {
     }
   }
 
-  /** Copies everything that the cluster acknowledged before this call. */
+  /** Copies everything that the cluster acknowledged before this call, unless all `PASSES_MAX` passes miss changes. */
   async #sync(): Promise<void> {
     for (let pass = 0; pass < PASSES_MAX; pass += 1) {
       if (this.#feed.needsFullSync) await this.#fullSync();

@@ -12,15 +12,15 @@ export interface ExportOptions extends MigrationOptions {
   readonly allowMassDelete?: boolean | undefined;
   /** Called before the first write, with any mass deletion warning. Rejecting cancels the export. */
   readonly confirm?: ((massDeletion: string | undefined) => Promise<void>) | undefined;
-  /** How long the cluster must see no write at the end for the cutover to count as safe. Default: one second. */
+  /** How long the exported sessions must stay unchanged at the end for a safe cutover. Default: one second. */
   readonly quietMs?: number;
 }
 
 export interface ExportReport {
-  /** Writes and deletions in the target. A key counts each time that it changes. */
+  /** Writes and deletions in the target. A key may count repeatedly. */
   readonly copied: number;
   readonly deleted: number;
-  /** Sessions that Redis cannot represent. */
+  /** Sessions that Redis cannot represent, or that need `replaceStreams` to overwrite a stream. */
   readonly skipped: readonly NotedKeys[];
   /** Sessions whose copy in Redis lost information, such as tags or the type of a value that became a string. */
   readonly altered: readonly NotedKeys[];

@@ -16,7 +16,7 @@ import { StreamCommands } from './stream-commands.ts';
 type Located = RedisKey & { readonly id: string; readonly metadata: SessionMetadata | undefined };
 type Read = Located & { readonly content: Content };
 
-/** Limits the total size of the sessions that are read together. A larger session is read on its own. */
+/** Limits the total size of the sessions that `copyChanged` reads together. A larger session is read alone. */
 const BATCH_BYTES_MAX = 1_048_576;
 const copiedTypes = new Set(['string', 'hash', 'set', 'list', 'zset', 'stream', 'none']);
 /** Matches the IDs of an import's checkpoints, locks and staging sessions, which are not reported as skipped. */

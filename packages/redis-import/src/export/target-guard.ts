@@ -20,7 +20,7 @@ const flushCommands = new Set(['flushall', 'flushdb', 'swapdb']);
 const restarted = { writes: 0, flushes: 0, evictions: 0 };
 const UNSEEN_WRITES = 'INFO commandstats of Redis does not show whether another client has written';
 const UNSEEN_EVICTIONS = 'INFO stats of Redis does not show whether keys were evicted';
-/** If COMMAND is unavailable, commands outside this list count as writes. A wrong guess at worst stops the export. */
+/** If COMMAND is unavailable, most commands outside this list count as writes. An omission at worst stops the export. */
 const harmlessCommands = new Set(
   `acl auth client cluster command config echo hello info latency memory module ping quit role select slowlog time
   bgrewriteaof bgsave lastsave psync replconf save sync wait discard exec multi unwatch watch eval evalsha script
