@@ -31,7 +31,7 @@ export class KeyNotes {
     else if (!this.mayRepeat) entry.overflow += 1;
   }
 
-  /** Call before a full sync, which notes all keys again. */
+  /** Call before a full sync that notes these keys again. */
   reset(): void {
     this.#byReason.clear();
     this.mayRepeat = false;

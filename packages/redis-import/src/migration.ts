@@ -17,12 +17,15 @@ export interface MigrationOptions extends TlsFiles {
 
 export interface MigrationProgress {
   readonly phase: 'comparing' | 'copying' | 'following';
-  /** Keys processed in this phase, and their approximate total if known. */
+  /** Keys processed since comparing or copying began, and their approximate total if known. */
   readonly done: number;
   readonly total: number | undefined;
   /** Changed keys that have not been copied yet. */
   readonly pending: number;
-  /** Every write that the source acknowledged before this Unix time is in the target. */
+  /**
+   * Writes that the source acknowledged before this Unix time have been processed. Imported stream metadata may lag
+   * until the final sync.
+   */
   readonly upToDateAtMs: number | undefined;
   /** No write to the source has been seen since this Unix time. */
   readonly idleSinceMs?: number;

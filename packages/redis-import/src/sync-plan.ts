@@ -75,7 +75,7 @@ export class SyncPlanner {
     for (const { id, metadata } of items) {
       const [key, marker] = [keyWithin(this.#context.scope, id), markerOf(metadata)];
       if (key === undefined || marker === undefined) continue;
-      // The key has expired in Redis, so its session is about to expire too, and need not be deleted.
+      // The imported expiry has passed, so the session is about to expire, and need not be deleted.
       if (marker.expiresAt !== null && marker.expiresAt <= this.#clock.nowMs) continue;
       const [owner, database] = [this.#ownership.ownerOf(id, marker), databaseOf(id)];
       const name = `${database}:${owner}`;

@@ -42,7 +42,7 @@ export class Synchronizer {
     return tracker.isActive && !tracker.needsFullSync && !this.#server.isReplica;
   }
 
-  /** Copies everything that the source acknowledged before this call. */
+  /** Copies the writes that the source acknowledged before this call. Stream metadata may lag unless `isFinal`. */
   async sync(isFinal: boolean): Promise<void> {
     const { tracker } = this.#source;
     this.#warnOfLimitations();

@@ -11,8 +11,8 @@ export interface OtherPort {
 }
 
 /**
- * The health that INFO reports. A `draining` node still serves, but wants no new clients. A `not_ready` node is
- * starting, installing a snapshot or leaving the cluster.
+ * The health that INFO reports. A `draining` node still serves, but wants no new clients. A `not_ready` node refuses
+ * requests, for example during startup.
  */
 export type Health = 'ready' | 'draining' | 'no_quorum' | 'not_ready';
 

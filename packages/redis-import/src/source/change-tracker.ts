@@ -1,4 +1,4 @@
-/** Collects changed keys through CLIENT TRACKING (Redis 6 and later). None is missed while the connection stays open. */
+/** Collects changed keys through CLIENT TRACKING (Redis 6 and later), which misses SWAPDB and changes to stream metadata. */
 import { ReplyError } from '@holdfast/redis/values';
 import { PENDING_MAX } from '../migration.ts';
 import type { RedisConnection } from '../redis/connection.ts';

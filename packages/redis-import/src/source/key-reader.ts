@@ -71,7 +71,7 @@ export class KeyReader implements SourceClock {
     return this.#clock.nowMs;
   }
 
-  /** Reads from the selected database. A key that grows or changes type after it was measured is read again. */
+  /** Reads from the selected database. Rereads a string that grew, or a key that changed type, after being measured. */
   async *read(keys: readonly Buffer[]): AsyncGenerator<SourceKey[]> {
     await this.#clock.synchronize();
     let remaining = keys;

@@ -50,8 +50,9 @@ export function markerOf({ tags }: SessionMetadata): Marker | undefined {
 }
 
 /**
- * Whether the session has an import's tag, and still the expiry that the import set. Since version 0.2, imports always
- * recreate a session, so `expiresAt - createdAt` equals the tagged TTL until an application changes the expiry.
+ * Whether the session has an import's tag, and still the expiry that the import set. Since version 0.2, imports
+ * recreate sessions stored as one value, so their `expiresAt - createdAt` equals the tagged TTL until an application
+ * changes the expiry.
  */
 export function hasImportedExpiry(metadata: SessionMetadata): boolean {
   const { createdAt, expiresAt, ttlMs } = metadata;

@@ -16,7 +16,7 @@ import { uploadCollection } from './collection-upload.ts';
 import type { ImportLock } from './import-lock.ts';
 import { DELETION_TAG, digestOf, isUnmodified, isUnmodifiedCollection, markerOf, tagOf } from './marker.ts';
 
-/** `absent`: the key exists on neither side. `foreign`: the session came from another source. */
+/** `absent`: nothing to write or delete. `foreign`: the session came from another source. */
 export type WriteResult = Outcome | 'absent' | 'foreign';
 
 type CollectionKey = SourceKey & { readonly data: SourceMembers };

@@ -28,14 +28,14 @@ export interface ReadPorts {
 }
 
 /**
- * Everything that the Redis front end does differently on a node and in a proxy. `LocalAccess` uses the node's replica and
- * its peers, and `RemoteAccess` sends client operations to the nodes.
+ * How the Redis front end reaches the cluster. On a node, `LocalAccess` uses the replica and its peers. In a proxy,
+ * `RemoteAccess` sends client operations to the nodes.
  */
 export interface ClusterAccess {
   readonly changes: ChangeSource;
   /** The source of keyspace notifications. Undefined in a proxy, which receives them through `changes`. */
   readonly watcher: Pick<ClientApi, 'watch'> | undefined;
-  /** Whether a replica in this process can serve reads now. */
+  /** Whether reads currently use a replica in this process. */
   readonly hasLocalState: boolean;
 
   /** Executes a batch of read-only commands. */
@@ -67,15 +67,15 @@ export interface ClusterAccess {
    */
   reportUnsupported?(session: Caller, name: string): void;
 
-  /** Sends a message at most once, and returns the number of its receivers. */
+  /** Delivers a message at most once, and returns the number of its receivers. */
   publish(requester: Requester, publication: Publication): number | Promise<number>;
   /** Publishes a message from a script or transaction, without waiting. */
   deliver(requester: Requester, publication: Publication): void;
   /** Resolves when all responsive nodes have the caller's current subscriptions in their subscriber counts. */
   announceSubscriptions(requester: Requester): Promise<unknown>;
   /**
-   * Call after a connection authenticates with another token. Resolves once key changes and pub/sub messages arrive
-   * under that token.
+   * Call after a connection authenticates with another token. Resubscribes to key changes and pub/sub messages under
+   * that token. Resolves even on failure.
    */
   onTokenChange(session: Caller): Promise<void>;
 }

@@ -5,8 +5,8 @@ import type { Waiter, WaitQueue } from './waiter.ts';
 
 export interface PopPlan {
   /**
-   * Each batch is one request, for waiters with the same access token. Batches share no key, so they may execute in any
-   * order.
+   * Each batch is one request, for waiters with the same access token. Batches share no queue, so they may execute in
+   * any order.
    */
   readonly batches: readonly (readonly Waiter[])[];
   /** The waiters that have an element to pop, but must wait until these batches have run. */
