@@ -11,8 +11,8 @@ import type { Waiter, WaitQueue } from './waiter.ts';
 import { isNull, Waiters } from './waiters.ts';
 
 /**
- * The read-only command that is executed for a blocked client: its XREAD, or a probe that resolves `$` and `+` or
- * counts undelivered entries.
+ * The read-only command that is executed for a blocked client: its XREAD, or a probe that resolves `$` or counts
+ * undelivered entries.
  */
 interface Query {
   readonly call: Call;

@@ -61,7 +61,7 @@ export class Waiter {
     this.#endIfPossible();
   }
 
-  /** Ends the wait without a reply, unless a pop in flight succeeds. */
+  /** Ends the wait without a reply, unless a pop in flight returns an element or error. */
   cancel(): void {
     this.#ending = { reply: undefined };
     this.#isCancelled = true;

@@ -1,6 +1,6 @@
 /**
- * Evicts keys from a database that is configured as a cache. Running totals give its size without a scan. An eviction
- * takes two scans and frees at least a tenth of the cache, so the work per evicted byte is constant.
+ * Evicts keys from a database that is configured as a cache. Running totals give its size without a scan. Shrinking a
+ * full cache takes two scans and aims to free at least a tenth, so the work per evicted byte is constant.
  */
 import { evictOldest } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';

@@ -64,7 +64,10 @@ export class SharedState {
     this.#timer?.cancel();
   }
 
-  /** Resolves when all responsive peers have this node's current subscriber counts. It never rejects. */
+  /**
+   * Resolves when all peers, except unresponsive or failing ones, have this node's current subscriber counts. It never
+   * rejects.
+   */
   announceSubscriptions(): Promise<unknown> {
     this.#announcement ??= Promise.resolve().then(() => {
       this.#announcement = undefined;

@@ -53,8 +53,8 @@ export class SubscriberCounts {
   }
 
   /**
-   * Counts receivers for PUBLISH. Once `MatchBudget` is spent, the remaining patterns are skipped: delivering such a
-   * message disconnects the costliest pattern's subscribers anyway.
+   * Counts receivers for PUBLISH. Once `MatchBudget` is spent, the remaining patterns are skipped, so the count may be
+   * too low.
    */
   receivers({ channel, database, isSharded }: Publication): number {
     const matching: CountedAudience[] = [];

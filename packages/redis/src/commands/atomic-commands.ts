@@ -1,6 +1,6 @@
 /**
- * The versions of SCAN, FLUSHDB, PUBLISH and the like that run atomically inside a script or transaction. Outside
- * those, the database commands work in batches (`databases.ts`), so they can handle a database of any size.
+ * The versions of SCAN, FLUSHDB and the like that run atomically inside a script or transaction. Only scripts use this
+ * PUBLISH. Standalone database commands work in batches (`databases.ts`), so they can handle large databases.
  */
 import { crc32 } from 'node:zlib';
 import type { Keyspace } from '../execution/keyspace.ts';

@@ -21,9 +21,9 @@ interface PlainSet {
 /** The elements that a blocking command waits for. */
 export interface BlockingPop {
   readonly type: 'list' | 'zset' | 'stream';
-  /** The command pops from the first of these keys that has an element. */
+  /** Pops use the first non-empty key. Stream reads use all keys. */
   readonly ids: readonly string[];
-  /** The maximum number of elements to pop. */
+  /** The maximum number of elements per key. */
   readonly count: number;
   /** May be infinite. */
   readonly timeoutMs: number;
@@ -51,9 +51,9 @@ export interface KeyCommand extends Named {
   readonly access: 'read' | 'write';
   /** @throws {ReplyError} before it has changed anything, except for a script's error or an `Abort` */
   readonly run: (keyspace: Keyspace, call: Call) => Reply;
-  /** Returns the value and TTL if the call is valid and only stores a string. */
+  /** Recognizes common valid calls that only store a string, for a fast path. */
   readonly plainSet?: (call: Call) => PlainSet | undefined;
-  /** Returns the TTL if the call is valid and only sets a TTL. */
+  /** Recognizes common valid calls that only set a TTL. */
   readonly plainTtlMs?: (call: Call) => number | undefined;
   /**
    * Outside transactions and scripts, a blocking call waits until `run` has a non-null result. Returns undefined if
@@ -109,7 +109,10 @@ export class Call {
     return this.command.name === 'get';
   }
 
-  /** Whether the command may block the event loop for long. Such commands are spaced out, to let heartbeats through. */
+  /**
+   * Whether the command may block the event loop for long. Such commands are spaced out, to let heartbeats through.
+   * Scripts are detected separately.
+   */
   get mayBeSlow(): boolean {
     return this.command.isLinear === true || (this.isRead && this.args.length > QUICK_ARGUMENTS_MAX);
   }

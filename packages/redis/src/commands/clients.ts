@@ -27,7 +27,7 @@ const subcommands: Readonly<Record<string, readonly [arity: number, run: Subcomm
   getredir: [2, redirectIdOf],
   trackinginfo: [2, trackingInfo],
   maint_notifications: [-3, setMaintNotifications],
-  // CLIENT CAPA REDIRECT has no effect: every node accepts writes, so no client is ever redirected.
+  // CLIENT CAPA REDIRECT has no effect, because every node accepts writes.
   capa: [-3, () => ok],
   // Accepted for compatibility, without effect.
   'no-evict': [3, () => ok],

@@ -44,7 +44,7 @@ export function literalStart(pattern: Buffer): Buffer {
   return Buffer.from(start);
 }
 
-/** Limits the pattern-matching work of one request. */
+/** Limits the pattern-matching work of one command or page of keys. */
 export class MatchBudget {
   #left = STEPS_MAX;
 

@@ -125,7 +125,7 @@ export class WorkLimit {
   }
 }
 
-/** Commands that execute in one batch share a time limit. The command or transaction that exceeds it is retried alone. */
+/** A batch's commands and transactions share a time limit. One that exceeds it is retried, unless it ran first. */
 const workLimits = new WeakMap<Keyspace, WorkLimit>();
 
 export function workOf(keyspace: Keyspace, call: Call): WorkLimit {
