@@ -1,4 +1,4 @@
-/** A node's Redis listener, through which unmodified Redis clients use the cluster. */
+/** A node's or proxy's listener, through which unmodified Redis clients use the cluster. */
 
 import { randomInt } from 'node:crypto';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
@@ -118,7 +118,8 @@ export class RedisPort {
 
   /**
    * Closes the current connections after their replies. Clients that support MOVING get time to move.
-   * @param graceMs how long to wait for clients to disconnect by themselves. The rest are then closed between requests.
+   * @param graceMs how long to wait for clients to leave. The rest are then closed between requests, unless the node is
+   *   ready again.
    */
   async sendClientsAway(graceMs?: number): Promise<void> {
     const connections = [...this.#connections.values()];

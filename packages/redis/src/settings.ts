@@ -9,7 +9,10 @@ export interface RedisSettings {
   readonly keyFile?: string | undefined;
   /** PEM file with CA certificates. Redis and Sentinel clients then need a certificate that one of them has issued. */
   readonly clientCaFile?: string | undefined;
-  /** Closes connections that are idle for this long, rounded up to seconds. Default 0: never. */
+  /**
+   * Closes connections idle for this long, rounded up to seconds, except subscribers and blocked clients. Default 0:
+   * never.
+   */
   readonly idleTimeoutMs?: number | undefined;
   /** Interval between checks for a renewed certificate, which is loaded without a restart. Default 10,000. */
   readonly certificateCheckMs?: number | undefined;

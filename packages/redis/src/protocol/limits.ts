@@ -1,4 +1,4 @@
-/** Request limits. Where Redis has the same limit, its value is used. */
+/** Request and reply limits. */
 import { Threshold } from '@holdfast/base';
 import { limits } from '@holdfast/protocol';
 
@@ -8,7 +8,7 @@ export const WRITTEN_KEYS_MAX = 25_000;
 export const writtenKeys = new Threshold('redis.writtenKeys', WRITTEN_KEYS_MAX, [2, 6]);
 /**
  * How many members of tree-backed collections (all but small hashes and sets) one atomic write may change, to bound its
- * blocking time. Removing a range counts as one.
+ * blocking time. Removing a range is one change. Sorted-set changes count double.
  */
 export const CHANGED_MEMBERS_MAX = 300_000;
 export const changedMembers = new Threshold('redis.changedMembers', CHANGED_MEMBERS_MAX, [2, 32]);
@@ -28,5 +28,5 @@ export const UNAUTHENTICATED_ARGUMENT_BYTES_MAX = 16_384;
 export const CHANNEL_BYTES_MAX = KEY_BYTES_MAX + 1_024;
 export const MESSAGE_BYTES_MAX = 8 * 1_048_576;
 
-/** How much input a connection buffers ahead of execution. */
+/** How much input a connection normally buffers ahead of execution. */
 export const READ_AHEAD_BYTES = 1_048_576;

@@ -36,7 +36,7 @@ export class ReplyError extends Error {
   override readonly name = 'ReplyError';
 }
 
-/** A score. RESP2 has no doubles, and sends it as a bulk string. */
+/** RESP2 has no doubles, and sends this as a bulk string. */
 export class DoubleReply {
   readonly value: number;
   constructor(value: number) {
@@ -84,7 +84,7 @@ export class VerbatimText {
   }
 }
 
-/** A script's boolean, double, big number or verbatim string. */
+/** A script's boolean, NaN, big number or verbatim string. */
 export class Resp3Reply {
   /** The RESP3 encoding, without the final CRLF. */
   readonly encoded: Uint8Array;

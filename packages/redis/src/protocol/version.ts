@@ -2,7 +2,7 @@
 export const REDIS_VERSION = '7.2.4';
 
 /**
- * The version that HELLO reports. It is higher, because redis-py enables client-side caching only from this version on.
- * This is safe, because clients choose their commands by the version in INFO.
+ * The version in the Redis port's HELLO. It is higher, because redis-py enables client-side caching only from this
+ * version on. This is safe, because clients choose commands by the version in INFO.
  */
 export const HELLO_VERSION = '7.4.0';

@@ -28,7 +28,7 @@ const HOLD_BYTES = 16_384;
 const NATIVE_MARGIN_MS = 1_000;
 const HISTORIES_MAX = 64;
 
-/** The operations that carry values. */
+/** The operations that queue if they are large. */
 const sized: ReadonlySet<string> = new Set(['store', 'redis-set', 'redis-write']);
 const notItsTurn = notExecuted('the write is waiting for other slow or large writes');
 const outage: Failure = { code: 'NO_QUORUM', problem: 'the cluster has not completed an earlier write' };

@@ -3,7 +3,7 @@ import { type Cache, Threshold } from '@holdfast/base';
 const trackedKeys = new Threshold('redis.trackedKeys', 1_000_000, [1, 4]);
 /** The approximate memory per (key, reader) pair, excluding the key's name. */
 const ITEM_OVERHEAD_BYTES = 160;
-/** A full table evicts up to this many keys at once, because finding a Map's oldest key must skip its deleted slots. */
+/** A full table evicts up to this many extra keys, because finding a Map's oldest key must skip its deleted slots. */
 const EVICTION_BATCH_KEYS = 1_024;
 
 /** Which clients may have cached which keys. When it is full, it evicts the oldest keys. */

@@ -12,7 +12,7 @@ import { TrackingTable } from './tracking-table.ts';
 const MEBIBYTE = 1_048_576;
 /** Limits the invalidations (keys times readers) per event loop turn. The rest wait, so that the node does not stall. */
 const entryInvalidations = new Threshold('redis.entryInvalidations', 20_000, [1, 3]);
-/** If invalidations stay queued for longer, clients that may have cached keys are disconnected. */
+/** If the invalidation queue stays non-empty for longer, clients that may have cached keys are disconnected. */
 const BACKLOG_MS_MAX = 2_000;
 
 export class Tracking implements ChangeListener {

@@ -45,7 +45,7 @@ export class ConsumerGroup {
     this.moveTo(lastId, entriesRead);
   }
 
-  /** The number of entries that were added after the last delivered one. Null: deletions have made it unknown. */
+  /** The number of entries added after the last delivered one. Null if the counters cannot tell. */
   lag(history: StreamHistory): bigint | null {
     const { lastId, entriesRead } = this.row;
     const { entriesAdded } = history.head;
