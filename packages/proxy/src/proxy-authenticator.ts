@@ -23,7 +23,7 @@ export class ProxyAuthenticator implements Authentication {
   readonly #settings: ProxySettings;
   readonly #upstreams: Upstreams;
   readonly #audit: AuditLog;
-  /** Whether some node has a loopback address. Such a node may trust the proxy without a token. */
+  /** Whether a configured node has a loopback address. Such a node may trust the proxy without a token. */
   readonly #hasLocalNode: boolean;
 
   constructor(context: ProxyContext, settings: ProxySettings, upstreams: Upstreams, audit: AuditLog) {

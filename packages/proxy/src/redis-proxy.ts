@@ -148,7 +148,10 @@ export class RedisProxy {
     }
   }
 
-  /** Stops listening, lets the commands in progress finish, and closes each connection between two requests. */
+  /**
+   * Stops listening, gives the commands in progress time to finish, and closes the connections. Blocked clients get no
+   * reply.
+   */
   async stop(): Promise<void> {
     this.#isStopping = true;
     await this.port.closeQuickly(timeouts.requestMs);

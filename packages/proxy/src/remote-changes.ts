@@ -16,7 +16,7 @@ const pollWaitMs = { usual: 1_000, forCaches: 200 };
 /** The pause between polls, so that a busy cluster returns many changes in few responses. */
 const PAGE_PAUSE_MS = 2;
 const RETRY_MS = 100;
-/** Polling continues for this long after a client last needed it, because queue consumers repeat their blocking pops. */
+/** Polling continues for at least this long after each `follow`, because queue consumers repeat their blocking pops. */
 const LINGER_MS = 5_000;
 
 /** The changes that one token may see. */

@@ -1,6 +1,6 @@
 /**
  * Publish and subscribe through the nodes. Subscribers stay connected when the proxy fails over to another node, so
- * they cannot notice lost messages. The proxy therefore counts and logs each possible loss.
+ * they cannot notice lost messages. The proxy therefore counts each possible loss, and logs rate-limited warnings.
  */
 import { waitAtMost } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';

@@ -19,7 +19,10 @@ import type { ProxyPlatform, ProxySettings } from './context.ts';
 import { listenOnInherited } from './inherited-listener.ts';
 import { RedisProxy } from './redis-proxy.ts';
 
-/** The default memory budget: enough for 8,000 connections, and small because the application shares the host. */
+/**
+ * The default memory budget: enough for 8,000 connections without TLS, and small because the application shares the
+ * host.
+ */
 const MEMORY_BYTES = 512 * 1_048_576;
 
 export interface ProxyConfig extends Omit<ProxySettings, 'inheritsListener'> {

@@ -106,7 +106,7 @@ export class Upstream {
     return this.#ended.signal;
   }
 
-  /** How long a request waits for the cluster. */
+  /** The default timeout of a request. */
   get timeoutMs(): number {
     return this.#client.timeoutMs;
   }

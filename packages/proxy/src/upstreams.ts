@@ -14,7 +14,10 @@ const FAILED_CHECK_MS = 100;
 /** A wrong password is refused for this long without asking the nodes again. */
 const REFUSAL_MS = 1_000;
 const REFUSALS_MAX = 1_024;
-/** An upstream outlives its last Redis connection by this long, because PHP reconnects for each web request. */
+/**
+ * An upstream outlives its last Redis connection by this long, because PHP reconnects for each web request. The only
+ * remaining upstream stays open.
+ */
 const idleMs = new Threshold('proxy.idleUpstreamMs', 300_000, [1_000, 5_000]);
 
 const busy: Failure = { code: 'OVERLOADED', problem: 'too many passwords are waiting to be checked' };

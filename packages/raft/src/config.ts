@@ -55,7 +55,7 @@ export interface RaftConfig {
    * cluster. Reads remain linearizable and do not depend on clocks. Default false.
    */
   readonly askerConfirmsRead?: boolean;
-  /** Maximum total size of the entries in one append message. Default 1 MiB. */
+  /** Maximum total size of an append message's entries. A larger entry is sent alone. Default 1 MiB. */
   readonly messageBytesMax?: number;
   /** Limits on in-flight append messages per peer. Defaults: 256 messages and 4 MiB. */
   readonly inflightMessagesMax?: number;

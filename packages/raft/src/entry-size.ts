@@ -1,8 +1,8 @@
 import type { Entry } from './types.ts';
 
 /**
- * An entry's size, as counted toward the byte limits on append messages and on entries being applied. It follows etcd's
- * encoding, so that batches split exactly as in etcd's test transcripts.
+ * An entry's size in etcd's encoding, so that batches split exactly as in etcd's test transcripts. The limits on
+ * in-flight and uncommitted bytes count only payloads instead.
  */
 export function entrySizeBytes({ term, index, data }: Entry): number {
   const payload = data.length === 0 ? 0 : 1 + varintBytes(data.length) + data.length;

@@ -6,7 +6,7 @@
  */
 import type { CheckedConfig, LeaseTiming } from './config.ts';
 
-/** The lease lasts this share of the time for which followers refuse to vote. The remainder allows for clock drift. */
+/** With `leaseTiming`, the lease lasts this share of the followers' promise not to vote. The rest allows for clock drift. */
 const LEASE_SHARE = 0.8;
 /** With `leaseTiming`, renewals stop this many ticks after the last read that needed the lease. */
 const IDLE_TICKS = 20;
@@ -43,8 +43,8 @@ export class Lease {
   }
 
   /**
-   * How long each heartbeat asks followers not to vote. It is 0 if leases are unavailable. It is also 0 with a
-   * tick-based lease, for which followers refuse votes without being asked.
+   * How long a heartbeat with a ReadIndex round asks followers not to vote. It is 0 if leases are unavailable, or are
+   * tick-based, in which case followers refuse votes without being asked.
    */
   get requestMs(): number {
     return this.#timing !== undefined && this.#isAvailable() ? this.#timing.promiseMs : 0;
