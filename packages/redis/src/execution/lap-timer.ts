@@ -4,7 +4,7 @@ export type TimeSource = Pick<Clock, 'monotonicMs' | 'cpuMs'>;
 
 export class LapTimer {
   elapsedMs = 0;
-  /** The longest time between two `lap` calls. Time limits discount it, because it may have been a process pause. */
+  /** The longest time between two `lap` calls. It may have been a process pause. */
   longestLapMs = 0;
   readonly #clock: TimeSource;
   readonly #startMs: number;

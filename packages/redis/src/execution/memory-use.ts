@@ -20,7 +20,7 @@ export interface ValueLimits {
 /** Called whenever the total size of the values read or written has doubled. It may throw to end the execution. */
 export type OnGrowth = (sizeBytes: number) => void;
 
-/** Up to this size, memory limits are not checked, so that a command on a single value always works. */
+/** Up to this size, memory limits are not checked, so that a single string can always be read. */
 const ALWAYS_ALLOWED_BYTES = limits.valueBytesMax + 1_048_576;
 
 /** Limits the memory that a batch of commands uses while it executes. Sizes are approximate. */

@@ -145,7 +145,7 @@ export class Pipeline implements Share, RunHistory {
     for (const { settle } of units) settle(outcome);
   }
 
-  /** Drops a disconnected client's queued reads. Its writes still take effect. */
+  /** Drops a disconnected client's queued reads. Its writes stay queued. */
   skipReads(): void {
     this.#isAbandoned = true;
     const waiting = this.#queue.splice(this.#running);

@@ -25,7 +25,7 @@ export class LateWrite extends ReplyError {
 /** A queue was full, and nothing was written. */
 export class Overloaded extends ReplyError {}
 
-/** The node refused a proxy's write, unexecuted, because it had been queued too long. The proxy sends it again. */
+/** A proxy's request was dropped, unexecuted, from an overloaded queue in the node or proxy. It can be resent. */
 export class HandedBack extends Overloaded {}
 
 /** The cluster did not take the request in time, and nothing was written. */

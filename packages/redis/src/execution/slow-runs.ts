@@ -25,11 +25,11 @@ const SMALL_RESULT_SHARE = 1 / 96;
 const LARGE_VALUE_SHARE = 1 / 4;
 
 export interface LeaderRun {
-  /** The size of the request, or of the result if that is known to be larger. */
+  /** The size of the request, of its result if known to be larger, or of large values that it rewrites. */
   readonly sizeBytes: number;
   /** The expected execution time, from `SlowRuns.costMs`. It changes when another connection runs the same script. */
   readonly costMs: () => number | undefined;
-  /** Sends the request. It must call `finish` once afterwards, passing the error if there was no quorum. */
+  /** Sends the request. It must call `finish` once afterwards, and may pass the error if there was no quorum. */
   readonly start: (finish: (outage?: unknown) => void) => void;
   readonly refuse: (outage: unknown) => void;
   /** The sort key in the fair queue. `SlowRuns.add` assigns it only if unset, so a resent request can keep its position. */
@@ -59,9 +59,9 @@ export function mustDefer(units: readonly Unit[], resultBytes: number, backlogBy
 
 /**
  * A fair queue for runs (batches of commands) that are slow or large. The leader works in order of arrival, so a node
- * sends it only a few of them at once. The rest wait here without a timeout. Connections take turns, and cheaper runs
- * start more often. Small, fast runs skip the queue. Execution time is predicted from the last run of the same
- * connection, and of the same script. A node has one queue, for its own connections and all proxies.
+ * sends it only a few of them at once. The rest wait here. Connections take turns, and cheaper runs start more often.
+ * Small, fast runs skip the queue. Execution time is predicted from the last run of the same connection, and of the
+ * same script. A node has one queue, for its own connections and all proxies.
  */
 export class SlowRuns {
   readonly #scriptsMs = new BoundedCache<string, number>(SCRIPTS_MAX, () => 1);
@@ -153,7 +153,7 @@ export class SlowRuns {
     this.#count(costMs, sizeBytes);
     run.start((outage) => {
       this.#count(-costMs, -sizeBytes);
-      // If a large batch finds no quorum, fail all queued batches, or they would time out one after another.
+      // If a large batch reports no quorum, fail all queued batches, or they would time out one after another.
       if (outage !== undefined && sizeBytes > 0) for (const waiting of this.#waiting.splice(0)) waiting.refuse(outage);
       if (costMs + sizeBytes > 0) this.#advance();
     });

@@ -18,7 +18,7 @@ const DECODED_BYTES_PER_MS = 1_024;
  */
 export const LOCAL_STALL_MS = 3_000;
 
-/** The time limit of a bulk write, in Raft ticks. Warned followers start no election for at least 50 ticks. */
+/** The extended time limit once followers are warned, in Raft ticks. They start no election for at least 50 ticks. */
 export const STALL_TICKS_MAX = 30;
 
 /** Interrupts a command until the leader has warned its followers of a stall. The command is then executed again. */

@@ -18,7 +18,7 @@ export interface Unit {
   readonly tracking?: 'shared' | 'exclusive' | undefined;
   /**
    * Set in a request's first unit: the expected size of its effects and replies, or 0 if unknown. If the result is much
-   * larger, the leader may discard it and make the request queue again. If unset, the leader logs a result of any size.
+   * larger, the leader may discard it and make the request queue again. If unset, the leader skips this check.
    */
   resultBytes?: number;
   /** Set in a request's first unit if scripts are sent as SHA-1s. A receiver that lacks one of them executes nothing. */

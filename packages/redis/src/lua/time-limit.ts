@@ -4,7 +4,7 @@ import { LapTimer, type TimeSource } from '../execution/lap-timer.ts';
 import { STALL_TICKS_MAX } from '../execution/stalls.ts';
 import { exceed } from './lua-vm.ts';
 
-/** The CPU time that every script gets, in Raft ticks. */
+/** A script's base CPU time, in Raft ticks. A transaction's scripts share it. */
 const BASE_TICKS = 5;
 /**
  * Caps both the CPU time and the elapsed time of a script. Up to this cap, its CPU limit in ticks is `BASE_TICKS +

@@ -13,7 +13,7 @@ export const changeLagMs = new Threshold('redis.changeLagMs', 2_750, [400, 1_500
 
 /**
  * The reason why any key may have changed without a report.
- * - `bulk`: a restore or a mass expiry.
+ * - `bulk`: a restore, a mass expiry, or a proxy has fallen behind.
  * - `missed`: the replica has installed a snapshot, has restarted, or is behind (reported again at every check).
  * - `start`: a proxy has begun to follow more keys, whose earlier changes it does not know.
  */
@@ -22,7 +22,7 @@ export type Gap = 'bulk' | 'missed' | 'start';
 /** Listeners run in the apply loop, so they must be quick and must not throw. */
 export interface ChangeListener {
   /**
-   * If set, expired keys are removed and reported every `CHECK_INTERVAL_MS`, instead of at the store's next expiry
+   * If set, a node removes and reports expired keys every `CHECK_INTERVAL_MS`, instead of at the store's next expiry
    * sweep.
    */
   readonly needsExpiries?: boolean;
@@ -41,7 +41,7 @@ export interface ChangeSource extends Pick<ChangeFeed, 'revision' | 'isBehind' |
 
 /** Within `changeLagMs` of a commit, listeners get the change or an `onGap` call. The feed is idle without listeners. */
 export class ChangeFeed {
-  /** The latest revision that this node has applied. */
+  /** The latest revision that this feed has seen. */
   revision = 0;
   /** No linearizable read of the local replica has succeeded for `changeLagMs`. */
   isBehind = false;
