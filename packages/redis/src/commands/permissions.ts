@@ -32,7 +32,10 @@ export function requireChannel(requester: Requester, command: string, channel: B
   if (!mayUseChannel(principal, channel)) throw refuse(requester, outsideScope(principal, command, 'a channel'));
 }
 
-/** A scoped token may use channels that start with its prefix, except keyspace channels, where it could forge events. */
+/**
+ * A scoped token's channels must start with its prefix. Keyspace channels are refused, to prevent forged events.
+ * Subscriptions to them are authorized separately.
+ */
 export function mayUseChannel({ scope }: Pick<Principal, 'scope'>, channel: Buffer): boolean {
   if (scope === undefined) return true;
   const name = channel.toString('latin1');

@@ -22,7 +22,7 @@ export const SCRIPT_BYTES_MAX = 262_144;
 
 const NO_SCRIPT = 'NOSCRIPT No matching script. Please use EVAL.';
 
-/** The scripts of a transaction share one time limit. */
+/** Scripts that execute in one batch share a time limit. */
 const timeLimits = new WeakMap<Keyspace, TimeLimit>();
 
 const keys = countedKeys(2, 0);

@@ -13,7 +13,7 @@ export const expiryWords: readonly string[] = Object.keys(units);
 export const comparisonWords: readonly string[] = ['IFEQ', 'IFNE', 'IFDEQ', 'IFDNE'];
 
 export class StringOptions {
-  /** The expiry, on the clock that timestamps Raft entries. Null: never. Undefined: unchanged (`KEEPTTL`). */
+  /** The expiry, on the clock that timestamps Raft entries. Null: none given. Undefined: unchanged (`KEEPTTL`). */
   readonly expiresAt: number | null | undefined;
   readonly #words = new Set<string>();
   #operand: Buffer | undefined;

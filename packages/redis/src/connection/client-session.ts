@@ -32,11 +32,11 @@ export interface ClientSession extends TrackedClient {
   readonly inputBytes: number;
   /** Replies and messages that the client has not read. */
   readonly outputBytes: number;
-  /** Input and output bytes, plus the memory of subscriptions and watched keys. */
+  /** Input and output bytes, plus the memory of subscriptions, watched keys and CLIENT TRACKING. */
   readonly bufferBytes: number;
   /** Whether the client connected over loopback. */
   readonly isNear: boolean;
-  /** Undefined until the client has authenticated. */
+  /** Undefined while the client must still authenticate. */
   readonly principal: Principal | undefined;
   /** Submits requests as `principal`. @throws {ReplyError} NOAUTH */
   readonly requester: Requester;

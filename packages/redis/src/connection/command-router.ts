@@ -55,7 +55,7 @@ export class CommandRouter {
   #next: (() => void) | undefined;
   #pauses = 0;
   #pendingReplies = 0;
-  /** Set while the pending commands are all publishes, or all subscription changes. Any other command waits for them. */
+  /** Set while publishes or subscription changes are pending. Commands outside that group wait, except PING. */
   #group: CommandGroup | undefined;
   /** Whether the client's last INFO arrived while the node was cut off from the quorum. */
   #knowsOutage = false;
@@ -299,7 +299,7 @@ export class CommandRouter {
       else this.#next = start;
       return;
     }
-    // MULTI, EXEC and the like only affect how later requests are read, so they need not wait.
+    // MULTI, SELECT and the like only affect later requests, so they need not wait. `#execute` keeps EXEC in order.
     const waits = command.inTransaction === undefined && !this.#pipeline.isIdle && command.isImmediate?.(args) !== true;
     if (command.isAlone === true || waits) {
       this.#alone(async () => command.run(this.#session, args));

@@ -29,7 +29,7 @@ export class Login {
 
   /**
    * @param onRevoked must close the connection, as Redis does when a user is deleted
-   * @param onWait called when a token must be confirmed with the leader
+   * @param onWait called when a token must be confirmed with the cluster
    */
   constructor(authenticator: Authentication, caller: Caller, onRevoked: () => void, onWait?: () => void) {
     this.#authenticator = authenticator;

@@ -35,8 +35,8 @@ export class Transaction {
   watched: readonly WatchedKey[] = [];
   sizeBytes = 0;
   /**
-   * Connection commands, by position. They run once, on this node, after the commit. Some, such as SELECT, run when
-   * queued, and only their reply is deferred.
+   * Connection commands except WAIT, by position. They run once, on this node, after the commit. Some, such as SELECT,
+   * run when queued, and only their reply is deferred.
    */
   readonly #deferred = new Map<number, Deferred>();
   #count = 0;

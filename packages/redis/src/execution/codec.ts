@@ -107,8 +107,8 @@ function readUnits(fields: Fields, requester: Requester, commandOf: CommandOf): 
 }
 
 /**
- * @param tookMs the execution time as an integer if it was slow, and otherwise 0
- * @param isWritten whether the commands changed the state
+ * @param tookMs the execution time as an integer if slow, otherwise 0
+ * @param isWritten whether the commands changed the state. Computed only for CLIENT TRACKING NOLOOP.
  */
 export function encodeOutput(
   outcomes: readonly Outcome[],

@@ -5,8 +5,8 @@ import { ReplyError } from '../protocol/reply.ts';
 export class Abort extends ReplyError {}
 
 /**
- * A time limit was exceeded. A local read is then repeated on the leader, which can allow it more time after warning
- * its followers that heartbeats may pause.
+ * Bulk work or a CPU-starved script timed out. A local read is then repeated on the leader, which can allow more time
+ * after warning its followers that heartbeats may pause.
  */
 export class WorkTimeExceeded extends Abort {}
 

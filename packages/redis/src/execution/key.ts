@@ -15,7 +15,7 @@ export class Key {
   isValueChanged = false;
   expiresAt: number | null = null;
   areTimesChanged = false;
-  /** The key was deleted at some point. If it is set again, the Raft entry deletes it and creates a new key. */
+  /** The key was deleted at some point. Setting it again creates a new key. */
   isEnded = false;
   /** A write found the key missing. The Raft entry deletes it anyway, so that a pending restore from backup skips it. */
   isMissed = false;
@@ -25,7 +25,7 @@ export class Key {
   cause: ChangeCause | undefined;
 }
 
-/** A value's approximate memory in bytes. For a decoded hash or set, it counts only a fixed overhead per member. */
+/** A value's approximate memory in bytes: 0 if paged, and a fixed amount per member for a decoded hash or set. */
 export function sizeOf(value: Key['value']): number {
   if (value instanceof PagedValue) return 0;
   if (value instanceof EncodedValue) return value.data.length;

@@ -36,7 +36,7 @@ const BULK_BYTES = 262_144;
 export interface ExecutionEnvironment {
   /** The Raft tick. A longer tick extends the time limit of scripts. */
   readonly tickMs?: number | undefined;
-  /** The page size of new collections. All their size thresholds derive from it, so tests lower it. */
+  /** The page size of new collections. Tests lower it, so that small collections span pages. */
   readonly collectionPageBytes?: number | undefined;
   /** The memory budget's limits on the values that a command or transaction reads, and on its reply. */
   readonly valueBytesMax?: ValueLimits | undefined;
@@ -57,8 +57,8 @@ export interface WatchedKey {
   /** The revision of the whole state. */
   readonly revision: number;
   /**
-   * The key's expiry, or 0 if it was absent. WATCH needs it, because no revision is created when a key expires, or when
-   * a Holdfast client's `touch` renews its TTL.
+   * The key's expiry, or 0 if it was absent. WATCH needs it, because the key's revision is unchanged when its TTL
+   * elapses, or a Holdfast client's `touch` renews it.
    */
   readonly expiresAt: number | null;
 }
@@ -116,7 +116,7 @@ export class Keyspace {
     return value instanceof Map ? 'hash' : value instanceof Set ? 'set' : 'string';
   }
 
-  /** The size of the value as MessagePack. */
+  /** The value's size as MessagePack, or an upper bound for a stream. */
   valueBytes(id: string): number | undefined {
     const value = this.#get(id);
     return value instanceof PagedValue ? value.collection.sizeBytes : value && encodeValue(value).length;
@@ -226,8 +226,8 @@ export class Keyspace {
     const key = this.#key(id);
     this.noteIfMissing(id);
     if (!this.has(id)) return false;
-    // The deleted value counts as memory in use, because the deletion emits a change event that carries it. A paged
-    // collection does not count, because the state machine limits the size of its event.
+    // The deleted value counts as memory in use, because the deletion's change event may carry it. A paged collection
+    // does not count, because its event has a lower size limit.
     if (key.value === undefined && key.loaded?.collectionKind === undefined)
       this.#memory.countDeleted(key.loaded?.metadata.sizeBytes ?? 0);
     this.#remove(key);
