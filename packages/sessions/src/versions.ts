@@ -11,7 +11,7 @@ import {
   withLegacyText,
 } from '@holdfast/protocol';
 
-/** The state machine version of an empty log. A new cluster upgrades from it before serving requests. */
+/** The oldest state machine version. A new cluster that starts at it upgrades in its first log entries. */
 export const FIRST_VERSION = 1;
 /**
  * This release and the previous one raise a cluster to at least this state machine version, even if configured to hold

@@ -19,7 +19,7 @@ export interface StepBack {
 export interface WallOffset {
   /** The members' wall clock time minus log time. Before state machine version 5, it is 0 and is not stored. */
   wallOffsetMs: number;
-  /** The last backward clock step. Before state machine version 6, it is null and is not stored. */
+  /** The last backward clock step. The state machine records it only from version 6. */
   stepBack: StepBack | null;
 }
 

@@ -1,6 +1,6 @@
 /** Number parsing and exit codes for this package's commands. */
 
-/** Invalid arguments. The message names the option and its valid values. */
+/** Invalid arguments. The message names the option. */
 export class UsageError extends Error {}
 
 /**

@@ -15,7 +15,7 @@ export interface ExitCircumstances {
   readonly isRemoved: boolean;
   /** The node has not been a member since its disk was emptied. */
   readonly isJoining: boolean;
-  /** An earlier member has run on this machine, or at its address. */
+  /** An earlier node has run on this machine, or the machine's address was reassigned. */
   readonly hasPredecessor: boolean;
 }
 

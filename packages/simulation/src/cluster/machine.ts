@@ -49,14 +49,14 @@ export class Machine extends Hardware {
   /** The node's public handle. Set once startup has completed, and cleared when the node begins to stop. */
   serving: EmbeddedNode | undefined;
   redisPort: RedisPort | undefined;
-  /** If set, the next process crashes at its nth disk operation or send, and is restarted. */
+  /** If set, the next process crashes at its nth call of `Incarnation.effect`, and is restarted. */
   crashAtNextStart: number | undefined;
   /** A fault has damaged the disk, and no start has repaired it yet. */
   isSuspect = false;
   /** The `rollback` fault has copied this disk, and may later restore the copy. */
   isMarked = false;
   #isRolledBack = false;
-  /** The disk was corrupted or rolled back since it was last empty. */
+  /** The disk was corrupted or rolled back since the node got its current ID. */
   #wasTampered = false;
   #isEngineDamaged = false;
   #hasPredecessor = false;

@@ -74,7 +74,7 @@ export class Operator {
     machine.start();
   }
 
-  /** Empties a machine whose data is lost or untrusted. It rejoins as a new member, and the old member is removed. */
+  /** Uninstalls a node and empties its disk. If its machine is still wanted, it rejoins as a new member. */
   reinstall(machine: Machine, options: { readonly keepsKey?: boolean } = {}): void {
     this.#world.trace.line('operator', () => `reinstalls ${machine.name}${options.keepsKey ? ' with its key' : ''}`);
     this.#reinstalled.add(machine);
@@ -208,7 +208,7 @@ export class Operator {
     // Match by peer ID, not node ID. A node that rejoins with its private key keeps its peer ID, and the cluster then
     // removes the old member without the operator.
     const unwanted = members.filter((id) => !wanted.some(({ peerId }) => peerId === state.member(id)?.peerId));
-    // Remove stopped members first: while they count toward the quorum, the cluster refuses to remove a running one.
+    // Remove stopped members first: the cluster refuses a removal that would leave it without a reachable quorum.
     const down = unwanted.find((id) => this.#cluster.machineOf(id)?.node === undefined);
     const oldId = down ?? unwanted[0];
     const haveAllJoined = wanted.every(({ member }) => member !== undefined && members.includes(member.nodeId));

@@ -27,7 +27,7 @@ const endOfTurn = Promise.resolve();
  */
 const ofCommand = (code: number, body: Uint8Array): number =>
   code === operationCodes.touch ? MACHINE_VERSION_MAX : versionNeededBy(code, body);
-/** The number of state machine shards. It is small, because their hashes are compared after every entry. */
+/** The number of state machine shards. It is small, because their hashes are compared after each batch of entries. */
 const SHARDS = 4;
 const MEBIBYTE = 1_048_576;
 const KEY_BYTES = 8;

@@ -24,15 +24,15 @@ export class DiskHealth {
   slowPath = '';
   /** If set, returns the duration of each fsync, regardless of `slowMs` and `slowPath`. */
   syncMs: (() => number) | undefined;
-  /** The next fsync fails, once. */
+  /** The next fsync of a file fails, once. */
   failsNextSync = false;
   /** An operation has failed since the current process started. */
   hasRefused = false;
-  /** Called before each write by the storage engine. */
+  /** Called once or twice during each write by the simulated storage engine. */
   onEngineWrite: (() => void) | undefined;
-  /** Called when an fsync begins. */
+  /** Called when a file's fsync begins. */
   onSync = (): void => {};
-  /** Called at the moment when a disk operation takes effect, after any delay. */
+  /** Called when a write or an asynchronous operation takes effect, after any delay. */
   onStep: ((operation: DiskOperation, path: string) => void) | undefined;
   /** The path of each slow sync that is running, and its process. */
   readonly #slowSyncs = new Map<string, Incarnation>();
@@ -73,7 +73,10 @@ export class DiskHealth {
     this.unblock();
   }
 
-  /** The hooks that inject these faults into a disk. The process can crash at the start or end of any operation. */
+  /**
+   * The hooks that inject these faults into a disk. The process can crash at the start of any operation, or after its
+   * delay.
+   */
   get options(): MemoryDiskOptions {
     return {
       isFull: () => {

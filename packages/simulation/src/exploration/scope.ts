@@ -16,7 +16,7 @@ export interface Scope {
   readonly duplicates: number;
   /** Heartbeat timeouts of leaders. */
   readonly heartbeats: number;
-  /** Linearizable reads, asked of any node. */
+  /** Linearizable reads, asked of any node that knows a leader. */
   readonly reads: number;
   /**
    * Enables the Raft extensions used in production: PreVote, CheckQuorum, ForgetLeader, and counting the voter that

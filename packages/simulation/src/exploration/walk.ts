@@ -17,7 +17,7 @@ const EVENTS_MAX = 10_000;
 
 /**
  * Takes random walks through the cluster's states and checks the invariants. Each walk continues until no event is
- * possible. For scopes too large to search exhaustively.
+ * possible or it reaches `EVENTS_MAX`. For scopes too large to search exhaustively.
  */
 export function walk(scope: Scope, walks: number, random: Random): Walks {
   const worlds = new Worlds(scope);
