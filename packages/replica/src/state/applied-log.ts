@@ -33,7 +33,7 @@ export class AppliedLog {
   /**
    * Yields the entries that follow `after`, in slices, up to `indexMax`, which must be applied here. Entries that this
    * node has compacted are fetched from another member.
-   * @throws {RequestError} BACKUP_GAP if no member has them, or `after` belongs to another history
+   * @throws {RequestError} BACKUP_GAP if no member supplies them, or `after` belongs to another history
    */
   async *read(after: LogPosition, indexMax: LogIndex): AsyncGenerator<readonly LogEntry[]> {
     let position = after;

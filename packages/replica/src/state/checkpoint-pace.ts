@@ -37,9 +37,9 @@ const REST_MS = 4;
  */
 const LARGE_SLICE_BYTES = 3 * MEBIBYTE;
 const LARGE_REST_MS_MAX = 750;
-/** Once unwritten changes reach this multiple of the checkpoint trigger, background work runs at full speed. */
+/** Once unwritten changes reach this multiple of the checkpoint trigger, background work skips the `REST_MS` pause. */
 const HURRY = 1.1;
-/** Background work also runs at full speed once nothing has been applied for this long. */
+/** Background work also skips that pause once nothing has been applied for this long. */
 const IDLE_MS = 1_000;
 /** Applying entries slows down as unwritten changes grow from `SLOWDOWN` to `STOP` times the trigger, where it stops. */
 const SLOWDOWN = 1.5;

@@ -11,7 +11,7 @@ export interface DiskSpaceOptions {
   readonly disk: Disk;
   /** The data directory. */
   readonly directory: string;
-  /** With less free space than this, writes that add data are refused. */
+  /** With less free space than this, the disk counts as low. */
   readonly reserveBytes: number;
   readonly ballast: Ballast;
 }
@@ -30,8 +30,9 @@ export interface DiskSpacePorts {
 }
 
 /**
- * Polls the free space on this node's disk. When it is low, the cluster stops accepting new data, to leave space for
- * Raft's own state, deletions and expiry. If even the log runs out of space, a preallocated ballast file is released.
+ * Polls this node's free disk space. Unless the leader and a majority of voters have enough, the cluster refuses new
+ * data, to leave space for Raft's own state, deletions and expiry. If even the log runs out of space, a preallocated
+ * ballast file is released.
  */
 export class DiskSpace {
   readonly #ports: DiskSpacePorts;

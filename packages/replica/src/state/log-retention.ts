@@ -58,14 +58,14 @@ export class LogRetention {
     return log.sizeBytes() - Math.max(this.#leftBytes, logKeepBytes) > logKeepBytes * (factor - 1);
   }
 
-  /** Whether a forced compaction would free space. */
+  /** Whether a forced compaction might free space. */
   get canShrink(): boolean {
     const { log, logKeepBytes } = this.#ports;
     if (log.sizeBytes() <= logKeepBytes * DUE_FACTOR_LATER) return false;
     return this.#isRetaining || log.sizeBytes() > this.#leftBytes;
   }
 
-  /** Call after every checkpoint, also one that failed. */
+  /** Call after every compaction attempt, even a failed one. */
   onAttempt(): void {
     this.#attemptedAtMs = this.#ports.clock.monotonicMs();
     this.#leftBytes = this.#ports.log.sizeBytes();

@@ -3,7 +3,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { Engine } from '@holdfast/storage';
 import type { Clock, Timer } from '../time/clock.ts';
 
-/** The pause after each slice of up to 1 MiB, which limits scrubbing to 40 MiB per second. */
+/** The pause after each slice, normally up to 1 MiB, which limits scrubbing to about 40 MiB per second. */
 const PAUSE_MS = 25;
 /** The pause during a backup or snapshot transfer, which needs the CPU and verifies the same rows anyway. */
 const YIELDING_PAUSE_MS = 1_000;
@@ -18,7 +18,7 @@ interface ScrubberPorts {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Reads all stored data after startup and then daily, to find damage before a request does. */
+/** Reads the engine's data after startup and then daily, to find damage before a request does. */
 export class Scrubber {
   readonly #ports: ScrubberPorts;
   #timer: Timer | undefined;

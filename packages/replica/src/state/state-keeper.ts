@@ -19,7 +19,7 @@ export interface StateKeeperPorts extends CheckpointPacePorts, LogRetentionPorts
   readonly engine: Engine;
   readonly snapshotFiles: SnapshotFiles;
   readonly hasSpaceFor: (sizeBytes: number) => boolean;
-  /** Whether writes are being refused for lack of disk space. */
+  /** Whether this node's disk is nearly or completely full. */
   readonly isDiskLow: () => boolean;
   /** Whether the session cache is waiting for a checkpoint in order to free memory. */
   readonly isMemoryWanted?: () => boolean;
@@ -104,12 +104,12 @@ export class StateKeeper {
     this.#checkpointInBackground();
   }
 
-  /** Forces a checkpoint. Resolves to false if nothing is applied yet, or a restore or snapshot is replacing the state. */
+  /** Forces a checkpoint. Resolves to false if nothing is applied yet, or a restore or a peer's snapshot prevents it. */
   checkpoint(): Promise<boolean> {
     return this.exclusively(() => this.#checkpoint('forced'));
   }
 
-  /** Runs `work` while nothing else writes the engine or the snapshot files. */
+  /** Runs `work` after earlier calls finish. Other writers, such as backups and key rotation, can still run meanwhile. */
   exclusively<T>(work: () => Promise<T>): Promise<T> {
     this.#jobs += 1;
     this.#pace.endRest();

@@ -242,7 +242,7 @@ export function isCovered(state: Pick<SessionMachine, 'appliedIndex' | 'appliedT
   return appliedIndex >= log.firstIndex() - 1 && log.term(appliedIndex) === appliedTerm;
 }
 
-/** The snapshot files that match the log, newest first. This skips any file that Raft never accepted. */
+/** The snapshot files from which the log continues, newest first. */
 export function coveredByLog(snapshotFiles: SnapshotFiles, log: Log): SnapshotMeta[] {
   const isCovering = ({ index, term }: SnapshotMeta) => index >= log.firstIndex() - 1 && log.term(index) === term;
   return snapshotFiles.list().filter(isCovering).reverse();
@@ -256,7 +256,7 @@ async function openExisting(
   options: SessionMachineOptions,
 ): Promise<OpenedState | undefined> {
   const { directory, report = () => {} } = ports;
-  // An earlier run set the engine aside as damaged. Do not trust it, even if it would open now.
+  // An earlier run set the engine aside as unusable. Do not trust it, even if it would open now.
   if (isStored(engineOptions) && isEngineAside(directory.engineDirectory)) {
     report('warn', 'moved the unusable storage engine aside; rebuilding it');
     return undefined;

@@ -105,7 +105,7 @@ export class ClusterClock {
 
   /**
    * Whether the host was suspended since `lead` was called. A leader then steps down, because an election collects the
-   * wall clocks of a quorum, which show how much time has really passed.
+   * wall clocks of a quorum, which show how much time has really passed. False for a sole voter.
    */
   hasSlept(): boolean {
     this.#monotonicMs();
@@ -232,8 +232,8 @@ export class ClusterClock {
 
   /**
    * Computes the log time at which this node would restart the cluster now, from the median wall clock. With an even
-   * number of clocks, the earlier of the middle two is used, because an expiry cannot be undone. A clock that is behind
-   * the last entry is ignored.
+   * number of clocks, the earlier of the middle two is used, because an expiry cannot be undone. A middle clock more
+   * than `AGREEMENT_MS` behind the last entry is ignored.
    *
    * A recent backward step of the clocks is assumed to have been corrected during the stop. For example, if they were
    * set back by 60 s and now show 70 s of downtime, only 10 s count.
