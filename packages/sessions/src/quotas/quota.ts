@@ -59,7 +59,7 @@ export class Quota implements QuotaUsage {
     return { ...this.limits, ...usage, isCounted: this.countingSince === null, evictedTotal: this.evictedTotal };
   }
 
-  /** Whether the usage is over a limit, which starts eviction. */
+  /** Whether the usage is over a limit, which starts eviction if enabled. */
   get isExceeded(): boolean {
     const { sessionsMax, sizeBytesMax } = this.limits;
     return this.sessions > (sessionsMax ?? this.sessions) || this.sizeBytes > (sizeBytesMax ?? this.sizeBytes);
@@ -94,8 +94,8 @@ export class Quota implements QuotaUsage {
   /**
    * Refuses only growth, so sessions in a scope above its quota can still be rewritten or deleted.
    * @param pending changes that will be applied first
-   * @param isDelivery the write delivers stream entries to a consumer group. It may exceed the limit by 10%, so that a
-   *   full queue can be drained.
+   * @param isDelivery the write delivers stream entries to a consumer group. It may exceed `quotaCeiling` by 10% of the
+   *   limit, so that a full queue can be drained.
    */
   refusalOf(change: UsageChange, pending: QuotaUsage | undefined, isDelivery: boolean): Failure | undefined {
     const { sessionsMax, sizeBytesMax } = this.limits;

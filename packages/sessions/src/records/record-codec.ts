@@ -174,7 +174,7 @@ export function decodeSession(
     const data = (set & headFlags.apart) === 0 ? bytes.subarray(skip(sizeBytes), at) : bytes.subarray(end, dataEnd);
     if (at !== end) throw damagedSession();
     const idHash = hashId(id);
-    // The properties are in the same order as in `withData`, so that all records share one V8 hidden class.
+    // The properties are in the same order as in `withData`, so that both results share one V8 hidden class.
     return {
       id,
       shard: idHash % shards,

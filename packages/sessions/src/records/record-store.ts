@@ -55,7 +55,7 @@ export class RecordStore {
     };
   }
 
-  /** Invalidates all records that were returned so far. Not allowed while a log entry is applied. */
+  /** Invalidates all records that were returned so far. Not allowed while a command is applied. */
   freeMemory(): void {
     this.accesses?.table.entries.freeMemory();
     this.table.entries.freeMemory();
@@ -80,13 +80,13 @@ export class RecordStore {
     if (withReads) this.accesses?.table.prefetch(idHashes);
   }
 
-  /** Like `get`, but first evicts from the cache, so that reads alone cannot overfill it. For use between log entries. */
+  /** Like `get`, but first evicts from the cache, so that reads alone cannot overfill it. For use between commands. */
   evictAndGet(id: string, idHash: number): StoredRecord | undefined {
     if (this.table.entries.hasNew || this.accesses?.table.entries.hasNew) this.freeMemory();
     return this.get(id, idHash);
   }
 
-  /** Adds or replaces a session. @param before what this store's `get` returned in the same log entry */
+  /** Adds or replaces a session. @param before what this store's `get` returned since the last `freeMemory` */
   put(record: SessionRecord, before?: SessionRecord): void {
     const { entries } = this.table;
     const { id, idHash, data } = record;

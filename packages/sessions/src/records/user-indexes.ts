@@ -12,7 +12,7 @@ import { textOf, utf8, utf8OfId } from '../bytes.ts';
 export interface UserIndex {
   /** At most `limits.sessionsPerUserMax`. */
   readonly ids: readonly string[];
-  /** The number of sessions that did not fit into `ids`. Per-user limits and deletions cannot find them. */
+  /** The number of sessions that did not fit into `ids`. Finding them takes a scan. */
   readonly untracked: number;
 }
 

@@ -9,8 +9,8 @@ export interface MissState {
   /** The revision at which recording began. A recovery that drops all sessions raises it to `salvageRevision`. */
   sinceRevision: number;
   /**
-   * The log time since which no restore has been open. Null from the start of a restore or salvage until the next log
-   * entry that finds no restore open.
+   * The log time since which no restore has been open. Null from the start of a restore or salvage until a log entry
+   * finds no restore open while `sizeBytes` or `salvageRevision` is nonzero.
    */
   idleSinceMs: number | null;
   /**

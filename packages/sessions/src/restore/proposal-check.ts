@@ -31,7 +31,7 @@ export class ProposalCheck {
     this.#ports = ports;
   }
 
-  /** Refuses invalid uploads, since state machine versions before 4 do not. Also refuses Redis streams before version 7. */
+  /** Runs the upload checks that state machine versions before 4 lack. Also refuses Redis streams before version 7. */
   checkUpload(command: RestoreBeginCommand | RestoreChunkCommand): void {
     const { state, hashBytes } = this.#ports;
     if (command.type === 'restore-chunk') {

@@ -15,8 +15,8 @@ import { type RestoreChunk, restoreChunks, withoutFieldRevisions } from './resto
 const CHECKED_CHUNK_BYTES = 262_144;
 
 /**
- * Converts a snapshot to validated chunks. If the iteration ends without an error, a cluster accepts all chunks and
- * their commit.
+ * Converts a snapshot to chunks. If the iteration ends without an error, they are valid for the newest state machine
+ * version.
  * @param readSnapshot called again if there are too many pages of collections for one pass
  * @param skipsPlain leaves the check of chunks without collections to the cluster
  * @throws {RequestError} CORRUPT, UPGRADE_REQUIRED

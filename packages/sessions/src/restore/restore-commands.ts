@@ -181,7 +181,8 @@ export function afterEntry(context: Context, events: EventLog, revisionMax: numb
   counters.changedIds = undefined;
   if (restore?.phase !== 'committed') return;
   if (state.misses.hasOverflowed || state.misses.recheckFrom !== null) {
-    // A later deletion in the same log entry invalidated the commit. The client must commit again.
+    // A later deletion in the same log entry invalidated the commit. Unless `hasOverflowed`, the client can commit
+    // again.
     restore.phase = 'staging';
     return;
   }

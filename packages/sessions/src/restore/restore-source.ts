@@ -96,7 +96,7 @@ export function shiftTimes(chunk: Uint8Array, shiftMs: number): void {
   }
 }
 
-/** The latest expiry of a session in a chunk. It is infinite if a session has none, or is malformed. */
+/** The latest expiry of a session in a chunk. Infinite if a session has none, or its metadata is cut off. */
 export function latestExpiryIn(chunk: Uint8Array): number {
   const view = viewOf(chunk);
   let latestMs = 0;

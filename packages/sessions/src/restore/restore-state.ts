@@ -26,7 +26,7 @@ export interface RestoreState {
   phase: (typeof restorePhases)[number];
   /** The log time of the restore's latest command. For a completed restore, that is the time of the commit. */
   timeMs: number;
-  /** The numbers of chunks that were staged, and that were applied to the live sessions. */
+  /** The numbers of chunks that were staged, and that a blocking restore has applied. */
   chunks: number;
   moved: number;
   restored: number;
