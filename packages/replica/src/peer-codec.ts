@@ -21,7 +21,7 @@ export type PeerErrorCode =
   | 'MALFORMED'
   /** The peer's identity is wrong, or it is not a member. */
   | 'NOT_A_MEMBER'
-  /** The peer refused this node; the message says why. */
+  /** Either side refused the connection or request; the message says why. */
   | 'REFUSED'
   /** The peer cannot serve a snapshot now. */
   | 'BUSY'
@@ -225,7 +225,7 @@ interface Cursor {
 
 /**
  * Decodes one frame. Entry data is returned as views of `frame`. Lengths are checked before anything is allocated.
- * @throws {PeerError} MALFORMED for anything {@link encodeMessages} does not produce
+ * @throws {PeerError} MALFORMED
  */
 export function decodeMessages(frame: Uint8Array): { header: Required<PeerFrameHeader>; messages: readonly Message[] } {
   const hasTimeTerm = ((frame[44] ?? 0) & FLAG_TIME_TERM) !== 0;

@@ -27,7 +27,7 @@ interface ReplicaPeers {
   /** Fetches applied entries from another member, for a backup. @throws {RequestError} BACKUP_GAP if none has them */
   readonly fetchEntries: AppliedLogPorts['fetchEntries'];
   readonly onLeader: (lead: NodeId) => void;
-  /** A read is about to block this node for up to this long. */
+  /** A long read or large request is about to block this node for roughly this long. */
   readonly onStall: (durationMs: number) => void;
   /** The Raft configuration or a member's details changed. */
   readonly onMembers: () => void;
@@ -35,9 +35,9 @@ interface ReplicaPeers {
 
 export interface ReplicaSettings {
   readonly logKeepBytes: number;
-  /** The most log that is retained for incremental backups. Beyond it the log is trimmed, and a full backup is needed. */
+  /** Beyond this log size, entries kept only for incremental backups are trimmed, and a full backup is needed. */
   readonly backupLogBytesMax: number;
-  /** The size of unwritten changes that triggers a checkpoint. Default 128 MiB. */
+  /** The size of unwritten changes that triggers a checkpoint. Default 128 MiB. A small session cache lowers it. */
   readonly checkpointBytes?: number | undefined;
   /** The time between the leader's sweeps of expired sessions. With 0, sweeps run only on request. */
   readonly cleanupIntervalMs: number;
@@ -57,11 +57,11 @@ export interface ReplicaSettings {
   readonly leaseReads?: boolean | undefined;
   /** How long a follower refuses to vote after it grants a lease. The same on all nodes. Default 80. */
   readonly leasePromiseMs?: number | undefined;
-  /** Keeps the cluster at its current state machine version. Default false. */
+  /** Keeps the cluster at its current state machine version, or `OLDEST_PEER_VERSION` if higher. Default false. */
   readonly holdUpgrade?: boolean | undefined;
   /**
-   * Limits the proposals that the leader has not yet applied. More are refused with OVERLOADED. Default 32 MiB, or less
-   * on a node with little memory.
+   * Limits the proposals that the leader has not yet applied. More are retried, or refused with OVERLOADED. Default 32
+   * MiB, or less on a node with little memory.
    */
   readonly uncommittedBytesMax?: number | undefined;
   /** Limits the committed entries that are queued for applying. Default 16 MiB, or less on a node with little memory. */

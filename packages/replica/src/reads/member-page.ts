@@ -20,7 +20,7 @@ type Members = Pick<Collection, 'kind' | 'size' | 'range'>;
 const PAGE_BYTES = 1_048_576;
 const empty = new Uint8Array(0);
 
-/** @throws {RequestError} VALIDATION if the session is not a collection; NOT_SUPPORTED if an old CLI reads a stream */
+/** @throws {RequestError} VALIDATION for a non-collection; NOT_SUPPORTED for a stream if `entriesOnly` is unset */
 export function memberPage(
   machine: SessionMachine,
   record: SessionRecord,
@@ -29,7 +29,7 @@ export function memberPage(
   // Copy the revision now, because `machine.readPage` invalidates `record`.
   const { revision } = record;
   const tree = record.collectionBytes > 0 ? openCollection(record.data, machine.readPage) : undefined;
-  // A request without `entriesOnly` comes from a CLI before 0.7.0. Refuse it, because when exporting to Redis, that CLI
+  // A CLI before 0.7.0 never sends `entriesOnly`; newer clients retry with it. When exporting to Redis, the old CLI
   // would treat the stream as malformed, and delete its key there.
   if (tree?.kind === 'stream' && entriesOnly === undefined) {
     const problem = 'the key is a stream, which needs the holdfast command of release 0.7.0 or later';

@@ -48,7 +48,7 @@ export interface QueriesPorts {
   readonly pages: Readonly<Record<'scans' | 'users', PageQueue>>;
   readonly watches: Watches;
   readonly backups: Backups;
-  /** This node's estimate of log time, the cluster-wide clock that timestamps entries. Used for stale reads. */
+  /** This node's estimate of log time, the cluster-wide clock that timestamps entries. */
   readonly nowMs: () => number;
   readonly notReady: () => Failure | undefined;
   readonly engineStats: () => Promise<Record<string, number | string>>;
@@ -58,7 +58,7 @@ export interface QueriesPorts {
 /** Answers queries from the applied state. The caller has made sure that the state is recent enough. */
 export class Queries {
   readonly #ports: QueriesPorts;
-  /** Reads of sessions that have expired by the leader's clock, but not yet by the last applied entry's timestamp. */
+  /** Reads of sessions that have expired, but not yet by the last applied entry's timestamp. */
   #awaitingTime: WaitingRead[] = [];
   #isTimeRequested = false;
   readonly #viewWaits: ViewWaits = {
@@ -79,7 +79,7 @@ export class Queries {
     this.#ports.machine().prefetch(ids, reads[0]?.query.type !== 'view');
   }
 
-  /** @param nowMs the leader's log time, read after the query arrived */
+  /** @param nowMs estimated log time, read after the query arrived */
   serve(read: WaitingRead, nowMs: number): void {
     const { query } = read;
     if (isSessionQuery(query)) this.#lookUp(read, query.id, () => this.#serveSession(read, query, nowMs));
@@ -104,7 +104,10 @@ export class Queries {
     else this.#respondWithSession(read, query, record, nowMs);
   }
 
-  /** Session totals for each group of IDs. With `sweepUntilMs`, first removes the sessions that have expired by then. */
+  /**
+   * Session totals for each group of IDs. First removes the sessions expired by `sweepUntilMs`, if given, but does not
+   * wait for a mass expiry to finish.
+   */
   async totals(groupOf: (id: string) => number, sweepUntilMs?: number): Promise<ReadonlyMap<number, GroupTotals>> {
     const { sweeper, machine } = this.#ports;
     try {

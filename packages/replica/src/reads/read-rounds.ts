@@ -86,7 +86,7 @@ export class ReadRounds {
     this.#ports.wake();
   }
 
-  /** Starts a round for the waiting reads. Called at the end of each turn of the event loop. */
+  /** Starts a round for the waiting reads, unless rounds in flight delay it. */
   flush(): void {
     if (this.#waiting.length === 0 || this.#isWindowFull() || this.#mayGrow()) return;
     const reads = this.#waiting;

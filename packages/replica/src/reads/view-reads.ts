@@ -9,7 +9,7 @@ import type { WaitingRead } from './read-rounds.ts';
 
 /** View queries can run scripts. After this long they yield to the event loop, so that heartbeats are sent. */
 const SLICE_MS = 20;
-/** For throttling, a query is assumed to read as much as its connection's previous one, or this much if it is the first. */
+/** For throttling, a query is assumed to read this much, unless its `history` has the previous query's size. */
 const ASSUMED_BYTES = 65_536;
 
 interface ViewReadsPorts {
@@ -38,7 +38,7 @@ export class ViewReads {
   readonly #ports: ViewReadsPorts;
   #postponed: (() => void)[] = [];
   readonly #postponedFirst: (() => void)[] = [];
-  /** The time spent on queries since the last yield to the event loop. */
+  /** The time spent since the last `#resume`, excluding single-key queries. */
   #spentMs = 0;
   #resuming: Timer | undefined;
   #longReads = Promise.resolve();
