@@ -151,7 +151,7 @@ export class SessionMachine {
     return this.#flusher.flushedIndex;
   }
 
-  /** Time of the newest applied entry, ms since 1970; 0 before the first. */
+  /** The highest timestamp of any applied entry, ms since 1970; 0 before the first. */
   get logTimeMs(): number {
     return this.#state.logTimeMs;
   }
@@ -223,7 +223,7 @@ export class SessionMachine {
     return this.#state.members.below(version);
   }
 
-  /** Bytes of changes that the engine does not have yet. */
+  /** Bytes of unflushed changes to tables and restore uploads. */
   get dirtyBytes(): number {
     return this.#store.dirtyBytes + this.#context.staging.dirtyBytes;
   }
@@ -258,13 +258,13 @@ export class SessionMachine {
 
   /**
    * The session as applied, even if it has expired: the caller must check `expiresAt`. The record is valid until the
-   * next `get` or `apply`, so copy its data to keep it.
+   * next lookup or `apply`, so copy its data to keep it.
    */
   get(id: string): SessionRecord | undefined {
     return isHiddenId(id) ? undefined : this.#records.evictAndGet(id, hashId(id));
   }
 
-  /** Returns the size of a session's data without loading the data. Like `get`, it invalidates earlier records. */
+  /** Returns the size of a session's data without loading large data. Like `get`, it invalidates earlier records. */
   storedBytes(id: string): number {
     if (this.#records.table.entries.hasNew) this.#records.freeMemory();
     return this.#lazyRecords.get(id, hashId(id))?.sizeBytes ?? 0;
@@ -297,7 +297,8 @@ export class SessionMachine {
   }
 
   /**
-   * One page of sessions, ordered by shard and ID, as of one moment at or after the call. Expired ones are left out.
+   * One page of unexpired sessions, as of one moment at or after the call. Ordered by shard and the ID's first 960
+   * bytes.
    * @param nowMs the time at which expiry is judged
    * @throws {RequestError} NOT_READY; VALIDATION for a cursor that is malformed, or from another cluster or filter
    */
@@ -385,8 +386,8 @@ export class SessionMachine {
   }
 
   /**
-   * Scrubs the last checkpoint: checks every row against the counters and hashes. Closing the machine ends it early.
-   * @param pause awaited between slices of up to 1 MiB
+   * Scrubs the last checkpoint: checks its sessions against the counters and hashes. Closing the machine ends it early.
+   * @param pause awaited between slices of about 1 MiB
    * @throws {StorageError} `ENGINE_DAMAGED`, which is also reported to the engine
    */
   async verify(pause = this.#reading.yieldTurn): Promise<void> {

@@ -27,7 +27,7 @@ export interface SessionRecord {
   readonly accessCount: number;
   /** Revision of the command that created it: tells this session from a later one of the same id. */
   readonly createdRevision: number;
-  /** Revision of the last change of data, ttl, user or tags. */
+  /** Revision of the last write, except those that only renewed the session. Redis `EXPIRE` counts as a write. */
   readonly revision: number;
   readonly user: string | null;
   readonly tags: readonly string[];

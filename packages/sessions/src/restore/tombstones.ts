@@ -10,7 +10,7 @@ export interface Tombstone {
   readonly revision: number;
   /** The log time at which the tombstone expires. By then, the session should have expired in every backup too. */
   readonly untilMs: number;
-  /** Log time of the deletion. Infinite if it was recorded before state machine version 4. */
+  /** Log time of the deletion, or 0 if none. Infinite if recorded before state machine version 4. */
   readonly deletedAt: number;
 }
 
@@ -90,9 +90,9 @@ export class Tombstones {
     }
     const earlier = this.get(record, timeMs);
     if (!isDeleted && earlier === undefined) return;
-    // Keep a deletion's tombstone for at least `tombstoneRetention`, because a backup may hold the session with a later
-    // expiry or none. Keys that have no user and were written only once, such as locks, are exempt: they would leave
-    // too many tombstones.
+    // From version 4, keep a deletion's tombstone for at least `tombstoneRetention`: a backup may hold the session with
+    // a later expiry or none. Keys that have no user and were written only once, such as locks, are exempt: they would
+    // leave too many tombstones.
     const isLikeLock = record.user === null && record.revision === record.createdRevision;
     const minimumMs =
       isDeleted && version >= sinceVersion.deletionTime && !isLikeLock ? timeMs + tombstoneRetention.value : 0;

@@ -45,7 +45,7 @@ const PREFIX_CHARACTERS_MAX = 256;
 export class Version5Marks {
   readonly #tombstones: Tombstones;
   readonly #state: MachineState;
-  /** The `markIds.salvage` tombstone, or null if there is none. Cached, because every command needs it. */
+  /** The `markIds.salvage` tombstone, or null if absent. Cached, because version 5 checks it after each command. */
   #cachedSalvage: Tombstone | null | undefined;
 
   constructor(tombstones: Tombstones, state: MachineState) {

@@ -23,8 +23,8 @@ interface RebuiltDirectory {
 }
 
 /**
- * Reads backwards from the lost directory to find the segment's blocks. It stops at a block without session records,
- * which is either another segment's directory or a deleted block.
+ * Reads backwards from the lost directory to find the segment's blocks. It stops at another segment's directory, or at
+ * a deleted or damaged block.
  * @param lastBlock the block number of the lost directory
  */
 export function rebuildDirectory({ io, format }: RunSet, lastBlock: number): RebuiltDirectory | undefined {

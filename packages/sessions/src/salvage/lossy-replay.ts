@@ -29,7 +29,7 @@ import { LostClients } from './lost-clients.ts';
 import { RevisionDrift } from './revision-drift.ts';
 import { hasLostSessions, mayBeLost, type Salvage } from './snapshot-salvage.ts';
 
-/** The reply to a skipped write. It is a temporary refusal, so the deduplication table does not cache it. */
+/** The reply to a skipped write. As a temporary refusal, it is not cached from state machine version 4 on. */
 const skipped: Failure = { code: 'OVERLOADED', problem: 'a salvage has skipped this write' };
 /** The estimated work of a skipped write per byte of its session, which it would read, parse and rewrite. */
 const WORK_PER_BYTE = 8;
@@ -48,14 +48,14 @@ export class LossyReplay {
   readonly #clients: LostClients | undefined;
   /** Users whose session indexes may be wrong. */
   readonly #doubtfulUsers: Set<string>;
-  /** Users whose sessions are all dropped, because a skipped write affected more of them than their index lists. */
+  /** Users whose sessions are all dropped, because a skipped write may have affected some that their index omits. */
   readonly #droppedUsers = new Set<string>();
   /**
    * The names of tokens that the replay may lack, although the original run had them. `create-token` is skipped for
    * these names, because it may originally have been refused as a duplicate.
    */
   readonly #doubtfulTokens = new Set<string>();
-  /** IDs where a `store` may have overwritten a lost session. Only `createdAt` and `createdRevision` may be wrong. */
+  /** IDs where a `store` may have overwritten a lost session. Only creation and access metadata may be wrong. */
   readonly #overwritten = new Set<string>();
   /** The leader's latest batch of Redis commands for which the replay skipped resulting writes (`effects`). */
   #doubtfulRound: number | undefined;

@@ -8,7 +8,7 @@ type Pass = Generator<string | undefined, void>;
 
 /**
  * Finds expired sessions from the expiry times kept for unflushed and stored rows. A pass over the table continues
- * across calls, so consecutive calls return different IDs even before those are deleted.
+ * across calls. The next pass repeats any IDs that are not deleted yet.
  */
 export class DueFinder {
   readonly #records: RecordStore;

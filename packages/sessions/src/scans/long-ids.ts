@@ -35,14 +35,14 @@ export function positionOf({ id, shard }: SessionHead): string {
   return stem + lanes.join('') + shard;
 }
 
-/** Where a scan resumes. For a long ID, that is before all IDs that share its first `STEM_BYTES` bytes. */
+/** Where a scan resumes. For a long ID, that is before all IDs that share its stem. */
 export function scanStartOf(position: string, shards: number): ScanPosition {
   const stem = stemOf(position);
   if (stem === undefined) return { partition: shardOf(position, shards), key: utf8Copy(position) };
   return { partition: (Number(position.slice(stem.length + DIGEST_LENGTH)) >>> 0) % shards, key: utf8Copy(stem) };
 }
 
-/** A key shared by long IDs with the same shard and first `STEM_BYTES` bytes. Undefined for a short ID. */
+/** A key shared by long IDs with the same shard and stem. Undefined for a short ID. */
 function groupOf(position: string): string | undefined {
   const stem = stemOf(position);
   return stem === undefined ? undefined : stem + position.slice(stem.length + DIGEST_LENGTH);

@@ -1,7 +1,7 @@
 /**
  * A snapshot is a stream of items (u8 kind, u32 length, payload), cut into chunks regardless of item boundaries. It
  * begins with the preamble and the state record, and ends with a trailer that holds the checksum and counters. The
- * tables lie between, in the order of `readRows` or `readBlocks` in `snapshot-source.ts`.
+ * tables lie between, in no fixed order.
  */
 
 import { viewOf } from '@holdfast/base';
