@@ -45,7 +45,7 @@ interface ApplierParts {
 
 /**
  * Applies log entries in order: advances log time, expires state such as idle clients and abandoned restores, and runs
- * each command at most once.
+ * the commands, deduplicating those with a request identity.
  */
 export class EntryApplier {
   readonly #parts: ApplierParts;

@@ -1,4 +1,4 @@
-/** The replicated state other than sessions and clients. It is one value in the engine, and one item in a snapshot. */
+/** The small, cluster-wide part of the replicated state. It is one value in the engine, and one item in a snapshot. */
 
 import { decodeArray, encodeArray, Fields, parts, sinceVersion, unsupportedFormat } from '@holdfast/protocol';
 import { type CollectionCounters, newCollectionCounters } from './collections/record-ids.ts';

@@ -45,7 +45,7 @@ function countInSessions(context: Context, accesses: AccessRows): number {
     const idHashes = hashesOfGroup(accesses, row);
     context.records.prefetch(idHashes);
     for (const idHash of idHashes) {
-      // Counts beyond the work limit are dropped. That happens only if sessions grew after the batch was proposed.
+      // Counts beyond the work limit are dropped.
       const isSpent = work.isEnforced && work.bytes - from > limits.commandWorkBytesMax;
       if (!isSpent && count(context, accesses, row, idHash)) counted += 1;
       row = accesses.after(row);

@@ -16,8 +16,8 @@ import { type Context, done } from './context.ts';
 import { commandWorkBytes, tooMuchWork } from './work-meter.ts';
 
 /**
- * Applies the `collection` effects, in order, to private copies of their collections. Also checks that all the effects
- * fit the work budget.
+ * Applies the `collection` effects, in order, to private copies of their collections. Also checks these effects and any
+ * TTL changes against the work budget.
  * @throws {RequestError} VALIDATION or TOO_LARGE, with nothing changed
  */
 export function draftCollections(context: Context, operations: readonly Effect[]): PagedCollection[] {
@@ -25,7 +25,7 @@ export function draftCollections(context: Context, operations: readonly Effect[]
   return context.work.bounded(() => draftAll(context, operations));
 }
 
-/** Limits the work of TTL changes, which rewrite whole sessions. Other effects are bounded by the log entry's size. */
+/** Limits the work of TTL changes, which are small in the log but rewrite whole sessions. */
 function checkRewrites({ changes }: Context, operations: readonly Effect[]): void {
   let sizeBytes = 0;
   for (const effect of operations) {

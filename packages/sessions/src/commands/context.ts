@@ -21,7 +21,7 @@ import type { WorkMeter } from './work-meter.ts';
 export interface Context {
   readonly versions: MachineVersions;
   readonly state: MachineState;
-  /** Used directly only to update sessions' read counts. All other writes go through `changes`. */
+  /** Commands write to it directly only to update sessions' read counts. */
   readonly records: RecordStore;
   readonly changes: SessionChanges;
   /**
@@ -51,7 +51,10 @@ export interface Context {
    * `limits.endedBytesPerCommandMax`.
    */
   readonly isAtomic?: boolean;
-  /** Set for a command from a scoped token. Per-user limits and deletions then ignore sessions outside the scope. */
+  /**
+   * Set for a scoped token's command that has a per-user limit or deletes by user. Both then ignore sessions outside
+   * the scope.
+   */
   readonly scope?: ScopedCommand;
 }
 

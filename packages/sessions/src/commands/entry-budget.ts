@@ -15,7 +15,7 @@ export const deferral: Failure = {
 
 /**
  * The work budget that each command uses. Deletions have their own, so that other writes cannot starve a logout.
- * `exempt` commands are never deferred: administration does constant work, and a node has few internal commands in
+ * `exempt` commands are never deferred: administration does bounded work, and a node has few internal commands in
  * flight.
  */
 const accounts: { readonly [T in CommandType]: 'writes' | 'deletions' | 'exempt' } = {

@@ -27,7 +27,7 @@ export interface SessionChanges {
   get(id: string, idHash: number): SessionRecord | undefined;
   /** Like `get`, for a command that does not use the data. The data does not count against its work budget. */
   peek(id: string, idHash: number): SessionRecord | undefined;
-  /** The sessions of a user, including expired ones. */
+  /** A user's session IDs, including expired ones, up to `limits.sessionsPerUserMax`. */
   userIndexOf(user: string): UserIndex;
   /**
    * @param before the result of `get` for this ID
@@ -84,7 +84,7 @@ export class AppliedChanges implements SessionChanges {
     this.#records = new LazyRecords(ports.records, ports.work);
   }
 
-  /** Returns whether the command changed anything. */
+  /** Returns whether the command wrote or removed a session through this object. */
   endCommand(): boolean {
     this.#ports.reclaimer.settle();
     this.#records.endCommand();
@@ -116,7 +116,7 @@ export class AppliedChanges implements SessionChanges {
     return this.#put(before, after, isTouch, false);
   }
 
-  /** Applies one buffered change of a `Draft`. Its work was charged when it was buffered. */
+  /** Applies one buffered change of a `Draft`, which has already charged for the written bytes. */
   applyStep({ before, after, isTouch, isReplaced }: Step): void {
     if (after !== undefined) this.#put(before, after, isTouch, isReplaced);
     else if (before !== undefined) this.remove(before);

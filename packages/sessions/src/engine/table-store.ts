@@ -141,7 +141,7 @@ export class TableStore {
     return this.dirtyBytes > 0 || tableNames.some(isReplaced);
   }
 
-  /** The most that the next `compact` writes. 0 if there is nothing to compact. */
+  /** The approximate limit on what the next `compact` writes. 0 if there is nothing to compact. */
   compactionBytes(isIdle: boolean): number {
     return this.#compactions(isIdle).reduce((sum, { budgetBytes }) => sum + budgetBytes, 0);
   }

@@ -13,7 +13,7 @@ const removalsMax = new Threshold('sessions.recentRemovals', GENERATION_SIZE, [1
 
 /** Details of recent changes that the state does not hold. They are local to a node: no command may depend on them. */
 export class RecentChanges {
-  /** An observer of changes sets this to an array, to which every session change is then appended. */
+  /** An observer sets this to an array, which then collects session changes, except read counts and restores. */
   journal: SessionChange[] | undefined;
   /** The revision of the last restore that this machine has applied. */
   restoredRevision = 0;
