@@ -3,7 +3,7 @@
 import { viewOf } from '@holdfast/base';
 import { setText, textAt } from '@holdfast/protocol';
 
-/** Text up to this length is copied in a loop, which avoids the fixed cost of a native call. */
+/** ASCII IDs up to this length are hashed without being encoded first. */
 export const SHORT_TEXT_MAX = 512;
 
 /**

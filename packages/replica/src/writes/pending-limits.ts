@@ -15,8 +15,8 @@ const bytesMax = new Threshold('replica.pendingBytes', 8 * 1_048_576, [1_024, 16
 const smallBytesMax = new Threshold('replica.smallCommandBytes', legacyLimits.commandBytesMax, [512, 2_048]);
 const LARGE_BUDGET_FACTOR = 4;
 /**
- * Deletions may exceed the limits by this share. Internal commands, and administrative ones that add no data, may
- * exceed them by twice as much.
+ * Deletions may exceed the limits by this share. Internal commands without a request identity, and administrative ones
+ * that add no data, may exceed them by twice as much.
  */
 const RESERVE_SHARE = 0.25;
 

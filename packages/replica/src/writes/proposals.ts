@@ -36,9 +36,9 @@ const BUSY_BATCHES_IN_FLIGHT_MAX = 4;
 const COMMANDS_OF_LOAD = 4;
 const GROW_MAX_MS = 10;
 /**
- * The minimum time for which a command with a `sender` may be proposed, even if its timeout is shorter. A batch expires
- * as soon as any of its commands does, so one very short timeout would expire the whole batch. The extra time is safe,
- * because each proposal first asks the `sender` whether the client still waits.
+ * A command with a `sender` expires no sooner than this, unless the `sender` sets an earlier limit; its timeout is
+ * unaffected. A batch expires as soon as any of its commands does, so one very short timeout would expire the whole
+ * batch. The extra time is safe, because each proposal first asks the `sender` whether the client still waits.
  */
 const EXPIRY_MS_MIN = 1_000;
 
@@ -71,7 +71,7 @@ export interface ProposalsPorts {
 }
 
 /**
- * Batches and proposes this node's writes. The commands of one turn of the event loop become one log entry, and this
+ * Batches and proposes this node's writes. Each batch of commands becomes one log entry, and this
  * node responds when it applies that entry. After a leader change, or if a forwarded batch seems lost, another copy of
  * the batch is proposed with the same request identities, so the state machine applies each command once.
  *
@@ -164,7 +164,7 @@ export class Proposals {
     this.#ports.wake();
   }
 
-  /** Proposes queued batches, up to the limit on batches in flight. Called at the end of each event loop iteration. */
+  /** Proposes queued batches, up to the limit on batches in flight. Scheduled by `wake`. */
   flush(): void {
     while (this.#queue.length > 0 && !batchesInFlightMax.isReachedBy(this.#inFlight.size)) {
       const batch = this.#queue[0];

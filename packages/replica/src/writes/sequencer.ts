@@ -19,7 +19,7 @@ const heldBytesMax = new Threshold('replica.heldBytesMax', 64 * 1_048_576, [256,
 
 interface HeldBatch {
   payload: Uint8Array;
-  /** The batch is dropped after this log time. Its callers have then given up, and it could overwrite their later writes. */
+  /** The batch is dropped after this log time. Its callers may have given up, and it could overwrite their later writes. */
   expiresAtMs: number;
 }
 
@@ -93,7 +93,7 @@ export class Sequencer {
     return true;
   }
 
-  /** Executes or appends the waiting batches that are ready. Called at the end of each event loop iteration. */
+  /** Executes or appends the waiting batches that are ready. Scheduled by `driver.wake`. */
   flush(): void {
     const { raft, machine, isReady, onFatal } = this.#ports;
     if (raft.isLeader) this.#pending.release(machine().appliedIndex);

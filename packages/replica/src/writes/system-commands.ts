@@ -21,7 +21,7 @@ export class SystemCommands {
   /**
    * Resolves when the command is applied here.
    * @param identity for commands that must not be applied twice; the others are harmless when repeated
-   * @param onApplied called synchronously when the command is applied, before anything reads the new state
+   * @param onApplied called synchronously when the command is applied, before waiting reads see the new state
    * @throws {RequestError} the proposal's failure; after `timeoutMs`, OUTCOME_UNKNOWN, or NO_QUORUM if never proposed
    */
   run<C extends SystemCommand>(

@@ -8,7 +8,7 @@ export interface Client {
   readonly createdMs: number;
   /** The log time of its last applied write. */
   lastUsedMs: number;
-  /** The client has received all replies below this sequence number, so they are forgotten. */
+  /** The client awaits no replies below this sequence number, so they are forgotten. */
   lowestUnanswered: number;
   readonly replies: CachedReplies;
 }

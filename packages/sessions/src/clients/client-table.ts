@@ -11,7 +11,7 @@
  *   spilled to a table on disk, where they expire without being read. A client returns to memory with its next write.
  * - A client keeps up to `clientBytes` of replies in memory and `spilledBytes` on disk. Large bodies are dropped first.
  * - A client that pipelines writes with large replies is slowed down, so that it can acknowledge them before any is
- *   dropped. That limit applies to one log entry: callers that never acknowledge, as over HTTP, are not held up by it.
+ *   dropped. That limit applies to one log entry: callers that never acknowledge are not held up by it.
  *
  * Invariants:
  * 1. A client is in memory or spilled, never both.
@@ -75,7 +75,7 @@ export class ClientTable {
   readonly #totals: ReplyTotals = { count: 0, sizeBytes: 0, droppableBytes: 0, largeBytes: 0 };
   /** By client name: the size of its large replies in the current entry. */
   readonly #entryBytes = new Map<string, number>();
-  /** The last client in `#clients`. */
+  /** The last client in `#clients`, if known. */
   #newest: Client | undefined;
   /** Caches the map key of the previous request's client, which usually sends the next request too. */
   #named: { readonly id: Uint8Array; readonly name: string } | undefined;
@@ -89,7 +89,7 @@ export class ClientTable {
     this.#spilled = new SpilledClients(spilled);
   }
 
-  /** Forgets idle clients, and enforces the memory limit. Called once per entry, before its commands. */
+  /** Forgets idle clients, and enforces the memory limit. Called before each entry's batch of commands. */
   forgetIdle(timeMs: number): void {
     if (this.#entryBytes.size > 0) this.#entryBytes.clear();
     this.#longOutputs.expire(timeMs);

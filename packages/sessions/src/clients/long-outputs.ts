@@ -21,7 +21,7 @@ interface LongOutput {
 
 /**
  * The Redis replies that are too long for the deduplication table. Every node sees each of them in the log, and keeps it
- * until the client acknowledges it, so that a retry through any node still gets its reply.
+ * until it is acknowledged, expires or is evicted, so that a retry through any node can still get its reply.
  *
  * This is a cache and no part of the replicated state: checkpoints and snapshots omit it, and no decision depends on it.
  */

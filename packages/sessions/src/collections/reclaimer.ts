@@ -21,8 +21,8 @@ export function namesLiveCollection(job: Uint8Array): boolean {
 export class Reclaimer {
   readonly #records: HiddenRecords;
   /**
-   * The collections that the current command has created, deleted or renamed, by collection ID. `balance` is 1, -1 or 0
-   * respectively. `head` is the latest root record.
+   * The collections with pages that the current command has created, deleted or renamed, by collection ID. `balance` is
+   * 1, -1 or 0 respectively. `head` is the latest root record.
    */
   readonly #moves = new Map<number, { readonly balance: number; readonly head: Uint8Array }>();
 
