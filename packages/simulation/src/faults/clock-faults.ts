@@ -7,7 +7,10 @@ const jumpsMs = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HOU
 /** How long a fault waits for the leader to record a wall clock jump in the log. A leader normally needs less. */
 const STEP_RECORDED_MS = 15_000;
 const wallClockFaults = ['clock-jump', 'crash-after-step', 'skewed-start'] as const;
-/** Faults that can remove voters. Afterwards, the voters with correct clocks may no longer be a majority. */
+/**
+ * Faults that remove voters or stall membership changes. Afterwards, the voters with correct clocks may no longer be a
+ * majority.
+ */
 const shrinkingFaults = ['membership', 'removals', 'stalled-change'] as const;
 
 /** Until this time, no further multi-stage clock fault begins, so that the current one can finish. */

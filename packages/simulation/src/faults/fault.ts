@@ -24,7 +24,7 @@ export function victim({ world, cluster, aim }: Target): Machine | undefined {
   return alive.length === 0 ? undefined : nemesis.pick(alive);
 }
 
-/** The machines that are cluster members or are about to join. */
+/** The machines with a node installed, including joining and recently removed nodes. */
 export function installed({ cluster }: Target): Machine[] {
   return cluster.machines.filter(({ service }) => service !== undefined);
 }

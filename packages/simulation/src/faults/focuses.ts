@@ -67,7 +67,10 @@ const caching = { workload: 'caching', thresholds: ['redis.changeLagMs'] } as co
 const proxied = { ...three, proxies: 2, seconds: 10, faultEveryMs: 4_000 } as const;
 const outages = ['proxy-crash', 'proxy-partition', 'kill', 'pause'] as const;
 const credentials = ['proxy.tokenGraceMs', 'proxy.credentialChecks', 'proxy.idleUpstreamMs'];
-/** Long runs, kept cheap by a slow Raft tick. Their faults kill no process, so one process meets each fault many times. */
+/**
+ * Long runs, kept cheap by a slow Raft tick. Their listed faults kill no process, so one process can meet each many
+ * times.
+ */
 const long = {
   seconds: 45,
   faultEveryMs: 6_000,

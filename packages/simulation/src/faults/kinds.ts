@@ -4,7 +4,10 @@ export const proxyFaultKinds = ['proxy-crash', 'proxy-pause', 'proxy-partition']
 /** Faults that slow one machine down for seconds, while other faults continue. */
 export const slowFaultKinds = ['throttled-disk', 'starved-cpu', 'slow-links', 'bandwidth'] as const;
 
-/** Faults that run alone, before all others, and check latency, elections or Pub/Sub delivery. They need 3 or more nodes. */
+/**
+ * Faults that run alone, before the workload, and check latency, elections or Pub/Sub delivery. They need 3 or more
+ * nodes.
+ */
 export const timedFaultKinds = ['even-slowness', 'slow-node', 'slow-leaders', 'message-moves', 'failing-node'] as const;
 export type TimedFaultKind = (typeof timedFaultKinds)[number];
 
@@ -70,7 +73,7 @@ export const faultKinds = [
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
-/** Faults that can hit a chosen node immediately, and so interrupt its recovery from an earlier fault. */
+/** Faults that act quickly enough to interrupt a node's recovery from an earlier fault. */
 export const secondFaultKinds: readonly FaultKind[] = [
   'crash',
   'kill',

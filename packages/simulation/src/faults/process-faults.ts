@@ -40,7 +40,7 @@ export const processFaults = {
   'crash-at-effect': (target) =>
     down(target, (machine) => machine.incarnation?.crashAtEffect(1 + target.world.random.nemesis.below(EFFECTS_MAX))),
 
-  /** Power cuts during a few of the next fsyncs, the only time when a write can be torn. */
+  /** Power cuts during a few of the next fsyncs, when there are unsynced writes to tear. */
   'crash-in-sync': ({ world, cluster }) => {
     const { scheduler, triggers, random, counts } = world;
     const cut = (name?: string): void => {

@@ -55,7 +55,7 @@ export interface Profile {
   readonly yieldMsMax: number;
   /** The product's internal limits and intervals that this seed changes, by name. */
   readonly thresholds: ThresholdNumbers;
-  /** The maximum size of the edge-case keys and values that clients send. */
+  /** The maximum size of the edge-case values that clients send. */
   readonly inputBytesMax: number;
   readonly leaseReads: boolean;
   /** The names of the machines that run without lease reads even if `leaseReads` is set. */
@@ -118,12 +118,12 @@ const presetSeconds = [2, 2, 3, 3, 3, 5, 5, 15];
  * length.
  */
 const busySeconds = [2, 3, 4];
-/** The most voters in a cluster. Each voter adds a response to every commit. */
+/** The most voters in a cluster, except during a replacement. Each voter adds a response to every commit. */
 export const NODES_MAX = 7;
 export const PROXIES_MAX = 3;
 /** The chance that a seed has proxies if neither the options nor its scenario (`Focus`) decide that. */
 const PROXY_CHANCE = 0.35;
-/** The chance that a three-node scenario (`Focus`) runs on five nodes instead. */
+/** The chance that an eligible three-node scenario (`Focus`) runs on five nodes instead. */
 const ENLARGED_CHANCE = 0.1;
 /** Workloads that can run beside another: they use their own keys, and inject few faults. */
 const companionWorkloads: readonly WorkloadKind[] = [

@@ -20,7 +20,7 @@ const REQUEST_WAIT_MS = 2_000;
 export const timeoutFaults = {
   /**
    * Delays the packets to or from one node by a growing amount, without reordering them. Heartbeats keep arriving, so
-   * no election starts. Responses arrive long after the node has retried their requests.
+   * no election starts. Responses may arrive after the node has retried their requests.
    */
   lag: (target) => {
     const { scheduler, random } = target.world;
@@ -36,9 +36,9 @@ export const timeoutFaults = {
   },
 
   /**
-   * Withholds the response to an upcoming Raft read or write until its caller times out. A write still takes effect.
-   * The request may be one that a node sends by itself, such as a retry, the pop for a client blocked in BLPOP, or the
-   * next batch of a bulk deletion.
+   * Withholds the response to an upcoming Raft read or write, often until its caller times out. A write can still take
+   * effect. The request may be one that a node sends by itself, such as a retry, the pop for a client blocked in BLPOP,
+   * or the next batch of a bulk deletion.
    */
   timeout: (target) => {
     const { world, cluster } = target;
@@ -57,8 +57,8 @@ export const timeoutFaults = {
 } satisfies Record<string, Fault>;
 
 /**
- * Makes a request time out, by hanging all disks or by stalling all links from the node's peers. Either way, the node
- * cannot get a response by forwarding the request to a peer.
+ * Delays a response, by hanging all disks or by stalling all links from the node's peers. Either way, the node cannot
+ * get a response by forwarding the request to a peer.
  */
 function withholdResponses(target: Target, machine: Machine, kind: 'write' | 'read'): void {
   const { scheduler, random, counts, trace } = target.world;

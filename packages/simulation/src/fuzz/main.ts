@@ -1,6 +1,7 @@
 /**
- * `npm run prove -- fuzz`: feeds mutated files to every reader of stored bytes. Each input must yield the original data
- * or a known error. The readers run in a child process, so that a hang can be detected and reported.
+ * `npm run prove -- fuzz`: feeds mutated files to the readers of stored bytes in `readers.ts`. Each input must yield
+ * valid data (the original, if checksummed) or a known error. The readers run in a child process, so that a hang can be
+ * detected and reported.
  */
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -56,8 +56,7 @@ export function streamReader(name: string): FuzzReader {
       const bytes = (path: string): Uint8Array => files.get(path) as Uint8Array;
       const members = written.map((_, at) => ({ name: bytes(`name ${at}`), value: bytes(`value ${at}`), score: 0 }));
       for (const member of members) keyspace.rows.apply({ type: 'put', ...member });
-      // The state machine builds change events with `packedStreamEntries`, which therefore must not throw on damaged
-      // rows.
+      // Reading a stream as one value uses `packedStreamEntries`, which must not throw on damaged rows.
       Array.from(packedStreamEntries(keyspace.rows));
       run(keyspace, STREAM_COMMANDS);
       const rows = members.map(decodeStreamRow);

@@ -21,7 +21,7 @@ export class NetworkLink {
     this.#to = to;
   }
 
-  /** What faults add to the latency of a packet that is sent now. */
+  /** The latency that this link and its network cards add to a packet sent now. */
   delayMs(): number {
     return (this.lagMs?.() ?? 0) + (this.#from.delayMs?.() ?? 0) + (this.#to.delayMs?.() ?? 0);
   }
