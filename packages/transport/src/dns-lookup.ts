@@ -15,7 +15,10 @@ import { clearTimeout, monotonicMs, setTimeout } from './timers.ts';
 
 /** The timeout per name server on the first attempt (`searchQuickly`), so that a dead server or lost packet costs little. */
 const QUICK_TIMEOUT_MS = 1_000;
-/** After the A or AAAA response, how long to wait for the other. Some name servers never answer one of the two types. */
+/**
+ * After a conclusive A or AAAA response, how long to wait for the other. Some name servers never answer one of the two
+ * types.
+ */
 const OTHER_FAMILY_MS = 100;
 /**
  * If the DNS search fails in less than this time, `getaddrinfo` is tried too. It is skipped after a slower failure,
@@ -209,7 +212,7 @@ async function queryBoth(
   return misses.includes('absent') ? 'failed' : failure;
 }
 
-/** Drops the addresses that this machine has no route to, unless none would be left. IPv4 comes first. */
+/** Keeps only loopback addresses and those in `families`, unless none would be left. IPv4 comes first. */
 function preferring(families: readonly Family[], addresses: readonly string[]): readonly string[] {
   const all = [...new Set(addresses)].sort((left, right) => isIP(left) - isIP(right));
   const usable = all.filter((address) => /^(127\.|::1$)/.test(address) || families.includes(isIP(address) as Family));

@@ -4,8 +4,8 @@ import { queueMicrotask } from './timers.ts';
 import { atTurnEnd } from './turn.ts';
 
 /**
- * `onDrain` fires after a flush that leaves less than `DRAIN_BYTES` (half the flow control window) queued, but only if
- * the queue has reached `DRAIN_BYTES_MIN` since `onDrain` last fired.
+ * `onDrain` fires after a flush that leaves less than `DRAIN_BYTES` (half the largest libp2p flow control window)
+ * queued, but only if the queue has reached `DRAIN_BYTES_MIN` since `onDrain` last fired.
  */
 const DRAIN_BYTES = 524_288;
 const DRAIN_BYTES_MIN = 65_536;

@@ -141,8 +141,8 @@ async function startWithGossip(options: Libp2pOptions): Promise<Pick<RunningNode
 
 /**
  * Resolves the host name to listen on, which must belong to this machine. If it has several addresses, the first is
- * used, as in `net.Server.listen`. `lookup` can block other lookups in the thread pool, but a node resolves nothing
- * else before it listens.
+ * used, as in `net.Server.listen`. `lookup` can block other lookups in the thread pool, but runs only when the host
+ * starts.
  */
 async function resolveListen(listen: string): Promise<Pick<Address, 'host' | 'port'>> {
   const { host, port } = parseAddress(listen);

@@ -13,9 +13,9 @@ export interface HostLimits {
   readonly connectionsPerSecondMax: number;
   /** An incoming connection is closed if its handshake takes longer than this. */
   readonly handshakeTimeoutMs: number;
-  /** The timeout for connecting to a peer, if the caller passes no `AbortSignal`. */
+  /** The timeout for connecting to a peer. A caller's `AbortSignal` replaces it, but cannot extend a libp2p dial. */
   readonly dialTimeoutMs: number;
-  /** If opening a stream gets no response for this long, the connection is closed and redialled. */
+  /** If opening a stream on a reused connection takes this long, the connection is closed and redialled. */
   readonly streamTimeoutMs: number;
   /** Open streams of one protocol on one connection. */
   readonly streamsPerProtocolMax: number;

@@ -1,7 +1,7 @@
 /**
  * Resolves the host name of every outgoing connection, in nodes, clients and the CLI. Each name has at most one lookup
- * in progress, and no lookup waits for another. While a lookup is slow or fails temporarily, the name's last known
- * addresses are used.
+ * in progress, and different names are looked up concurrently. While a lookup is slow or fails temporarily, the name's
+ * last known addresses are used.
  */
 import { isIP, type LookupFunction } from 'node:net';
 import { lookUp } from './dns-lookup.ts';

@@ -6,8 +6,8 @@
 /** The remote end of a channel, as authenticated by the encrypted connection. */
 export interface Remote {
   /**
-   * The peer's Ed25519 identity in libp2p's text form. For a client that connects without libp2p, it is the TLS channel
-   * binding instead: a value that is unique to this connection and known to both ends.
+   * The peer's identity in libp2p's text form. For a client that connects without libp2p, it is the TLS channel binding
+   * instead: a value that is unique to this connection and known to both ends.
    */
   readonly peerId: string;
   /** `host:port` of the peer as seen here. */
@@ -16,7 +16,7 @@ export interface Remote {
   readonly loopback: boolean;
 }
 
-/** One long-lived, encrypted, ordered stream of length-prefixed frames. */
+/** One long-lived, ordered stream of length-prefixed frames, encrypted unless it is in-process. */
 export interface Channel {
   readonly remote: Remote;
   /**
@@ -36,7 +36,7 @@ export interface Channel {
   send(...parts: Uint8Array[]): void;
   /** Bytes accepted by `send` and not yet written to the connection. The caller must bound this. */
   readonly queuedBytes: number;
-  /** Called when a large send queue has drained to less than half of the flow control window. */
+  /** Called when a large send queue has drained below 512 KiB (1 MiB for an in-process channel). */
   onDrain: (() => void) | undefined;
   /**
    * Called with each frame, in order. The bytes stay valid after the call. Frames that arrive before this handler is
@@ -60,7 +60,7 @@ export interface Channel {
 
 /** Opens channels. */
 export interface Dialler {
-  /** This end's identity. Undefined for a client, which has only a separate `selfId` for each channel. */
+  /** This end's identity. Undefined for a client without libp2p, which has a separate `selfId` for each channel. */
   readonly peerId?: string;
   /**
    * Opens a channel. `address` is `host:port` or a multiaddr, with or without a peer id.
