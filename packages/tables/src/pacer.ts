@@ -6,7 +6,7 @@ const RESTING_SHARE = 1 / 8;
 /** Throttles a background job: returns a delay to await after a slice of work, or undefined for no delay. */
 export type Rest = (sliceBytes: number) => Promise<void> | undefined;
 
-/** Makes a long job yield to the event loop after each fixed amount of work (a slice). Short jobs never yield. */
+/** Makes a long job yield to the event loop after each fixed amount of work (a slice). */
 export class Pacer {
   rest: Rest | undefined;
   readonly #yieldTurn: () => Promise<void>;

@@ -57,8 +57,8 @@ export class TableView {
   #isClosed = false;
 
   /**
-   * @param unfrozen the views that the table freezes before its next change. This view adds itself to the set. If the
-   *   set is omitted, the view shows only stored rows.
+   * @param unfrozen the views that the table freezes before its next change. This view adds itself to the set. Without
+   *   a set, the view freezes immediately and shows only stored rows.
    */
   constructor(table: TableParts, unfrozen?: Set<TableView>) {
     this.#table = table;

@@ -33,7 +33,7 @@ const prefetched = new Uint32Array(1_024);
  * synchronous.
  *
  * A write creates a changed entry in the cache, which hides any stored row with its key. A checkpoint writes the
- * changed entries as a new run and marks the rows that they replace as dead, after which the entries can be evicted. A
+ * changed entries to a run and marks the rows that they replace as dead, after which the entries can be evicted. A
  * cache miss loads the row from its run. Addresses and values are valid until the next `Entries.freeMemory`.
  */
 export class Table implements TableParts {

@@ -7,7 +7,10 @@ export interface ByteStream {
   readonly writeBufferLength: number;
   readonly writableNeedsDrain: boolean;
   addEventListener<Name extends keyof ByteStreamEvents>(name: Name, listener: Listener<Name>): void;
-  /** Always accepts the bytes. Returns false if the caller should wait for `drain`. */
+  /**
+   * Returns false if the caller should wait for `drain`, but still accepts the bytes. A closed stream throws or drops
+   * them.
+   */
   send(bytes: Uint8Array): boolean;
   /** Combines all sends until `uncork` into one write, on streams that would write each separately. */
   cork?(): void;
@@ -28,7 +31,7 @@ export interface ByteStreamEvents {
   readonly drain: unknown;
   /** The peer will send nothing more. */
   readonly remoteCloseWrite: unknown;
-  /** All of the peer's data has been delivered. */
+  /** No more data will be delivered. */
   readonly end: unknown;
   readonly close: { readonly error?: Error | undefined };
 }

@@ -52,7 +52,7 @@ export class Manifest {
     this.#io = io;
   }
 
-  /** Whether a commit would delete blocks. */
+  /** Whether any obsolete blocks can be deleted now. */
   get hasGarbage(): boolean {
     return this.#obsolete.some(({ pins }) => pins === 0);
   }

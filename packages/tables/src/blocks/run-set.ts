@@ -94,7 +94,7 @@ export class RunSet {
     this.#index.prefetch(hashes);
   }
 
-  /** False if no row has this hash. It reads no block. */
+  /** False only if no live row has this hash. It reads no block. */
   has(hash: number): boolean {
     return this.#index.has(hash);
   }

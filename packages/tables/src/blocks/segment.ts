@@ -8,7 +8,7 @@ import { Row } from './row.ts';
 /** A row in a block is a u16 key length, the key and the value. */
 export const KEY_LENGTH_BYTES = 2;
 
-/** A segment with the rows that were live at one point in time. */
+/** A segment and its bitmap of live rows, frozen if from `pin`. */
 export interface SegmentView {
   readonly segment: Segment;
   readonly live: Uint8Array;
@@ -18,7 +18,10 @@ export function isSet(bitmap: Uint8Array, ordinal: number): boolean {
   return ((bitmap[ordinal >>> 3] as number) & (1 << (ordinal & 7))) !== 0;
 }
 
-/** Consecutive blocks of sorted rows, followed by their index (the directory). Only the bitmap of live rows ever changes. */
+/**
+ * Consecutive blocks of sorted rows, followed by their index (the directory). On disk, only the bitmap of live rows
+ * changes.
+ */
 export class Segment {
   readonly firstBlock: number;
   /** The block of the directory. */
@@ -31,7 +34,7 @@ export class Segment {
   live: Uint8Array;
   liveRows = 0;
   liveBytes = 0;
-  /** `liveRows` as of the last checkpoint. It starts at `rows`, because the bitmap is stored only once a row is dead. */
+  /** `liveRows` as last committed to disk. It starts at `rows`, because the bitmap is stored only once a row is dead. */
   committedRows: number;
   /** The number of open views. The blocks are not deleted while there are any. */
   pins = 0;

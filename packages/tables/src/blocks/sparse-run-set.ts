@@ -141,7 +141,7 @@ export class SparseRunSet extends RunSet {
       return { indexes, sizeBytes: indexes.reduce((sum, index) => sum + index.sizeBytes, 0) };
     });
     const { indexes, sizeBytes } = runs.reduce((largest, run) => (run.sizeBytes > largest.sizeBytes ? run : largest));
-    // Free only an eighth of that run's index memory, so that the call is short and the budget stays nearly used up.
+    // Stop after freeing an eighth of that run's index memory, to keep the call short and the budget nearly used up.
     const targetBytes = this.#indexBytes - sizeBytes / 8;
     for (const index of indexes.sort((left, right) => right.sizeBytes - left.sizeBytes)) {
       this.#indexBytes -= index.sizeBytes;

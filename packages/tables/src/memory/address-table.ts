@@ -16,7 +16,7 @@ export class AddressTable {
   readonly #slots = Array.from({ length: SEGMENTS }, (): Uint32Array => noSlots);
   readonly #counts = new Uint32Array(SEGMENTS);
 
-  /** @param isWanted whether an address with a matching hash holds the key that `find` is looking for */
+  /** @param isWanted whether `find` should stop at this address, whose hash matches */
   constructor(isWanted: (address: Address) => boolean) {
     this.#isWanted = isWanted;
   }

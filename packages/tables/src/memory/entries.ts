@@ -24,11 +24,14 @@ export const marks = {
   changed: 1,
   /** Alternates between checkpoints, to tell the dirty entries that are being written from newer ones. */
   generation: 2,
-  /** The entry was looked up since the CLOCK hand last passed it. */
+  /** The entry was created or looked up since the CLOCK hand last passed it. */
   used: 4,
   /** The entry is a deletion marker for its key. */
   deleted: 8,
-  /** Meaningful only on dirty entries: an older row with this key is known to be on disk. */
+  /**
+   * Meaningful only on dirty entries: an older row with this key is known to be on disk or being written, unless it
+   * expired.
+   */
   stored: 16,
   /** The older row on disk also has an overflow row, which holds the end of a large value. */
   storedOverflow: 32,
@@ -53,7 +56,7 @@ const STEPS_PER_ENTRY = 8;
 const BYTES_PER_STEP = 64;
 /**
  * Once the cache exceeds its budget by `max(EXCESS_BYTES_MIN, budget / 64)`, even recently used entries are evicted.
- * This limits peak memory, which the process never returns to the system.
+ * This limits peak memory, which eviction alone does not return to the system.
  */
 const EXCESS_BYTES_MIN = 1_048_576;
 const MOVES_PER_TURN = 64;
@@ -87,7 +90,7 @@ export class Entries {
   /** Retired entries that no view sees. The command being applied may still hold their addresses. */
   readonly #retiredUnseen = new AddressList();
   #clockHand = 0;
-  /** Extra steps that the next `freeMemory` must take for the entries allocated since the last one. */
+  /** Extra steps that the next `freeMemory` may take for the entries allocated since the last one. */
   #stepsOwed = 0;
   #currentBytes = 0;
   /** The remaining slots of the slab that is being emptied. */
