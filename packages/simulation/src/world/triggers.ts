@@ -1,9 +1,6 @@
 import type { Scheduler } from './scheduler.ts';
 
-/**
- * Actions with which Holdfast recovers from a fault. In a `reconnect`, a Holdfast client or proxy switches to another
- * node.
- */
+/** Actions with which Holdfast recovers from a fault. A `reconnect` is any dial by a client or proxy after its first. */
 export const recoverySteps = ['start', 'election', 'failover', 'snapshot', 'repair', 'reconnect'] as const;
 
 /** Node actions that can trigger a fault. They last only milliseconds, so faults on timers would seldom hit them. */
@@ -19,7 +16,10 @@ export class Triggers {
     this.#scheduler = scheduler;
   }
 
-  /** Calls `run` once: with the machine's name when `kind` next fires, or without a name after `withinMs`. */
+  /**
+   * Calls `run` once: with the machine's name (a placeholder for `forward`) when `kind` next fires, or without a name
+   * after `withinMs`.
+   */
   wait(kind: TriggerKind, withinMs: number, run: (machineName?: string) => void): void {
     const waiting = this.#waiting.get(kind);
     const once = (machineName?: string): void => {

@@ -53,7 +53,7 @@ export class World {
    * Sessions may have expired at any time.
    */
   isTimeInDoubt = false;
-  /** All faults have ended: none may begin or go on. */
+  /** All faults have ended. Only the `lost-minority` fault may still follow. */
   hasHealed = false;
   #failure: Violation | undefined;
   #ips = 0;

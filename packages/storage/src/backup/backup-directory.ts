@@ -32,7 +32,6 @@ export type NewPart = Omit<BackupPart, 'number' | 'kind' | 'bytes' | 'sha256' | 
 export class BackupDirectory {
   readonly #ports: BackupPorts;
   #parts: readonly BackupPart[];
-  /** Checksum of the last manifest. */
   #last: string | null;
   #remaining: RemainingFiles;
 
@@ -210,7 +209,7 @@ export class BackupWriter {
     return this.#finish();
   }
 
-  /** Removes what was written. */
+  /** Removes the data file, unless it is already complete. */
   abort(): Promise<void> {
     return this.#file.abort();
   }

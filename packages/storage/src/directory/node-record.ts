@@ -23,7 +23,7 @@ export interface InitialMember extends KnownMember {
   readonly machineVersion: number;
 }
 
-/** A node's identity and settings, stored in `node.json`. A restart needs no other configuration. */
+/** A node's identity and the settings that a restart reuses, stored in `node.json`. */
 export interface NodeRecord {
   readonly clusterId: string;
   /** Raised by every recovery from a lost quorum. Default 0. */
@@ -47,11 +47,11 @@ export interface NodeRecord {
   /** The `host:port` to listen on. `advertise` is the address at which peers reach this node. */
   readonly listen: string;
   readonly advertise: string | null;
-  /** Raised at every start. */
+  /** Raised at every start. Reset when the node ID changes. */
   readonly bootCounter: number;
   /**
    * The `bootCounter` of the last start by a release that refuses peers older than 0.6.0. If it differs from
-   * `bootCounter`, a release without that check ran here last. The node then checks its peers' versions before it opens
+   * `bootCounter`, as after running a release without that check, the node checks its peers' versions before it opens
    * its data.
    */
   readonly peersCheckedBoot?: number;

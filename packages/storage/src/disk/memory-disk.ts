@@ -18,7 +18,7 @@ export type DiskOperation =
   | 'close';
 
 export interface MemoryDiskOptions {
-  /** Called before every operation. A returned errno (`EIO`, `ENOSPC`) makes it fail with nothing done. */
+  /** Called before every operation. A returned errno (`EIO`, `ENOSPC`) makes it fail instead of running. */
   readonly fault?: (operation: DiskOperation, path: string) => string | undefined;
   /** Simulates latency: each asynchronous operation waits for the returned promise. Default: no delay. */
   readonly delay?: (operation: DiskOperation, path: string) => Promise<void> | undefined;

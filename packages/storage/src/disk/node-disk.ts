@@ -21,7 +21,10 @@ const noDirectorySync = ['EPERM', 'EISDIR', 'EACCES', 'EINVAL'];
 const heldByOthers = ['EPERM', 'EACCES', 'EBUSY'];
 const renamePausesMs = [10, 20, 50, 100, 200, 500, 1_000];
 const DESCRIPTOR_PAUSE_MS = 50;
-/** How long to wait for a free file descriptor. After that the error is thrown, and callers treat it like a full disk. */
+/**
+ * How long to wait for a free file descriptor. After that the error is thrown, and `isNoSpace` classifies it as a full
+ * disk.
+ */
 const DESCRIPTOR_WAIT_MS = 60_000;
 
 /** Retries a call while file descriptors are exhausted, for example by an embedding application or another program. */

@@ -11,7 +11,7 @@ const FLIPS = 60;
 
 /**
  * Checks an engine whose files were corrupted. It must either report damage or return a state that it once held.
- * Silently losing the last batches, as in a power cut, is allowed because the Raft log has them.
+ * Silently losing the last batches, even durable ones, is allowed.
  */
 export function damageChecks(under: EngineUnderTest): readonly EngineCheck[] {
   return [
