@@ -3,10 +3,9 @@ import { unwrapValue, wrapValue } from './engine-values.ts';
 import { type LevelDatabase, views } from './level-port.ts';
 
 /**
- * Detects lost write batches. If batches are not synced, LevelDB may lose one in a power cut and keep a later one. Each
- * batch therefore writes a marker record with its number, and on opening, the markers since the last checkpoint must
- * have no gap. Losing only the last batches is harmless, because the Raft log is replayed from the stored applied
- * index.
+ * Detects lost write batches. If batches are not synced, LevelDB may lose one in a power cut and keep a later one. So a
+ * batch normally writes a numbered marker record, and on opening, the markers since the last checkpoint must have no
+ * gap. Losing only the last batches is harmless, because the Raft log is replayed from the stored applied index.
  */
 
 /** Keys at or above this one are reserved for the engine's own bookkeeping. */

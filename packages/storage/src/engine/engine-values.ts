@@ -1,8 +1,8 @@
 import { checksum, viewOf } from '../bytes/bytes.ts';
 
 /**
- * Every stored value begins with a checksum, because LevelDB does not verify its blocks on reads. The checksum also
- * covers the key, to detect a value under the wrong key.
+ * Every unencrypted value begins with a checksum, because LevelDB does not verify its blocks on reads. The checksum
+ * also covers the key, to detect a value under the wrong key.
  */
 const CHECKSUM_BYTES = 4;
 

@@ -8,7 +8,8 @@ import type { StorageError } from '../errors.ts';
  * Never modify a key after passing it in. A value may be reused once its batch's iterator is advanced. Keys that begin
  * with `ff ff ff ff` are reserved.
  * Every call may throw a {@link StorageError}: `ENGINE_DAMAGED` for corrupt data (set the engine aside and rebuild it),
- * `ENGINE_FAILED` if the store refused, or `ENGINE_FULL` if space ran out. After a failed write, every call throws.
+ * `ENGINE_FAILED` if the store refused, or `ENGINE_FULL` if space ran out. After a failed write, reads and writes
+ * throw.
  */
 export interface Engine {
   readonly kind: 'memory' | 'disk' | 'external';

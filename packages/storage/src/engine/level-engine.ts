@@ -244,7 +244,7 @@ export class LevelEngine implements Engine {
       await chained.write();
       if (needsMarker) this.#sequence = sequence;
     } catch (error) {
-      // After a failed write, LevelDB may lose writes that it acknowledges later, so all further calls must fail.
+      // After a failed write, LevelDB may lose writes that it acknowledges later, so the engine must stop.
       throw this.#fail(error);
     }
   }
@@ -328,7 +328,7 @@ export class LevelEngine implements Engine {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Runs a write that bypasses `#write`. As there, a failure makes all further calls to the engine fail. */
+  /** Runs a write that bypasses `#write`. As there, a failure makes all further reads and writes fail. */
   async #writeThrough(work: () => Promise<void>): Promise<void> {
     try {
       await work();

@@ -14,8 +14,8 @@ export interface LevelEngineOptions {
   /** Whether the directory already held a database. If so, an empty database means data loss. */
   readonly existed: boolean;
   /**
-   * The encoding to pass on each database call. Undefined if the database already defaults to `Uint8Array` keys and
-   * values, because an explicit encoding doubles a batch's cost.
+   * The encoding that `Engine.get` and `Engine.write` use. Undefined if the database already defaults to `Uint8Array`
+   * keys and values, because an explicit encoding doubles a batch's cost.
    */
   readonly encoding: LevelEncoding | undefined;
   /** Removes a closed database's files, durably and atomically. Without it, `Engine.clear` deletes key by key. */

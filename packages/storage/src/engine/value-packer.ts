@@ -43,8 +43,8 @@ export class ValuePacker {
   }
 
   /**
-   * Adds the header to a value. Also compresses the value on this thread if `recordBytes`, the mean size of the records
-   * in it, reaches the compression threshold.
+   * Adds the header to a value. Compresses the value, on this thread, only if `recordBytes`, the mean size of the
+   * records in it, reaches the compression threshold.
    */
   pack(value: Uint8Array, recordBytes = value.length): Uint8Array[] {
     return pack(value, recordBytes >= this.#compression.thresholdBytes ? this.#compression : noCompression);

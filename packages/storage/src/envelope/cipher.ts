@@ -20,7 +20,7 @@ export class Cipher {
 
   /**
    * Returns the encrypted parts, with unchanged lengths, followed by the authentication tag.
-   * @param aad associated data that says where the ciphertext is stored, so that a moved ciphertext fails to decrypt
+   * @param aad associated data to authenticate, such as a location, so that a moved ciphertext fails to decrypt
    */
   seal(number: number, aad: Uint8Array, parts: readonly Uint8Array[]): Uint8Array[] {
     const cipher = createCipheriv(ALGORITHM, this.#key, nonceOf(number), { authTagLength: TAG_BYTES });

@@ -60,7 +60,7 @@ export class CompressionThread {
     });
   }
 
-  /** Stops the worker. Do not call it during a job. The next `run` starts a new worker. */
+  /** Stops the worker. Do not call it during a job. The next `run` starts a new worker, unless one has failed. */
   async close(): Promise<void> {
     clearTimeout(this.#idle);
     const worker = this.#worker;

@@ -66,7 +66,7 @@ export function zlibCallOf(codec: 'deflate' | 'brotli') {
     : ({ method: 'brotliCompressSync', optionsFor: brotliOptions } as const);
 }
 
-/** Like `pack`, but compresses large payloads with brotli in the thread pool. */
+/** Like `pack`, but compresses large payloads in the thread pool if the codec is brotli. */
 export async function packOffThread(payload: Uint8Array, compression: Compression): Promise<Uint8Array[]> {
   const isSuited = isCompressible(payload, compression) && suitsThreadPool(compression.codec, payload.length);
   if (!isSuited) return pack(payload, compression);

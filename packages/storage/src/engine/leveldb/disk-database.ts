@@ -29,7 +29,7 @@ const options = {
 } as const;
 
 /**
- * The size of this file counts the starts since the last clean stop or full verification (`scrub`). A damaged table can
+ * The size of this file counts the starts since the last `close` or full verification (`scrub`). A damaged table can
  * crash LevelDB before `scrub` finds it, again at every start. To end such a crash loop, `open` verifies all tables
  * once the count reaches `UNVERIFIED_STARTS_MAX`.
  */

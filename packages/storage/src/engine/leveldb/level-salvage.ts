@@ -75,7 +75,7 @@ function newestCheckpoint(metadata: readonly Put[], copy: readonly Put[], rootKe
   const isRoot = ({ key }: Put) => Buffer.compare(key, rootKey) === 0;
   const committed = metadata.reduce((last, put) => (isRoot(put) ? Math.max(last, put.sequence) : last), -1);
   const batchesOf = (puts: readonly Put[]) => puts.flatMap(({ key }) => batchOf(key) ?? []).sort((a, b) => a - b);
-  // Find the number of the batch that last wrote `rootKey`. Each batch ends with a marker record that holds its number,
+  // Find the number of the batch that last wrote `rootKey`. That batch ends with a marker record that holds its number,
   // so use the first marker after that write.
   const [rootBatch = 0] = committed < 0 ? [] : batchesOf(metadata.filter(({ sequence }) => sequence > committed));
   const usesCopy = copy.some(isRoot) && (batchesOf(copy).at(-1) ?? 0) >= rootBatch;

@@ -98,7 +98,7 @@ function entryAt(reader: FieldReader, table: Uint8Array): { shared: number; suff
   return { shared, suffix: table.subarray(valueAt - suffixBytes, valueAt), value: table.subarray(valueAt, reader.at) };
 }
 
-/** Yields the entries of all blocks with a valid checksum. Keys still end with LevelDB's type and sequence number. */
+/** Yields the entries of the intact blocks it can locate. Keys still end with LevelDB's type and sequence number. */
 export function* intactTableEntries(table: Uint8Array): Generator<EnginePair> {
   for (const block of unlessDamaged(() => indexedBlocks(table)) ?? leadingBlocks(table)) {
     if (unlessDamaged(() => checkBlock(table, block)) === undefined) continue;

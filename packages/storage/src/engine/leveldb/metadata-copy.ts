@@ -14,8 +14,8 @@ const FILE = 'METADATA';
 /** The first key after all blocks. */
 const metadataFrom = Uint8Array.of(0xff, 0xff);
 /**
- * Larger metadata is not copied. The limit suffices for 100 GiB of blocks. Release 0.1.0 stored other records in the
- * metadata's key range, which can exceed the limit.
+ * Larger metadata is not copied. At one bit per row, about 250 million rows fit. Release 0.1.0 stored other records in
+ * the metadata's key range, which can exceed the limit.
  */
 const COPY_BYTES_MAX = 32 * 1_048_576;
 
