@@ -27,7 +27,7 @@ export type StorageFailure =
     }
   /** A log cannot be created, because one already exists. */
   | { readonly code: 'LOG_EXISTS'; readonly directory: string }
-  /** There is no space for the next log segment or another required file. */
+  /** Disk space or file descriptors ran out. */
   | { readonly code: 'NO_SPACE'; readonly file: string; readonly errno: string }
   | { readonly code: 'WRONG_CLUSTER'; readonly file: string; readonly expected: string; readonly actual: string }
   | { readonly code: 'WRONG_NODE'; readonly file: string; readonly expected: number; readonly actual: number }
@@ -47,15 +47,15 @@ export type StorageFailure =
   | { readonly code: 'ENGINE_FULL'; readonly directory: string; readonly problem: string; readonly errno: string }
   /** Another process has the engine open. */
   | { readonly code: 'ENGINE_LOCKED'; readonly directory: string }
-  /** A custom storage engine or its database lacks a required feature, or LevelDB is unavailable on this platform. */
+  /** A custom storage engine is unusable, or LevelDB is unavailable on this platform. */
   | { readonly code: 'NOT_SUPPORTED'; readonly problem: string; readonly hint?: string }
   | { readonly code: 'SNAPSHOT_DAMAGED'; readonly file: string; readonly offset: number; readonly problem: string }
   | { readonly code: 'SNAPSHOT_MISSING'; readonly file: string }
   /** A data or backup directory is locked. `holder` is undefined if unknown. */
   | { readonly code: 'DIRECTORY_LOCKED'; readonly directory: string; readonly holder: LockHolder | undefined }
-  /** The data directory, or a file in it, is invalid or inaccessible; `hint` says what to do. */
+  /** A data or backup directory, or a file in it, is invalid or inaccessible; `hint` says what to do. */
   | { readonly code: 'DIRECTORY_UNUSABLE'; readonly file: string; readonly problem: string; readonly hint: string }
-  /** The encryption key file is missing, writable by other users or malformed; `hint` says what to do. */
+  /** The encryption key file cannot be created, read or updated, is writable by other users, or is malformed. */
   | { readonly code: 'KEY_FILE_UNUSABLE'; readonly file: string; readonly problem: string; readonly hint: string }
   /** `file` was encrypted with a key that was not given. */
   | {
@@ -238,7 +238,7 @@ function lacksDescriptors({ errno }: { readonly errno: string | undefined }): bo
   return errno === 'EMFILE' || errno === 'ENFILE';
 }
 
-/** Whether an error says that the disk, a quota or the descriptor table is full. The same call may succeed later. */
+/** Whether disk space, a quota or file descriptors ran out, or a file is too large. A retry may succeed. */
 export function isNoSpace(error: unknown): boolean {
   const errno = errnoOf(error);
   return errno === 'ENOSPC' || errno === 'EDQUOT' || errno === 'EFBIG' || isOutOfDescriptors(error);

@@ -135,7 +135,7 @@ export async function floorBeyond(window: FileWindow, offset: number, segmentId:
     }
     const end = at + chunk.length;
     for (const position of found) floor = Math.max(floor, await provenFloor(window, position, segmentId));
-    // Chunks overlap, because a magic number may span their boundary.
+    // Chunks overlap as a precaution: an aligned magic number cannot span two.
     at = end === window.sizeBytes ? end : end - RECORD_ALIGNMENT_BYTES;
   }
   return floor;

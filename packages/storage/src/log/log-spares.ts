@@ -16,8 +16,8 @@ interface Moved {
 }
 
 /**
- * Preallocated files, which let the log start its next segment without waiting for the file system, and reveal a full
- * disk one segment early. A spare's old contents are harmless, because records carry their segment's ID.
+ * Preallocated files, which let the log start its next segment without waiting for allocation, and reveal a full disk
+ * one segment early. A spare's old contents are harmless, because records carry their segment's ID.
  */
 export class SpareSegments {
   readonly #disk: Disk;

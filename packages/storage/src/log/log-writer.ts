@@ -12,7 +12,7 @@ import { encodeSegmentHeader, SEGMENT_HEADER_BYTES, type Segment, segmentName, s
 import type { Spare, SpareSegments } from './log-spares.ts';
 import { SegmentCipher } from './segment-cipher.ts';
 
-/** Limits one write, and so how long it blocks the event loop. Further records go into the next write. */
+/** Limits one write, and so how long it blocks the event loop. A larger record is written alone. */
 const WRITE_SIZE_BYTES_MAX = 8 * 1_048_576;
 const zeroPadding = new Uint8Array(8);
 
@@ -23,7 +23,7 @@ export interface LogWork {
   readonly kind: number;
   readonly dataBytes: number;
   readonly entries: readonly Entry[];
-  /** `hardState` and `last` are the hard state and the last log position once this record is written. */
+  /** The hard state (ignored for checkpoint records) and the last log position once this record is written. */
   readonly hardState: HardState;
   readonly last: LogPosition;
   /** Set only by checkpoint and snapshot records. */
@@ -43,7 +43,7 @@ export interface LogWriterOptions {
   readonly queueSizeBytesMax: number;
   readonly spares: SpareSegments;
   readonly syncs: LogOptions['syncs'];
-  /** Called for each item once it is written, before it is durable. */
+  /** Called once an item's `record` is written, before it is durable. */
   readonly onWritten: (work: LogWork, segment: Segment, dataOffset: number) => void;
   readonly onFailure: (error: StorageError) => void;
 }

@@ -12,7 +12,7 @@ import { SpareSegments } from './log-spares.ts';
 import { LogTail } from './log-tail.ts';
 import { type LogWork, LogWriter, type WrittenState } from './log-writer.ts';
 
-/** A segment created at startup is small, so that preallocation does not delay the start. Later ones have the full size. */
+/** A segment file allocated at startup is small, so as not to delay the start. Later ones have the full size. */
 const FIRST_SEGMENT_BYTES = 1_048_576;
 const empty = new Uint8Array(0);
 
@@ -28,7 +28,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
   readonly #reader: LogReader;
   readonly #writer: LogWriter;
   readonly #spares: SpareSegments;
-  /** The latest hard state passed to `append`. A change of only the commit index is written with the next record. */
+  /** The latest hard state passed to `append`. A change of only the commit index waits for the next synced append. */
   #hardState: HardState;
   #checkpoint: Checkpoint;
   /** Compacted segments whose files are not yet recycled or removed, oldest first. */
@@ -160,7 +160,7 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#writer.queuedBytes;
   }
 
-  /** Bytes of log on disk. */
+  /** Bytes of log on disk, excluding preallocated space. */
   sizeBytes(): number {
     return this.#writer.segments.reduce((sum, segment) => sum + segment.usedBytes, 0);
   }

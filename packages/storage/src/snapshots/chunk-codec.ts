@@ -18,7 +18,7 @@ export interface SnapshotEnvelope {
   readonly randomBytes: (count: number) => Uint8Array;
 }
 
-/** The maximum overhead of a stored chunk: its compression header and authentication tag. */
+/** An upper bound on a stored chunk's overhead: its compression header and authentication tag. */
 export const CHUNK_ENVELOPE_BYTES_MAX = 32;
 /** After a chunk that compresses to more than this share of its size, the next few are stored uncompressed. */
 const POOR_RATIO = 0.8;

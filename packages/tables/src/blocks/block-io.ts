@@ -12,10 +12,10 @@ export interface BlockOptions {
   readonly segmentBytes: number;
   /**
    * The target size of one engine write. Long operations, such as table scans and compaction, also yield to the event
-   * loop after processing about this many bytes.
+   * loop after about this many bytes, or sooner if throttled or rows are small.
    */
   readonly batchBytes: number;
-  /** How many runs (sorted sequences of rows) of similar size compaction merges into one. At least 2. */
+  /** How many runs (sorted sequences of rows) of similar size compaction merges. At least 2. Some tables cap it at 4. */
   readonly mergeWidth: number;
 }
 
@@ -25,7 +25,7 @@ const defaultOptions: BlockOptions = {
   batchBytes: 1_048_576,
   mergeWidth: 16,
 };
-/** Large enough that the blocks read to find expired rows are still cached when those rows are deleted. */
+/** Large enough that blocks read to find expired rows can still be cached when those rows are deleted. */
 const CACHED_BLOCKS_MAX = 1_024;
 /** Each operation adds this to a batch's size, so that a batch of deletions, which have no value, also fills up. */
 const OPERATION_BYTES = 256;

@@ -1,8 +1,8 @@
 import { finish } from '../murmur3.ts';
 
 /**
- * A new filter has about 0.5% false positives. After two calls of `halve`, it has 4 bits per key and 15% false
- * positives. `PROBES` is optimal for that smaller size.
+ * A new filter has up to 0.5% false positives. After two calls of `halve`, it has 4 to 8 bits per key and up to 15%
+ * false positives. `PROBES` is optimal for 4 bits.
  */
 const BITS_PER_KEY = 16;
 const PROBES = 3;
