@@ -5,7 +5,7 @@ import type { RedisServer } from '../redis/simulated-socket.ts';
 import type { Counts } from '../world/counts.ts';
 import type { Random } from '../world/random.ts';
 
-/** The fraction of proxied connections with a restricted token that use the compromised proxy. */
+/** The fraction of proxied connections with `isRestricted` that use the compromised proxy. */
 const COMPROMISED_SHARE = 0.4;
 
 export interface ProxyServer extends RedisServer {

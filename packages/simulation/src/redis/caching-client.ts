@@ -5,7 +5,7 @@ import type { Resp, RespClient } from './resp-client.ts';
 import { connectRedis, type RedisServer } from './simulated-socket.ts';
 
 export const CACHED_PREFIX = 'cached:';
-/** No other workload uses this database, so it can be flushed. */
+/** Not database 0, where a flush would break other workloads' checks. */
 export const CACHED_DATABASE = '1';
 
 const modes = [[], [], ['OPTIN'], ['OPTOUT'], ['NOLOOP'], ['BCAST', 'PREFIX', CACHED_PREFIX], ['BCAST', 'NOLOOP']];

@@ -16,7 +16,7 @@ const KEYSPACE = '__keyspace@0__:';
 /** The deadline for notifications, counted after the faults have ended. */
 const NOTIFIED_WITHIN_MS = 20_000;
 /**
- * How long proxies are cut off: enough for their polls of the nodes to time out, but not for their cached
+ * How long proxies are cut off: enough for their polls of the nodes to time out, but by default not for cached
  * authentications to expire.
  */
 const OUTAGE_MS = 8_000;

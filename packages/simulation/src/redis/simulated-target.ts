@@ -9,7 +9,10 @@ import { connectRedis } from './simulated-socket.ts';
 
 /** Time is divided into periods. Clients mostly send at the start of one, so that even a few commands produce many races. */
 const PERIOD_MS_MIN = 400;
-/** The most periods in a run with several workloads. Periods are lengthened to fit, which bounds the run's cost. */
+/**
+ * With several workloads, periods are lengthened until at most this many fit in `profile.faultMs`, to bound the run's
+ * cost.
+ */
 const SHARED_PERIODS = 8;
 const SPREAD_MS = 8;
 

@@ -26,7 +26,7 @@ import { WorkloadClient } from './workload-client.ts';
 
 /**
  * As documented, a node must refuse a token within `KNOWN_MS` of learning of its expiry or revocation. Even an
- * uninformed node must refuse it within `LAGGING_MS` of the revocation.
+ * uninformed node must refuse it within `LAGGING_MS` of the revocation, plus any grace period for stale reads.
  */
 const KNOWN_MS = 1_000;
 const LAGGING_MS = 10_250;
@@ -34,7 +34,7 @@ const LAGGING_MS = 10_250;
 const PROXY_GRACE_MS = 10_000;
 const PROXY_KNOWN_MS = 2 * KNOWN_MS;
 const WRONG_PASSWORDS_MAX = 6;
-/** Deadlines are multiplied by this factor, because a drifting clock may run at half speed. */
+/** Multiplies a node's deadlines, because a drifting clock may run at half speed. */
 const DRIFT_MAX = 2;
 const ADMINISTRATORS = 2;
 const USE_MS_MAX = 2_500;

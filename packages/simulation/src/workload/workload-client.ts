@@ -13,7 +13,7 @@ import type { World } from '../world/world.ts';
 import { ClientProcess, type Outcome } from './native-client.ts';
 
 const timeoutsMs = [10, 100, 300, 1_000, 1_000, 3_000];
-/** The most retries, under the same request ID, of a write with an unknown outcome. */
+/** The most times that `submit` retries a write with an unknown outcome. */
 const REPEATS_MAX = 2;
 const PAUSE_MS_MAX = 150;
 /** The chance of restarting the client before a call. Without restarts, it would stay with one healthy node. */
@@ -27,7 +27,7 @@ export type Submitted = Outcome | 'fail' | 'info';
 /** An application that uses the native client. It trusts the reported outcomes, and retries writes of unknown outcome. */
 export class WorkloadClient {
   readonly number: number;
-  /** The last write failure that was not a result of the state machine. */
+  /** The last failure in `submit` that was not one of the `verdicts`. */
   lastFailure: Failure | undefined;
   readonly #world: World;
   readonly #machines: readonly Machine[];

@@ -56,12 +56,12 @@ export class Workload {
     }
   }
 
-  /** Lets requests in flight finish, and starts no new ones. */
+  /** Tells the workloads to finish. They may send requests until `isIdle`. */
   stop(): void {
     for (const scenario of this.#scenarios) scenario.stop();
   }
 
-  /** The clients of the mixed workload send nothing for this long, but stay connected. */
+  /** The mixed workload starts no new wave of requests for this long. */
   pause(durationMs: number): void {
     this.#mix.pause(durationMs);
   }

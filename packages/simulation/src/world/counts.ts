@@ -1,7 +1,7 @@
 /** Coverage counters, which show that a run reached the code that it is meant to test. */
 export function newCounts() {
   return {
-    /** Requests of all clients, except retries under the same request ID. */
+    /** Most workload requests. Retries under the same request ID are excluded. */
     operations: 0,
     /** Native client processes started. */
     clients: 0,
@@ -16,7 +16,7 @@ export function newCounts() {
     repeatedRequests: 0,
     /** Native writes of the `overload` workload that load shedding refused. */
     shedNative: 0,
-    /** How often a node began to forward HTTP and Redis requests to a peer. `forwardedFrames` counts that traffic. */
+    /** How often a node tried to switch HTTP and Redis requests to a peer. `forwardedFrames` counts that traffic. */
     failovers: 0,
     forwardedFrames: 0,
     /** Redis clients of ordinary proxies, and of the proxy that treats everyone as root. */
@@ -71,7 +71,7 @@ export function newCounts() {
     /** Disks that were wiped after their node had agreed to bootstrap the cluster. */
     wipesInBootstrap: 0,
     wipesAfterRemoval: 0,
-    /** Crashes during a node's bootstrap or join, and during a later start. */
+    /** `crash-in-start` faults that hit a node's bootstrap or join, and a later start. */
     crashesBeforeJoining: 0,
     crashesInStart: 0,
     selfReplacements: 0,
@@ -90,7 +90,7 @@ export function newCounts() {
     lostFrames: 0,
     duplicatedFrames: 0,
     reorderedFrames: 0,
-    /** Writes that got a definite result, which includes errors such as CONFLICT. */
+    /** Writes with a definite result, even an error such as CONFLICT. Some workloads do not count theirs. */
     acknowledged: 0,
     refusedWrites: 0,
     redisAcknowledged: 0,
@@ -98,7 +98,7 @@ export function newCounts() {
     auditedCacheEntries: 0,
     reads: 0,
     unknown: 0,
-    /** Writes refused for lack of disk space or memory. */
+    /** Native and HTTP writes refused for lack of disk space or memory. */
     noSpace: 0,
     quotaRefusals: 0,
     quotaEvictions: 0,
@@ -108,7 +108,7 @@ export function newCounts() {
     /** Nodes that found themselves slow, and leaders that handed over for that reason. */
     slowNodes: 0,
     slowHandOvers: 0,
-    /** Times that client latency recovered although the clients' original node stayed slow. */
+    /** Times that client latency recovered although a node stayed slow. */
     latencyRecoveries: 0,
     membershipChanges: 0,
     concurrentRemovals: 0,
