@@ -29,7 +29,10 @@ export interface NetworkConditions {
   readonly straggling: number;
   /** The chance that a non-Raft stream breaks: a join, a snapshot transfer, a peer or client request. */
   readonly streamResets: number;
-  /** The chance that a process exit or a partition resets connections. Otherwise they fall silent. */
+  /**
+   * The chance that a process exit resets connections. Otherwise they fall silent. Power cuts and partitions use a
+   * fraction of this chance.
+   */
   readonly noticed: number;
 }
 

@@ -8,7 +8,7 @@ import type { Endpoint } from './tcp-connection.ts';
 
 type RaftTap = NonNullable<Instruments['raftTap']>;
 
-/** The longest delay of a straggling frame. It exceeds the retry intervals of requests and elections. */
+/** The longest delay of a straggling frame. It exceeds the usual retry intervals of requests and elections. */
 const STRAGGLER_MS_MAX = 2_500;
 
 /**

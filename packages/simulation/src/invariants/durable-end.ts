@@ -4,7 +4,7 @@ import { DATA_DIRECTORY } from '../cluster/platform.ts';
 import type { World } from '../world/world.ts';
 import { Violation } from './violation.ts';
 
-/** A log records its durable length after one idle second. The extra 100 ms allow for a slow sync. */
+/** An idle log records its durable length within a second. The extra 100 ms allow for a slow sync. */
 const IDLE_MS = 1_100;
 const IDLE_WAITS_MAX = 4;
 const RECORD_MAGIC = 'HFRC';

@@ -36,7 +36,6 @@ export async function checkForOrphanPages(
   counts.pagesFreed += pages;
 }
 
-/** Counts the records in a snapshot that are not sessions. */
 async function countPages({ replica }: RunningNode): Promise<number> {
   const { chunks, release } = await replica.machine.snapshotChunks();
   let pages = 0;

@@ -21,7 +21,7 @@ interface State {
   readonly revision: number;
   /** Hash of the sessions. */
   readonly shards: number;
-  /** A hash of all state except cached replies at every `WHOLE_EVERY`th entry, and empty at the others. */
+  /** The result of `machine.stateHash()` at every `WHOLE_EVERY`th entry, and empty at the others. */
   readonly whole: string;
 }
 

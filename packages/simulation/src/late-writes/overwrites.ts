@@ -93,7 +93,7 @@ export class Overwrites {
     return `${write.join(' ')} was given up at ${first.name}, and overwrote a later one that ${next.name} acknowledged`;
   }
 
-  /** Resolves to undefined if the client has given up. */
+  /** Resolves to undefined on a timeout or disconnect. */
   async #send(server: RedisServer, timeoutMs: number, ...command: string[]): Promise<Resp> {
     const redis = connectRedis(server);
     const timeout = this.#world.scheduler.sleep(timeoutMs).then(() => undefined);

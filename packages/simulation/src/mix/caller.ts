@@ -8,7 +8,7 @@ import type { Shape } from './shape.ts';
 /** The dependencies of one simulated client in the mixed workload. */
 export interface CallerPorts {
   readonly world: World;
-  /** Given only one machine, the caller stays with that node through any fault. */
+  /** Given only one machine, the caller stays with that node through any fault, unless it uses a proxy. */
   readonly machines: readonly Machine[];
   readonly inputs: Inputs;
   readonly principal: Principal;
@@ -26,7 +26,7 @@ export interface CallerPorts {
 export interface Caller {
   /** Sends up to this many requests at once, and checks their replies. False if the cluster was unavailable. */
   burst(size: number, habits: Shape): Promise<boolean>;
-  /** Disconnects, so that the next burst uses a new process or connection. */
+  /** Makes the next burst use a new process or connection. Native callers may ignore this. */
   leave(): void;
   /** Disconnects without waiting for replies. Returns false if the caller was not connected. */
   abandon?(): boolean;

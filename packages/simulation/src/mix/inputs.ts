@@ -4,7 +4,7 @@ import { isWithin, type Session, type State } from '../model/history.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 
-/** A run's total input budget, in multiples of its largest input. Once that is spent, inputs are small. */
+/** A run's total input budget, in multiples of its largest input. Once that is spent, new inputs are small. */
 const LARGE_INPUTS = 4;
 const NAME_BYTES_MAX = 70_000;
 

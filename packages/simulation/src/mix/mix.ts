@@ -110,7 +110,7 @@ export class Mix implements Scenario {
     });
   }
 
-  /** Ends the callers' rest, so that they send their next requests now. */
+  /** Ends the callers' rest early, but not a `pause`. */
   wake(): void {
     this.#endRest();
   }

@@ -123,8 +123,8 @@ export function drawShape(random: Random, { workload, companions, thresholds, pr
     keys: random.pick([2, 3, 6, 12, 24]),
     hasBoundaries: false,
     hasQuota: isAlone && !companions.includes('quotas') && random.chance(0.15),
-    // With proxies, always give some callers scoped tokens. Only such callers use the test proxy that skips permission
-    // checks.
+    // With proxies, every seed allows scoped tokens. Only callers with such tokens use the test proxy that skips
+    // permission checks.
     scopedShare: random.pick(proxies > 0 ? [0.3, 0.6] : [0, 0.3, 0.6]),
     pinnedShare: random.pick([0, 0.5, 1]),
     spreadMs: random.pick([0, 0, 3]),

@@ -53,7 +53,7 @@ export class RedisCaller implements Caller {
   readonly #ports: CallerPorts;
   #session: Promise<Session | undefined> | undefined;
   #server: RedisServer | undefined;
-  /** The server on which the caller last gave up. The next connection uses another proxy, if there is one. */
+  /** The server on which the caller last gave up. If it is a proxy, later connections try to avoid it. */
   #avoided: RedisServer | undefined;
 
   constructor(ports: CallerPorts) {
