@@ -19,7 +19,7 @@ export interface Shape {
   readonly pinnedShare: number;
   /**
    * The load comes in waves, with pauses between them. In each wave, a caller waits up to `spreadMs`, and then sends up
-   * to `rounds` bursts of up to `burstMax` requests.
+   * to `rounds` bursts of up to `burstMax` requests (3 after a failed burst).
    */
   readonly spreadMs: number;
   readonly rounds: number;

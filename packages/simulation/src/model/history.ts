@@ -35,7 +35,7 @@ export interface State extends Time {
   ids(): Iterable<string>;
 }
 
-/** The index of a state in the history. Each log entry, and each command in it, adds a state. */
+/** The index of a state in the history. Each log entry, and each session write in it, adds a state. */
 export type Position = number;
 
 /** Every state that the cluster has had. */

@@ -41,7 +41,7 @@ export interface Application {
  */
 export class Account {
   isPending = false;
-  /** The executions since the latest call began. */
+  /** The executions during the latest call. */
   applications: Application[] = [];
   readonly #describe: () => string;
   /** The number of calls that may have written. `#writes`, the executions that did write, must not exceed it. */

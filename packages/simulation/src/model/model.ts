@@ -45,9 +45,9 @@ interface Step {
 }
 
 /**
- * The reference model. It observes each log entry when the first node applies it, takes only the order of commands from
- * the log, and computes every reply and change itself. It keeps all past states, so that a client's reply can be
- * checked against the states between its call and its return.
+ * The reference model. It observes each log entry when the first node applies it, and computes replies and changes
+ * itself. It copies those that it cannot predict, such as evictions. It keeps all past states, so that a client's reply
+ * can be checked against the states between its call and its return.
  */
 export class Model {
   readonly #history = new History();

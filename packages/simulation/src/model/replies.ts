@@ -21,8 +21,8 @@ import { isSameReply, type Unit, UnitRun } from './redis-units.ts';
 import { type Expected, metadataOf, Write } from './session-writes.ts';
 
 /**
- * The range of history positions in which a call may have taken effect. `from` is the newest state that any node had
- * applied when the call began.
+ * The range of history positions in which a call may have taken effect. `from` is usually the newest state that any
+ * node had applied when the call began.
  */
 export interface Window {
   readonly from: Position;

@@ -1,4 +1,4 @@
-/** What each write does to sessions. It shares no code with the state machine. */
+/** What each write does to sessions. It shares only protocol helpers with the state machine. */
 import {
   type ClientCommand,
   type CollectionKind,
@@ -317,7 +317,7 @@ export class Write {
   }
 }
 
-/** Omits sizes and read counts, which the model does not track. */
+/** Omits what the model does not track, such as sizes and read counts. */
 export function metadataOf({ createdAt, expiresAt, ttlMs, lifetimeMs, revision, user, tags }: Session): object {
   return { createdAt, expiresAt, ttlMs, lifetimeMs, revision, user, tags };
 }

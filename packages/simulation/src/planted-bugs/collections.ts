@@ -2,7 +2,7 @@ import type { PlantedBug } from './planted-bug.ts';
 import { only, wrongReplies } from './settings.ts';
 
 const options = { workload: 'collections', nodes: 1, seconds: 10, faults: [] } as const;
-/** The invariants that fail if the product's own page audit, which runs with every snapshot, finds the bug first. */
+/** The invariants that fail if the product's own page audit, which runs during snapshots, finds the bug first. */
 const audit = ['a node stops only for its disk', 'checkpoints are intact'];
 const orphans = ['no orphan pages', ...audit];
 

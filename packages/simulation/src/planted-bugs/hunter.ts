@@ -1,4 +1,4 @@
-/** A child process with a planted bug. It runs seeds until one violates an invariant: see `find-bug.ts`. */
+/** A child process with patched sources. It runs seeds until one violates an invariant: see `find-bug.ts`. */
 import type { ProfileOptions } from '../faults/profile.ts';
 import { runSeed } from '../replay.ts';
 
@@ -7,7 +7,7 @@ export interface HuntTask {
   readonly from: number;
   readonly to: number;
   readonly options: ProfileOptions;
-  /** No seed begins after this much CPU time. */
+  /** No seed but the first begins after this much CPU time. */
   readonly cpuSecondsMax: number;
 }
 

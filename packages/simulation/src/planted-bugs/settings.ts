@@ -23,7 +23,7 @@ export const shortTtls: readonly SourcePatch[] = [
   { file: inputs, find: 'random.pick([0.15, 0.3, 0.5])', replace: '0.5' },
 ];
 
-/** A short run in which these faults follow each other quickly, and every write is read back from every node. */
+/** A short run in which these faults follow each other quickly, and each client reads and writes through one node. */
 export function aimedAt(faults: readonly FaultKind[], nodes = 3): ProfileOptions {
   return { workload: 'reads', nodes, seconds: 5, faults, faultEveryMs: 700, thresholds: [] };
 }
@@ -68,10 +68,7 @@ export function wideSessions(operation: string): SourcePatch[] {
   ];
 }
 
-/**
- * Shortens the log, so that lagging followers need a snapshot. Selects the in-memory storage engine, which sends
- * snapshots session by session.
- */
+/** Shortens the log, so that lagging followers need a snapshot. Selects the in-memory storage engine. */
 export const snapshotsOfRows: readonly SourcePatch[] = [
   { file, find: 'random.pick([4, 4, 8, 32, 256])', replace: '4' },
   { file, find: 'hasDiskEngine: random.chance(0.75)', replace: 'hasDiskEngine: false' },
