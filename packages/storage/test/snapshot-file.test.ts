@@ -109,6 +109,18 @@ for (const [title, envelope] of [
       }
     });
 
+    it('keep a snapshot that replaces a damaged file, and remove the other damaged files', async () => {
+      const disk = new MemoryDisk();
+      for (const index of [100, meta.index]) await save(await open(disk), { ...meta, index });
+      for (const path of disk.paths()) disk.corrupt(path, 0);
+      const files = await open(disk);
+      assert.equal(files.damaged.length, 2);
+      await save(files);
+      await files.removeOlderThan(meta.index);
+      assert.equal(disk.paths().length, 1);
+      assert.deepEqual(Buffer.concat(await chunksOf(files)), Buffer.concat(sampleChunks()));
+    });
+
     it('show that their end is missing, or that something follows it', async () => {
       const disk = new MemoryDisk();
       const files = await open(disk);

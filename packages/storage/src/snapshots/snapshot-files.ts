@@ -80,6 +80,8 @@ export class SnapshotFiles {
     metaBytes: Uint8Array = new Uint8Array(0),
     compression: Compression = this.#envelope.compression,
   ): Promise<SnapshotWriter> {
+    // The new snapshot replaces a damaged file of the same name, so `#remove` must no longer delete that path.
+    this.#damaged = this.#damaged.filter(({ failure }) => !('file' in failure) || failure.file !== this.#pathOf(meta));
     this.#number += 1;
     const temporaryPath = `${this.#directory}/${this.#number}.partial`;
     const header = { clusterId: this.#clusterId, meta, metaBytes };
