@@ -210,6 +210,17 @@ describe('entries in memory', () => {
 });
 
 describe('a heap', () => {
+  it('releases a slab that is already empty when defragmentation selects it', () => {
+    const heap = new Heap();
+    // These fill four slabs of 4, 8, 16 and 32 slots.
+    const addresses = Array.from({ length: 60 }, () => heap.allocate(1_024));
+    for (const address of addresses.splice(28)) heap.free(address);
+    for (const address of addresses) if (heap.offsetOf(address) > 0) heap.free(address);
+    assert.equal(heap.heldBytes, 60 * 1_024);
+    heap.closeSparse();
+    assert.equal(heap.heldBytes, 28 * 1_024);
+  });
+
   it('allocates slots that do not overlap, whatever their sizes', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 300_000 }), { maxLength: 60 }), (sizes) => {

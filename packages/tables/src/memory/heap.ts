@@ -164,7 +164,7 @@ export class Heap {
 
   /**
    * Finds a size class with much free space, and closes its emptiest slab to new allocations. The caller should move
-   * that slab's allocations, so that it can be released.
+   * that slab's allocations, so that it can be released. An empty slab is released at once, and yields no addresses.
    * @returns the addresses of the slab's slots, including freed ones; undefined if no slab qualifies
    */
   closeSparse(): readonly Address[] | undefined {
@@ -181,6 +181,10 @@ export class Heap {
       }
       const slab = this.#slabs[sparsest];
       if (slab === undefined || free <= SPARE_SLABS) continue;
+      if (slab.used === 0) {
+        this.#dropSlab(sparsest, slab, open);
+        return [];
+      }
       slab.isClosing = true;
       slab.isOpen = false;
       open.splice(open.indexOf(sparsest), 1);
