@@ -406,5 +406,6 @@ describe('proposals', () => {
       assert.equal(admitted('revoke-token', identity(1)), 2);
     });
     await withThresholds({ 'replica.pendingCommands': 10 }, () => assert.equal(admitted('expire', undefined), 3));
+    await withThresholds({ 'replica.pendingCommands': 12 }, () => assert.equal(admitted('access', identity(1)), 3));
   });
 });

@@ -15,8 +15,8 @@ const bytesMax = new Threshold('replica.pendingBytes', 8 * 1_048_576, [1_024, 16
 const smallBytesMax = new Threshold('replica.smallCommandBytes', legacyLimits.commandBytesMax, [512, 2_048]);
 const LARGE_BUDGET_FACTOR = 4;
 /**
- * Deletions may exceed the limits by this share. Internal commands without a request identity, and administrative ones
- * that add no data, may exceed them by twice as much.
+ * Deletions may exceed the limits by this share. Internal commands, and administrative ones that add no data, may
+ * exceed them by twice as much.
  */
 const RESERVE_SHARE = 0.25;
 
@@ -72,7 +72,7 @@ function budgetOf({ body }: BatchCommand): 'small' | 'large' {
 /** Returns n such that the command may exceed the limits by a share of `n * RESERVE_SHARE`. */
 function reservesOf({ identity, operationCode }: BatchCommand): number {
   const definition = definitionOfCode(operationCode);
-  if (identity === undefined) return 2;
+  if (identity === undefined || definition?.type === 'access') return 2;
   if (definition?.kind === 'write' && definition.access === 'admin' && !definition.grows) return 2;
   return definition !== undefined && isDeletion(definition.type) ? 1 : 0;
 }
