@@ -32,7 +32,7 @@ export class AbandonedWrites {
 
   add(request: OpenRequest): void {
     const { identity, sequence, operation } = request;
-    if (identity === undefined || isDeletion(operation)) return;
+    if (identity === undefined || (isDeletion(operation) && !this.#fencesAll)) return;
     // Bound the list by dropping writes that are already below the watermark or no longer abandoned.
     if (this.#writes.length >= 2 * limits.clientWindow) this.#prune(identity);
     if (this.#writes.some((write) => write.sequence === sequence && write.identity === identity)) return;
