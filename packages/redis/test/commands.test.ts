@@ -62,6 +62,12 @@ describe('a command of Redis', () => {
     );
   });
 
+  it('WATCH refuses a key that is too long, but watches the others', async () => {
+    const watch = `WATCH ${'k'.repeat(40_000)} guard`;
+    assert.match(await say(watch, 'SET guard 1', 'MULTI', 'SET guard 2', 'EXEC'), /^-ERR key is too long.* \*-1$/);
+    assert.match(await say(watch, 'MULTI', 'SET guard 2', 'EXEC'), /^-ERR key is too long.* \*1 \+OK$/);
+  });
+
   it('MSET of many keys refuses a key without a value', async () => {
     assert.match(await say(`MSET ${many.join(' v ')}`, 'EXISTS many:7'), /^-ERR wrong number of arguments.* :0$/);
   });

@@ -2,6 +2,7 @@
 
 import type { Answers, StateView } from '@holdfast/protocol';
 import { Transaction } from '../connection/transaction.ts';
+import { KEY_BYTES_MAX } from '../protocol/limits.ts';
 import { ok, ReplyError } from '../protocol/reply.ts';
 import { idOf } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
@@ -50,6 +51,9 @@ export function watchedIn(view: StateView, ids: readonly string[]): Answers['red
 
 const watch: ConnectionCommand['run'] = async (session, args) => {
   if (session.transaction !== undefined) throw new ReplyError('ERR WATCH inside MULTI is not allowed');
+  // `idOf` refuses a key that is too long. Watch the other keys first, so that a pipelined EXEC keeps its condition.
+  const validArgs = args.filter(({ length }) => length <= KEY_BYTES_MAX);
+  if (validArgs.length > 1 && validArgs.length < args.length) await watch(session, validArgs);
   const ids = [...new Set(args.slice(1).map((key) => idOf(session.database, key)))];
   requireKeys(session.requester, 'watch', ids);
   const { watched } = session;
@@ -59,7 +63,7 @@ const watch: ConnectionCommand['run'] = async (session, args) => {
     throw new ReplyError(`ERR a connection can watch at most ${WATCHED_KEYS_MAX} keys: send UNWATCH, and watch fewer`);
   }
   const { revision, expiries } = await session.port.cluster.watch(session.requester, ids).catch((error) => {
-    // If WATCH fails, make EXEC fail too. Otherwise a pipelined transaction would run without its condition.
+    // If this read fails, make EXEC fail too. Otherwise a pipelined transaction would run without its condition.
     for (const id of ids) watched.set(id, { id, ...unwatchable });
     throw error;
   });
