@@ -1,7 +1,14 @@
 /** Rewrites a whole session when it is stored as JSON text, or when its changes do not fit in one `save` command. */
 import { isDeepStrictEqual } from 'node:util';
 import type { SaveOptions } from '@holdfast/client';
-import { type FieldChanges, fitsOneCommand, RequestError, type SaveAnswer, withDeadline } from '@holdfast/protocol';
+import {
+  type FieldChanges,
+  fitsOneCommand,
+  isRequestError,
+  RequestError,
+  type SaveAnswer,
+  withDeadline,
+} from '@holdfast/protocol';
 import type { Baseline } from './baseline.ts';
 import type { StoredFields } from './fields.ts';
 import type { StoreClient } from './options.ts';
@@ -64,7 +71,7 @@ export function saveWhole(
           conflicts,
         };
       } catch (error) {
-        if (!(error instanceof RequestError) || error.code !== 'CONFLICT') throw error;
+        if (!isRequestError(error) || error.code !== 'CONFLICT') throw error;
         retryOptions = {};
       }
     }
