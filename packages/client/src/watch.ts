@@ -32,7 +32,10 @@ export interface WatchOptions extends EventFilter {
   readonly from?: string | undefined;
   /** Aborts the watch; the iterator throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** Timeout for starting the watch. Default: the client's `timeoutMs`. Once started, a watch reconnects indefinitely. */
+  /**
+   * Timeout for starting the watch; at least 5 s with `from` or `fromRevision`. Default: the client's `timeoutMs`.
+   * Once started, a watch reconnects indefinitely.
+   */
   readonly timeoutMs?: number | undefined;
   /**
    * Called each time fetching events fails with a retryable error. The watch resumes automatically without skipping
@@ -168,9 +171,11 @@ export class Watch<T> implements WatchApi<T> {
   async #page(isPersistent: boolean): Promise<Answers['watch']> {
     const { clock = systemClock } = this.#ports;
     const cursor = this.#cursor ?? null;
+    const startMs = isPersistent ? 0 : (this.#options.timeoutMs ?? this.#ports.timeoutMs);
     for (let attempt = 0; ; attempt += 1) {
       try {
-        return await this.#poll(cursor, timeouts.requestMs);
+        // The node holds the request while there are no events, so a short timeout would fail a healthy watch.
+        return await this.#poll(cursor, Math.max(startMs, timeouts.requestMs));
       } catch (error) {
         if (this.#signal.aborted) throw this.#signal.reason;
         if (!isPersistent || !isRequestError(error) || !isRetryable(error.failure)) throw error;

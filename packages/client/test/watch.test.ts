@@ -9,6 +9,7 @@ import {
 } from '@holdfast/protocol';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { isCode } from '../../protocol/test/comparisons.ts';
+import { Watch, type WatchOptions, type WatchPorts } from '../src/watch.ts';
 import { clientOf, closeAll, type FakeNode, type Got, startNode } from './fake-node.ts';
 
 function created(id: string, revision: number, order = 0): SessionEvent {
@@ -193,6 +194,21 @@ describe('a watch', () => {
     await node.host.close();
     const client = clientOf([node.address], { timeoutMs: 100 });
     await assert.rejects(client.watch().begin(), isCode('UNREACHABLE'));
+  });
+
+  it('applies a long timeout to its first request when it resumes', async () => {
+    const timeoutsOf = async (options: WatchOptions): Promise<unknown[]> => {
+      const seen: unknown[] = [];
+      const ask: WatchPorts['ask'] = async (_query, { timeoutMs }) => ({
+        events: seen.push(timeoutMs) === 1 ? [] : [created('a', 11)],
+        next: { revision: 11, order: 0 },
+      });
+      await new Watch({ ask, timeoutMs: 20_000, closing: new AbortController().signal }, options).next();
+      return seen;
+    };
+    assert.deepEqual(await timeoutsOf({ from: '11.0', timeoutMs: 60_000 }), [60_000, 5_000]);
+    assert.deepEqual(await timeoutsOf({ fromRevision: 11 }), [20_000, 5_000]);
+    assert.deepEqual(await timeoutsOf({ fromRevision: 11, timeoutMs: 100 }), [5_000, 5_000]);
   });
 
   it('ends with its signal, with `return`, and with the client', async () => {
