@@ -46,7 +46,11 @@ const requests: readonly Metric[] = [
     ({ writeParts }) =>
       (['waiting', 'network', 'disk', 'applying'] as const).map((part) => [{ part }, writeParts[part]]),
   ),
-  gauge('holdfast_requests_open', 'Requests in flight.', ({ openRequests }) => openRequests),
+  gauge(
+    'holdfast_requests_open',
+    'Requests in flight from native clients and proxies.',
+    ({ openRequests }) => openRequests,
+  ),
   gauge('holdfast_client_connections', 'Open native and Redis client connections.', ({ clients }) => clients),
   nodeGauge(
     'holdfast_connected_proxies',
