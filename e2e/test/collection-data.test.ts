@@ -60,6 +60,8 @@ describe('small and large collections on an encrypted node', () => {
       encryptionKeyFile,
       logKeepBytes: 1_048_576,
       cleanupIntervalMs: 100,
+      // The time limit of the script in `addToStream` is measured in ticks, and must suffice on a busy host.
+      tickMs: 200,
       join: servers.map(({ node }) => node.address),
       redis: { listen: '127.0.0.1:0', caches: [{ database: 1, sizeBytesMax: 30_000 }] },
     });

@@ -73,7 +73,7 @@ describe('streams', function () {
   }
 
   it('trim approximately in batches, which are shorter for large entries', async () => {
-    await redis.eval("for i = 1, 1050 do redis.call('XADD', 's', i, 'f', i) end", 0);
+    await Promise.all(Array.from({ length: 1_050 }, (_, i) => redis.xadd('s', i + 1, 'f', i + 1)));
     assert.equal(await redis.call('XTRIM', 's', 'MAXLEN', '~', 0, 'LIMIT', 250), 200);
     assert.equal(await redis.xtrim('s', 'MINID', '~', 1_020), 800);
     assert.deepEqual(await redis.xrange('s', '-', '+', 'COUNT', 1), [['1001-0', ['f', '1001']]]);
@@ -82,7 +82,7 @@ describe('streams', function () {
   });
 
   it('leave nothing behind of a destroyed group', async () => {
-    await redis.eval("for i = 1, 1000 do redis.call('XADD', 's', '*', 'f', i) end", 0);
+    await Promise.all(Array.from({ length: 1_000 }, (_, i) => redis.xadd('s', '*', 'f', i + 1)));
     const before = await redis.memory('USAGE', 's');
     await redis.xgroup('CREATE', 's', 'g', 0);
     for (const name of 'abcabc') await redis.xreadgroup('GROUP', 'g', name, 'COUNT', 150, 'STREAMS', 's', '>');
