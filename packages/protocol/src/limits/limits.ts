@@ -81,7 +81,8 @@ export const limits = {
   commandWorkBytesMax: 128 * 1_048_576,
   /**
    * Once a log entry has read and written this much stored data, its remaining client writes are deferred to another
-   * entry, from state machine version 4. Deletions have a separate, equal budget.
+   * entry, from state machine version 4. Deletions continue until they alone reach this amount, but never overtake
+   * their client's deferred write.
    */
   entryWorkBytesMax: 32 * 1_048_576,
   ttlMsMax: 100 * 365 * 86_400_000,

@@ -29,8 +29,8 @@ export function memberPage(
   // Copy the revision now, because `machine.readPage` invalidates `record`.
   const { revision } = record;
   const tree = record.collectionBytes > 0 ? openCollection(record.data, machine.readPage) : undefined;
-  // A CLI before 0.7.0 never sends `entriesOnly`; newer clients retry with it. When exporting to Redis, the old CLI
-  // would treat the stream as malformed, and delete its key there.
+  // Refuse a stream without `entriesOnly`; newer clients retry with it. A CLI before 0.7.0 never sends it. When
+  // exporting to Redis, it would treat the stream as malformed, and delete its key there.
   if (tree?.kind === 'stream' && entriesOnly === undefined) {
     const problem = 'the key is a stream, which needs the holdfast command of release 0.7.0 or later';
     throw new RequestError({ code: 'NOT_SUPPORTED', problem });

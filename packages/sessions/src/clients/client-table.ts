@@ -45,7 +45,7 @@ interface ClientWrite {
   readonly early: Map<string, Uint8Array>;
 }
 
-/** How far a client's creation time may exceed log time. The client gets it from a node whose clock may be ahead. */
+/** How far a client's creation time may exceed log time. The creation time comes from a node whose clock may be ahead. */
 export const CREATED_AHEAD_MS = 60_000;
 const FORGOTTEN_AFTER_MS = limits.clientIdleMs + CREATED_AHEAD_MS;
 
