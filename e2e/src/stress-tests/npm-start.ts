@@ -29,9 +29,11 @@ function signalGroup(pid: number, signal: NodeJS.Signals | 0): boolean {
 async function failLeaders(npm: Program): Promise<void> {
   const printed = async (label: string): Promise<string> =>
     (await npm.printed(new RegExp(`${label} +(.+)\\n`)))[1] ?? '';
-  const paste = async (command: string): Promise<void> => {
-    const { code, stderr } = await runProgram(['sh', '-c', command], { cwd: root, env: plainEnvironment() });
+  /** @returns the process ID that the command signaled, from the shell's trace */
+  const paste = async (command: string): Promise<number> => {
+    const { code, stderr } = await runProgram(['sh', '-xc', command], { cwd: root, env: plainEnvironment() });
     assert.equal(code, 0, `${command}: ${stderr}`);
+    return Number(/kill -\w+ (\d+)/.exec(stderr)?.[1] ?? assert.fail(stderr));
   };
   const [kill, freeze] = [await printed('kill the leader:'), await printed('or freeze it:')];
   const revive = await printed('bring it back:');
@@ -48,10 +50,17 @@ async function failLeaders(npm: Program): Promise<void> {
     for (const [index, failure] of [kill, kill, freeze, freeze].entries()) {
       if (index > 0) await paste(revive);
       await npm.until(() => npm.stdout.match(/^ready /gm)?.length === starts, 60_000);
-      const before = await until('a leader is recorded', async () => (await leader()) || undefined, 60_000);
-      await paste(failure);
+      await until('a leader is recorded', async () => (await leader()) !== '', 60_000);
+      const failed = await paste(failure);
       if (failure === kill) starts += 1;
-      await until('another node leads', async () => ![before, ''].includes(await leader()), 60_000);
+      const isReplaced = async (): Promise<boolean> => {
+        // `dev` may handle the preceding `revive` late, and then resumes this node too.
+        if (failure === freeze) process.kill(failed, 'SIGSTOP');
+        return ![`${failed}\n`, ''].includes(await leader());
+      };
+      await until(`another node leads after failure ${index + 1}`, isReplaced, 60_000).catch((error) =>
+        assert.fail(`${error}\n${npm.stderr}`),
+      );
       count += 1;
       assert.equal(await redis.incr('counter'), count);
     }
