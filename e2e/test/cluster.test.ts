@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
+import { until } from '../../test-kit/src/waiting.ts';
+import { ClusterProcess, holdfast, succeed } from '../src/cluster-process.ts';
 import { faults, runWorkload } from '../src/kills/runner.ts';
 import { sessions } from '../src/kills/workloads.ts';
 
@@ -18,8 +19,12 @@ describe('a cluster of processes', function () {
 
   it('lists three voters and one leader on every node, and serves what another node stored', async () => {
     for (const { address } of cluster.nodes) {
-      const { stdout } = await holdfast(['status', '--json', '--node', address]);
-      const { leader, nodes }: Status = JSON.parse(stdout);
+      // The status is the node's own view, which may lag behind the last join or fall into an election.
+      const { leader, nodes } = await until(`${address} sees a leader and three voters`, async () => {
+        const status: Status = JSON.parse(await succeed('status', '--json', '--node', address));
+        const voters = status.nodes.filter(({ role, state }) => role !== 'learner' && state === 'up');
+        return status.leader !== null && voters.length >= 3 && status;
+      });
       assert.deepEqual(
         nodes.map(({ name, state }) => `${name} ${state}`),
         ['n1 up', 'n2 up', 'n3 up'],

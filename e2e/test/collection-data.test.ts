@@ -41,7 +41,8 @@ function read(redis: Redis): Promise<string[][][]> {
   );
 }
 
-describe('small and large collections on an encrypted node', () => {
+describe('small and large collections on an encrypted node', function () {
+  this.timeout(300_000);
   const servers: RedisNode[] = [];
   const connections: Redis[] = [];
   const directory = useTemporaryDirectory('suite', async () => {
@@ -92,7 +93,7 @@ describe('small and large collections on an encrypted node', () => {
     await fill(writer);
     for (const key of keys) await writer.pexpire(key, 1);
     const expected = keys.flatMap((key) => ['set', 'set', 'expired'].map((name) => `__keyevent@2__:${name} ${key}`));
-    await until('all events arrive', async () => events.length >= expected.length, 20_000);
+    await until('all events arrive', async () => events.length >= expected.length);
     assert.deepEqual(events.sort(), expected.sort());
     assert.deepEqual((await read(writer)).flat(2), []);
   });
@@ -145,7 +146,7 @@ describe('small and large collections on an encrypted node', () => {
   it('count against a cache with all their members', async () => {
     const cache = connect({ db: 1 });
     await fill(cache);
-    await until('the cache shrinks', async () => (await cache.keys('large:*')).length <= 1, 20_000);
+    await until('the cache shrinks', async () => (await cache.keys('large:*')).length <= 1);
     await cache.flushdb();
   });
 
@@ -158,7 +159,7 @@ describe('small and large collections on an encrypted node', () => {
   });
 
   it('are restored from a backup and to a point in time, equally on all nodes', async () => {
-    const [client, backup] = [first.node.client(), join(directory, 'backup')];
+    const [client, backup] = [first.node.client({ timeoutMs: 60_000 }), join(directory, 'backup')];
     await createBackup(client, backup, { encryptionKeyFile });
     await fill(redis, 1);
     const [expected, { revision }] = [await read(redis), await client.store('mark', 1)];

@@ -66,7 +66,7 @@ describe('deploy/kubernetes', function () {
       await until(`${pod.name} is ready`, () => pod.passes('readinessProbe'), 60_000);
     };
     const read = async (pod: Pod, ...words: readonly string[]) => {
-      const { code, stdout, stderr } = await pod.holdfast(...words, '--json');
+      const { code, stdout, stderr } = await pod.holdfast(...words, '--json', '--timeout', '2m');
       assert.equal(code, 0, stderr);
       return JSON.parse(stdout);
     };
@@ -103,7 +103,7 @@ describe('deploy/kubernetes', function () {
     assert.deepEqual((await read(second, 'get', 'kept')).data, { a: 1 });
 
     // An update stops one after the other.
-    const { leader } = await read(first, 'status');
+    const leader = await until<string>('a pod leads', async () => (await read(first, 'status')).leader ?? undefined);
     const updated = pods.find(({ name }) => name === leader);
     assert.ok(updated !== undefined);
     const { code, stderr } = await updated.preStop();

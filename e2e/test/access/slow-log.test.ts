@@ -77,7 +77,11 @@ describe('the slow log', function () {
       ...viaRedis.map((entry) => entry[5]),
       ...[...viaHttp, ...(await entriesOf(blog))].map(({ token }) => token),
     ];
-    assert.deepEqual([new Set(tokens), await blog.redis.call('slowlog', 'len')], [new Set(['blog']), viaRedis.length]);
+    assert.deepEqual(new Set(tokens), new Set(['blog']));
+    // Any of these requests may be slow enough to add an entry itself.
+    const length = (await blog.redis.call('slowlog', 'len')) as number;
+    const later = (await blog.redis.call('slowlog', 'get', '-1')) as string[][];
+    assert.ok(viaRedis.length <= length && length <= later.length, `${[viaRedis.length, length, later.length]}`);
     await assert.rejects(entriesOf(blog, 'shop'), { code: 'FORBIDDEN' });
   });
 
