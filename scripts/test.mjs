@@ -103,16 +103,20 @@ const results = [];
 /** The output of runs that ended while another one was printing. */
 const held = [];
 let isPrinting = false;
+/** One for each lane: see `test-kit/src/free-port.ts`. */
+const freePortRanges = ['0/3', '1/3', '2/3'];
 
 /** One run at a time prints as it goes. The output of the others follows in one piece. */
 async function run({ name, program = 'mocha', args, niceness = 0, lane, route = process.env.HOLDFAST_TEST_ROUTE }) {
   const isLive = !isPrinting;
   isPrinting = true;
   const stdio = isLive ? 'inherit' : ['ignore', 'pipe', 'pipe'];
+  const portRange = freePortRanges.shift();
   const env = {
     ...process.env,
     HOLDFAST_TEST_COUNTS: countsPath,
     HOLDFAST_TEST_LANE: lane,
+    HOLDFAST_TEST_PORT_RANGE: portRange,
     HOLDFAST_TEST_ROUTE: route,
   };
   const words = program === 'mocha' ? [...asked, ...args] : args;
@@ -122,6 +126,7 @@ async function run({ name, program = 'mocha', args, niceness = 0, lane, route = 
   const output = [];
   for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => output.push(chunk));
   const [code, signal] = await once(child, 'close');
+  freePortRanges.push(portRange);
   if (signal) process.kill(process.pid, signal);
   results.push({ name, program, code: code ?? 1, startS, endS: process.uptime() });
   held.push(...output);

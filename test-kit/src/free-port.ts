@@ -6,7 +6,9 @@ import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
 
 const LOWEST = 12_000;
-const PORTS = 10_000;
+/** A port looks free while its node starts or is down, so `scripts/test.mjs` gives simultaneous runs disjoint ranges. */
+const [range = 0, ranges = 1] = process.env.HOLDFAST_TEST_PORT_RANGE?.split('/').map(Number) ?? [];
+const PORTS = Math.floor(10_000 / ranges);
 
 /** Each process begins elsewhere. */
 let turn = randomInt(PORTS);
@@ -15,8 +17,9 @@ let turn = randomInt(PORTS);
 export async function freePort(): Promise<number> {
   for (let tried = 0; tried < PORTS; tried += 1) {
     turn = (turn + 1) % PORTS;
+    const index = range * PORTS + turn;
     // Every other thousand is left out: a node answers HTTP 1,000 above its port.
-    const port = LOWEST + turn + 1_000 * Math.floor(turn / 1_000);
+    const port = LOWEST + index + 1_000 * Math.floor(index / 1_000);
     if (await isFree(port)) return port;
   }
   throw new Error(`no port from ${LOWEST} on is free`);
