@@ -28,8 +28,9 @@ export async function serveShortLivedClients(count: number): Promise<void> {
   await using observer = new Client({ nodes: cluster.addresses, timeoutMs });
   const leader = await until('a leader', () => cluster.leader());
   const followers = cluster.nodes.filter((node) => node !== leader);
+  const origins = await Promise.all(followers.map((node) => node.httpOrigin()));
   const send = async ({ path, body, requestId }: Write, via: number) => {
-    const url = new URL(`/v1/${path}?timeoutMs=${timeoutMs}&requestId=${requestId}`, followers[via % 2]?.dashboard);
+    const url = new URL(`/v1/${path}?timeoutMs=${timeoutMs}&requestId=${requestId}`, origins[via % 2]);
     const response = await fetch(url, { method: 'POST', ...(body && { body }) });
     return { status: response.status, text: await response.text() };
   };

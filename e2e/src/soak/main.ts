@@ -4,7 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
-import { sleep } from '../../../test-kit/src/waiting.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
 import { succeed } from '../cluster-process.ts';
 import { settled } from '../failure-detection/settled.ts';
 import { markdownTable } from '../markdown-table.ts';
@@ -125,6 +125,13 @@ async function soak(site: Site, rate: number): Promise<string[]> {
     JSON.stringify({ rate, ...siteOptions, leaderChanges, samples, collections }),
   );
   await writeFile(join(out, 'soak.log'), site.logs());
+  // Few requests publish a message, so the traffic of a few seconds may include none.
+  if (isSmoke) {
+    await until('every subscriber has received something', async () => {
+      await traffic.run(rate, 200);
+      return Object.values(traffic.received).every((count) => count > 0);
+    });
+  }
   const logins = await traffic.countLogins();
   await cluster.run('check');
   await traffic[Symbol.asyncDispose]();
