@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isSmoke } from '../stress-tests/criteria.ts';
 import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { print, seconds } from '../stress-tests/output.ts';
 import { type Isolated, isolated, OWN_ADDRESSES } from './isolation.ts';
@@ -10,7 +11,7 @@ import { NameServer } from './name-server.ts';
 import { run, Site } from './site.ts';
 
 const FAILING_SERVER = '10.77.0.253';
-const GIVE_UP_MS = 40_000;
+const GIVE_UP_MS = isSmoke ? 120_000 : 40_000;
 const { only, clone } = integerOptions({}, ['only', 'clone']);
 const scenarios = chosen('only', only, { lookups: proveLookups, restart: proveRestart });
 

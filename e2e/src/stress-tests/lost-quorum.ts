@@ -57,7 +57,7 @@ async function lostQuorum(isEncrypted: boolean, writes: number): Promise<string>
   await using resumed = client.watch({ id: 'watched', fromRevision: revision });
   assert.equal((await resumed.next()).value?.revision, revision);
   const incremental = ['backup', 'create', inCluster('chain'), '--incremental', '--node', survivor.address, ...keys];
-  assert.equal((await commandFailure(incremental)).code, 'BACKUP_GAP');
+  assert.equal((await commandFailure([...incremental, '--timeout', '2m'])).code, 'BACKUP_GAP');
   await rename(inCluster('found-later'), other.dataDirectory);
   await assert.rejects(other.start(keys), /recovered without this node/);
   await succeed('check', '--node', survivor.address);

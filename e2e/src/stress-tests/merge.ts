@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { inParallel, sleep } from '../../../test-kit/src/waiting.ts';
+import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { SecuredCluster } from '../access/secured-cluster.ts';
 import { ClusterProcess, command } from '../cluster-process.ts';
 import { Program } from '../program.ts';
@@ -60,7 +60,7 @@ export async function proveMerge(size: number): Promise<void> {
   const disturb = async (): Promise<void> => {
     // The upload of a small backup is over before it is reported.
     await merge.printed(isSmoke ? /^registered/m : /^restore [3-9]\d %/m);
-    const { leader } = await root.status();
+    const leader = await until('there is a leader', async () => (await root.status()).leader ?? undefined);
     const victim = processes.find(({ name }) => name === leader) ?? assert.fail('there is no leader');
     assert.ok(isSmoke || !merge.hasEnded, 'the merge has ended before the kill; raise SIZE');
     await victim.kill();

@@ -52,7 +52,11 @@ async function failLeaders(npm: Program): Promise<void> {
       await npm.until(() => npm.stdout.match(/^ready /gm)?.length === starts, 60_000);
       await until('a leader is recorded', async () => (await leader()) !== '', 60_000);
       const failed = await paste(failure);
-      if (failure === kill) starts += 1;
+      if (failure === kill) {
+        starts += 1;
+        // `revive` restarts only a node whose exit `dev` has seen.
+        await npm.until(() => npm.stderr.match(/exited \(killed by SIGKILL\)/g)?.length === starts - 3, 60_000);
+      }
       const isReplaced = async (): Promise<boolean> => {
         // `dev` may handle the preceding `revive` late, and then resumes this node too.
         if (failure === freeze) process.kill(failed, 'SIGSTOP');
