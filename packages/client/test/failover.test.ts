@@ -215,11 +215,30 @@ describe('at the deadline', () => {
     assert.ok(two.got.length > 1);
   });
 
-  it('a write that only met refusals was not carried out', async () => {
-    const node = await startNode();
-    node.decide = () => ({ code: 'NO_QUORUM', problem: 'no leader' });
-    await assert.rejects(clientOf([node]).store('a', 1, { timeoutMs: 200 }), withCode('NO_QUORUM'));
-  });
+  for (const kind of ['write', 'membership change']) {
+    it(`a ${kind} that only met refusals was not carried out`, async () => {
+      const node = await startNode();
+      const { decide } = node;
+      node.decide = (got) => (got.request.type === 'count' ? decide(got) : { code: 'NO_QUORUM', problem: 'no leader' });
+      const client = clientOf([node]);
+      using time = new ManualTime();
+      // No attempt is in flight at this deadline: the second starts within 20 ms, and a third not before 30 ms.
+      const options = { timeoutMs: 25 };
+      const request: Promise<unknown> =
+        kind === 'write'
+          ? client.store('a', 1, options)
+          : client.execute({ type: 'remove-member', nodeId: 2 }, options);
+      const refused = assert.rejects(request, withCode('NO_QUORUM'));
+      await node.received(1);
+      // The reply to each count arrives behind a refusal.
+      await client.count();
+      await time.advance(20);
+      await node.received(3);
+      await client.count();
+      await time.advance(5);
+      await refused;
+    });
+  }
 
   it('a read is timed out, or says what was in its way', async () => {
     const node = await startNode();

@@ -81,8 +81,7 @@ describe('writes to the leader', () => {
     await writeUntil(leader);
     leader.decide = () => 'silence';
     const stored = client.store('x', 1);
-    while (leader.got.at(-1)?.request.type !== 'store' || leader.sequences.at(-1) === undefined) await tick();
-    await tick();
+    await leader.received(leader.got.length + 1);
     const { sequence } = leader.got.at(-1)?.wire ?? assert.fail();
     leader.breakAll();
     await stored;
@@ -93,7 +92,8 @@ describe('writes to the leader', () => {
     await writeUntil(leader);
     leader.sendLeader(follower.address);
     follower.sendLeader(follower.address);
-    await tick();
+    // The reply arrives behind the announcement.
+    await client.get('a');
     const before = leader.sequences.length;
     for (let i = 0; i < 3; i += 1) await client.store('a', i);
     assert.equal(leader.sequences.length, before);

@@ -137,6 +137,7 @@ for (const [name, pair] of Object.entries(connections)) {
         if (got.length === 3) far.pause();
       };
       for (let at = 0; at < 10; at++) near.send(Buffer.from(String(at)));
+      await until(() => got.length >= 3);
       await sleep(50);
       assert.deepEqual(got, ['0', '1', '2']);
       far.resume();

@@ -264,9 +264,7 @@ describe('a host', () => {
     far.onFrame = () => {};
     near.send(Buffer.from('x'));
     await closeHosts();
-    await sleep(20);
-    const after = process.getActiveResourcesInfo().filter((name) => name.includes('TCP')).length;
-    assert.equal(after, before);
+    await until(() => process.getActiveResourcesInfo().filter((name) => name.includes('TCP')).length <= before);
     const host = await dialling();
     await host.close();
     await assert.rejects(host.dial('127.0.0.1:1', protocol, {}), withCode('CLOSED'));
