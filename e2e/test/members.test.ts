@@ -24,11 +24,18 @@ describe('members, by command', function () {
     );
 
   it('are drained, step down and are removed, asked through any of them, but never below a majority', async () => {
-    await using cluster = await ClusterProcess.start(3);
+    // On a busy host too, only the commands below may change the leader.
+    const stableLeader = ['--election-timeout', '2s', '--slow-node-policy', 'report'];
+    await using cluster = await ClusterProcess.start(3, stableLeader);
     const [n1, n2, n3] = cluster.nodes;
     assert.ok(n1 !== undefined && n2 !== undefined && n3 !== undefined);
     const drain = async (node: NodeProcess, through: NodeProcess) =>
-      holdfast(['drain', node.name, '--json', '--node', through.address]);
+      holdfast(['drain', node.name, '--json', '--node', through.address, '--timeout', '2m']);
+    /** A follower can learn of a transfer after the command has returned. */
+    const untilLeads = (name: string) => until(`${name} leads`, async () => (await cluster.leader())?.name === name);
+    await until('n3 is a voter', async () =>
+      (await membersOf(n3.address)).some(({ name, role }) => name === 'n3' && role === 'voter'),
+    );
     await json(['store', 'kept', '{"a":1}', '--node', n1.address]);
 
     await json(['step-down', '--to', 'n2', '--node', n1.address]);
@@ -48,7 +55,7 @@ describe('members, by command', function () {
     assert.match(needed.stderr, /stopping n3 would leave no quorum: only 1 of 3 voters would be up/);
     assert.equal((await cluster.leader())?.name, leader, 'nothing was handed over');
 
-    await n2.restart();
+    await n2.start(stableLeader);
     await until('n2 is told as up', async () => (await statesOf(n1.address)).includes('n2 up'));
     assert.equal((await drain(n3, n1)).code, 0);
 
@@ -56,7 +63,7 @@ describe('members, by command', function () {
       const before = await cluster.leader();
       const { leader } = await json(['step-down', '--node', contacted.address]);
       assert.notEqual(leader, before?.name, `asked through ${contacted.name}`);
-      assert.equal((await cluster.leader())?.name, leader);
+      await untilLeads(leader);
     }
     assert.deepEqual(await json(['step-down', '--to', 'n3', '--node', n1.address]), { leader: 'n3' });
     assert.deepEqual(await json(['step-down', '--to', 'n3', '--node', n2.address]), { leader: 'n3' });

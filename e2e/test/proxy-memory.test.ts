@@ -90,6 +90,8 @@ describe('holdfast proxy with --max-memory', function () {
     const unsentBytes = socket.writableLength;
     node?.thaw();
     assert.ok(unsentBytes > LIMIT_BYTES, `the proxy has left only ${unsentBytes} bytes with the client`);
+    // A client that closes during a slow write has given up, and its remaining writes are dropped.
+    await until('all writes are answered', async () => socket.bytesRead >= 150 * '$-1\r\n'.length, 100_000);
     assert.equal(await receivedBytes(socket), 150 * '$-1\r\n'.length);
     assert.equal(await disconnected(), 0);
   });

@@ -72,10 +72,10 @@ describe('nodes that take backups by themselves', function () {
     });
     const statusOf = async () =>
       (await commandJson(['status', '--node', running.map(({ address }) => address).join()])).nodes as NodeBackup[];
+    // A node may still report an earlier failure, caused by the death of the leader.
     const failed = await until('a failure is told', async () =>
-      (await statusOf()).find(({ backup }) => typeof backup?.problem === 'string'),
+      (await statusOf()).find(({ backup }) => backup?.problem?.includes('backups')),
     );
-    assert.match(failed.backup?.problem ?? '', /backups/);
     assert.ok(running.some(({ stderr }) => /error backup failed/.test(stderr)));
     if (hasPromtool()) await assertAlert(running.find(({ name }) => name === failed.name) ?? assert.fail());
     await client.store('meanwhile', {});
