@@ -78,6 +78,9 @@ async function moveAll(cluster: ClusterProcess): Promise<void> {
     cluster.nodes[i] = new NodeProcess(name, `${dataDirectory}-moved`, flags);
   }
   await Promise.all(cluster.nodes.map((node) => node.start()));
+  // A node lists the members from its local state, which may lag.
+  const hasMoved = async () => (await membersOf(cluster)).every(({ address }, i) => address === addresses[i]);
+  await until('the new addresses are listed', hasMoved);
   const oldMachine = forgotten.start([...FLAGS, '--join', addresses.join(',')]);
   await assert.rejects(oldMachine, /is a copy/).finally(() => forgotten.kill());
   assert.deepEqual(
