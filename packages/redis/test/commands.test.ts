@@ -17,6 +17,9 @@ describe('a command of Redis', () => {
     const replies = await wire.send([...lines, 'ECHO .', ''].join('\r\n'), '$1\r\n.\r\n');
     return replies.split('\r\n').slice(0, -3).join(' ');
   };
+  /** Like `say`, but in a transaction, so that no time passes between the lines. */
+  const sayAtOnce = async (...lines: string[]): Promise<string> =>
+    (await say('MULTI', ...lines, 'EXEC')).replace(/^\+OK (\+QUEUED )+\*\d+ /, '');
   const many = Array.from({ length: 200 }, (_, i) => `many:${i}`);
 
   it('has the HELP that its error recommends', async () => {
@@ -152,7 +155,10 @@ describe('a command of Redis', () => {
   it('SET with IFEQ or IFNE compares the current value', async () => {
     assert.equal(await say('SET cas a IFEQ x', 'SET cas a IFEQ x GET', 'SET cas a IFNE x'), '$-1 $-1 +OK');
     assert.equal(await say('SET cas b IFEQ x', 'SET cas b IFNE a GET', 'GET cas'), '$-1 $1 a $1 a');
-    assert.equal(await say('SET cas nx EX 100 IFEQ a GET', 'SET cas c IFEQ nx KEEPTTL', 'TTL cas'), '$1 a +OK :100');
+    assert.equal(
+      await sayAtOnce('SET cas nx EX 100 IFEQ a GET', 'SET cas c IFEQ nx KEEPTTL', 'TTL cas'),
+      '$1 a +OK :100',
+    );
     for (const options of ['IFEQ', 'IFEQ c NX', 'XX IFNE x', 'IFEQ c IFEQ c', 'IFEQ c IFNE x'])
       assert.equal(await say(`SET cas d ${options}`), '-ERR syntax error', options);
     assert.match(await say('RPUSH cas-list a', 'SET cas-list b IFNE a', 'TYPE cas-list'), /-WRONGTYPE .* \+list$/);
@@ -185,9 +191,15 @@ describe('a command of Redis', () => {
   });
 
   it('MSETEX sets all keys with one TTL, or none', async () => {
-    assert.equal(await say('MSETEX 2 m:a 1 m:b 2 XX', 'MSETEX 2 m:a 1 m:b 2 EX 100 NX', 'TTL m:b'), ':0 :1 :100');
+    assert.equal(
+      await sayAtOnce('MSETEX 2 m:a 1 m:b 2 XX', 'MSETEX 2 m:a 1 m:b 2 EX 100 NX', 'TTL m:a', 'TTL m:b'),
+      ':0 :1 :100 :100',
+    );
     assert.equal(await say('MSETEX 2 m:a 3 m:c 3 NX', 'MSETEX 2 m:a 3 m:c 3 XX', 'EXISTS m:c'), ':0 :0 :0');
-    assert.equal(await say('MSETEX 2 m:a 3 m:a 4 XX KEEPTTL', 'GET m:a', 'TTL m:a'), ':1 $1 4 :100');
+    assert.equal(
+      await sayAtOnce('EXPIRE m:a 100', 'MSETEX 2 m:a 3 m:a 4 XX KEEPTTL', 'GET m:a', 'TTL m:a'),
+      ':1 :1 $1 4 :100',
+    );
     assert.equal(await say('MSETEX 1 m:a 5', 'TTL m:a', 'MSETEX 1 m:a 6 PXAT 1', 'EXISTS m:a'), ':1 :-1 :1 :0');
     assert.equal(await say('COMMAND GETKEYS MSETEX 2 a 1 b 2 EX 1'), '*2 $1 a $1 b');
     for (const count of ['0', '-1', 'x', '99999999999'])

@@ -19,8 +19,14 @@ describe('a node that is stopped', () => {
     const address = `127.0.0.1:${await freePort()}`;
     await using unadvertised = await startRedisNode();
     const join = [unadvertised.node.address];
-    await using _target = await startRedisNode({ join, redis: { listen: address, advertise: address } });
+    await using target = await startRedisNode({ join, redis: { listen: address, advertise: address } });
     await using leaving = await startRedisNode({ join });
+    // A node offers only the peers that it is connected to, and it can start before it has reached the other follower.
+    const probe = await connected(target);
+    await probe.send('SUBSCRIBE probe\r\n', ':1\r\n');
+    const seesProbe = async () => (await new Wire(leaving.port).end('PUBSUB NUMSUB probe\r\n')).endsWith(':1\r\n');
+    await until('the followers are connected', seesProbe);
+    probe.close();
     const url = `redis://${leaving.node.redis}/2`;
     const io = new Redis(url, { retryStrategy: () => null });
     const nodeRedis = await createClient({ url, socket: { reconnectStrategy: false } }).connect();
