@@ -276,10 +276,10 @@ describe('backups that are taken again and again', () => {
     }
     afterEach(() => schedule.stop());
 
-    /** Five times a second is looked whether one is due; what has begun then comes to its end, however busy the machine. */
-    const poll = async () => {
+    /** Lets the schedule poll twice, then waits until it has reported `count` states and no backup is running. */
+    const poll = async (count = 1) => {
       await setTimeout(500);
-      while (states.at(-1)?.endsWith('running')) await setTimeout(10);
+      while (states.length < count || states.at(-1)?.endsWith('running')) await setTimeout(10);
     };
 
     it('fail from the start if the directory is a URL, and say where earlier ones are', async () => {
@@ -292,7 +292,7 @@ describe('backups that are taken again and again', () => {
     it('are told, with why one failed, and tried again later', async () => {
       cluster.failsAtChunk = 0;
       begin();
-      await poll();
+      await poll(3);
       assert.deepEqual(states, ['null well', 'null running', 'null no answer within 1 ms']);
       assert.deepEqual(told, ['error backup failed']);
       cluster.failsAtChunk = Number.POSITIVE_INFINITY;
@@ -300,7 +300,7 @@ describe('backups that are taken again and again', () => {
       assert.equal(states.length, 3, 'not at once');
       nowMs += 3_000;
       cluster.store(nowMs, 'b');
-      await poll();
+      await poll(5);
       assert.deepEqual(states.slice(3), ['null running', 'now well']);
       await poll();
       assert.equal(states.length, 5, 'once in its time');
@@ -316,7 +316,7 @@ describe('backups that are taken again and again', () => {
       nowMs += HOUR_MS;
       cluster.store(nowMs, 'b');
       begin();
-      await poll();
+      await poll(3);
       assert.equal(states.at(-1), 'now well');
       assert.match(cluster.backup?.warning ?? '', /is damaged: .*0001\.data/);
     });
@@ -325,7 +325,7 @@ describe('backups that are taken again and again', () => {
       const { path } = await take();
       const unlock = await lockBackup(path);
       begin();
-      await poll();
+      await poll(3);
       assert.deepEqual(states, ['1000 well', '1000 running', '1000 well']);
       assert.deepEqual(told, []);
       await unlock();

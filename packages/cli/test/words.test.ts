@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { FakeIo } from './fake-io.ts';
 
 describe('command-line arguments', () => {
@@ -118,7 +119,7 @@ describe('command-line arguments', () => {
   it('a pipe that gives nothing: says what is awaited', async () => {
     const io = new FakeIo();
     io.stdinText = '1';
-    io.stdinEnds = new Promise((resolve) => setTimeout(resolve, 600));
+    io.stdinEnds = until('the notice is printed', async () => io.errors !== '', 50_000).then(() => {});
     const { exitCode, stderr } = await io.run('store s1');
     assert.equal(exitCode, 0);
     assert.equal(stderr, 'reading the value from standard input until end of file\n');

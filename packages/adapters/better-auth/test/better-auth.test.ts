@@ -39,9 +39,9 @@ describe('Better Auth over three nodes', () => {
       Array.from({ length: 20 }, (_, i) => i + 1),
     );
     assert.equal(await storage.get('limit'), '20');
-    assert.equal(await storage.increment('brief', 0.5), 1);
+    assert.equal(await storage.increment('brief', 2), 1);
     await storage.increment('brief', 60);
-    await sleep(600);
+    await sleep(2_100);
     assert.equal(await storage.increment('brief', 60), 1);
   });
 

@@ -33,25 +33,25 @@ describe('the time to live of sessions in Express', () => {
 
   it('writes a session for a touch only when that does something', async () => {
     const { store, metadata } = open();
-    await store.set('s', data({ n: 1 }));
+    await store.set('s', data({ n: 1 }, 200_000));
     const first = await metadata();
-    await store.touch('s', Object.assign(await read(store), { cookie: data().cookie }));
+    await store.touch('s', Object.assign(await read(store), { cookie: data({}, 200_000).cookie }));
     assert.equal((await metadata())?.expiresAt, first?.expiresAt);
-    await sleep(700);
-    const later = data({ n: 1 });
+    await sleep(2_100);
+    const later = data({ n: 1 }, 200_000);
     await store.touch('s', Object.assign(await read(store), { cookie: later.cookie }));
     const touched = await metadata();
     assert.equal(touched?.revision, first?.revision);
-    assert.ok(Number(touched?.expiresAt) >= Number(first?.expiresAt) + 700);
+    assert.ok(Number(touched?.expiresAt) >= Number(first?.expiresAt) + 2_000);
   });
 
   it('keeps a session in use, however large touchAfterMs is', async () => {
     const { store, metadata } = open({ touchAfterMs: 86_400_000 });
-    await store.set('s', data({}, 2_000));
+    await store.set('s', data({}, 4_400));
     const first = await metadata();
-    await sleep(1_200);
-    await store.touch('s', Object.assign(await read(store), { cookie: data({}, 2_000).cookie }));
-    assert.ok(Number((await metadata())?.expiresAt) >= Number(first?.expiresAt) + 1_200);
+    await sleep(2_400);
+    await store.touch('s', Object.assign(await read(store), { cookie: data({}, 4_400).cookie }));
+    assert.ok(Number((await metadata())?.expiresAt) >= Number(first?.expiresAt) + 2_200);
   });
 
   it('leaves the time to live alone with disableTouch', async () => {
@@ -64,9 +64,9 @@ describe('the time to live of sessions in Express', () => {
   });
 
   it('ends a session lifetimeMs after it was made, however much it is used', async () => {
-    const { store, metadata } = open({ lifetimeMs: 1_500, touchAfterMs: 0 });
+    const { store, metadata } = open({ lifetimeMs: 3_000, touchAfterMs: 0 });
     await store.set('s', data({ n: 0 }));
-    const end = Number((await metadata())?.createdAt) + 1_500;
+    const end = Number((await metadata())?.createdAt) + 3_000;
     for (let n = 1; n <= 3; n++) {
       const used = Object.assign(await read(store), { cookie: data().cookie });
       await store.touch('s', used);
@@ -109,7 +109,8 @@ describe('the time to live of sessions in Express', () => {
     assert.equal((await read(store)).cookie.originalMaxAge, 60_000);
     const [listed] = await store.all();
     const listedMs = new Date(listed?.cookie.expires ?? Number.NaN).getTime() - Date.now();
-    assert.ok(listedMs > 50_000 && listedMs <= 60_000, `${listedMs} ms in the list`);
+    // A list uses the client's estimate of the cluster's time, which lags by the delay of a reply.
+    assert.ok(listedMs > 50_000 && listedMs < 70_000, `${listedMs} ms in the list`);
   });
 
   it('tells a touched session that it lives longer, though the touch was too small to be sent', async () => {

@@ -168,7 +168,9 @@ describe('a Fastify application', () => {
     const { browser } = await serve(store, soon);
     await browser.get('/login/ada');
     while (Date.now() < soon.getTime() - 300) {
-      assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
+      const { body } = await browser.get('/');
+      // A delayed request may rightly find the session expired.
+      if (Date.now() < soon.getTime()) assert.deepEqual(body, { user: 'ada' });
       await sleep(10);
     }
     await sleep(500);

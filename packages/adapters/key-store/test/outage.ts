@@ -2,12 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 
-/** Calls one after the other, while two of the three nodes are stopped for a second. Resolves to how each ended. */
+/** Repeats a call for a second, and at least three times, while there is no quorum. Resolves to how each ended. */
 export async function throughOutage(cluster: LocalCluster, call: () => Promise<unknown>): Promise<unknown[]> {
   await cluster.loseQuorum();
   const endings: unknown[] = [];
   const end = performance.now() + 1_000;
-  while (performance.now() < end) {
+  while (performance.now() < end || endings.length < 3) {
     endings.push(await call().catch((error: unknown) => error));
     await sleep(20);
   }

@@ -77,14 +77,14 @@ describe('a Koa application', () => {
   });
 
   it('keeps a session that is used until the end of its lifetime, and no longer', async () => {
-    const { store, metadata } = open({ lifetimeMs: 900 });
-    const { browser } = await serve(store, { rolling: true, maxAge: 700 });
+    const { store, metadata } = open({ lifetimeMs: 2_700 });
+    const { browser } = await serve(store, { rolling: true, maxAge: 2_500 });
     await browser.get('/login/ada');
     const { createdAt, expiresAt } = (await metadata()) ?? assert.fail('no session');
-    assert.equal(expiresAt, createdAt + 900);
+    assert.equal(expiresAt, createdAt + 2_700);
     await sleep(300);
     assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
-    await sleep(900);
+    await sleep(2_700);
     assert.deepEqual((await browser.get('/')).body, {});
   });
 

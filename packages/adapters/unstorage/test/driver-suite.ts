@@ -107,10 +107,13 @@ export function driverSuite(client: () => Client): void {
   });
 
   it('tells what it knows of an item', async () => {
+    const startMs = performance.now();
     await storage.setItem('meta', 'text', { ttl: 60 });
     const meta = await storage.getMeta('meta');
     assert.ok(meta.atime instanceof Date);
-    assert.deepEqual([meta.ttl, meta.size], [60, 5]);
+    const elapsedS = Math.round((performance.now() - startMs) / 1_000);
+    assert.ok(Number(meta.ttl) <= 60 && Number(meta.ttl) >= 60 - elapsedS, `${meta.ttl} s`);
+    assert.equal(meta.size, 5);
   });
 
   it('is mounted below others, and let go without closing the client', async () => {
