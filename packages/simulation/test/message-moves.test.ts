@@ -4,6 +4,7 @@ import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/script
 import { RedisPeers } from '../../node/src/gateways/redis-peers.ts';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
+import { runSeed } from '../src/replay.ts';
 
 describe('messages through a proxy that changes nodes', () => {
   let cluster: ScriptedCluster;
@@ -74,4 +75,10 @@ describe('messages through a proxy that changes nodes', () => {
     await cluster.run(5_000);
     assert.deepEqual(messages, ['during the move']);
   });
+});
+
+describe('the check of planned moves', () => {
+  it('waits until the followers have reconnected after a partition', async () => {
+    assert.equal((await runSeed(7_700_622, {})).violation, undefined);
+  }).timeout(120_000);
 });

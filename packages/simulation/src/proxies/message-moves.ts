@@ -42,6 +42,12 @@ export async function moveMessages(target: Target): Promise<void> {
   await until(world, () => proxies.every(({ redisPort }) => redisPort !== undefined));
   const traffic = new MessageTraffic(world, proxies);
   await traffic.subscribe();
+  // A node can still be cut off from a peer after a partition has ended, and may then lose messages.
+  await until(world, () =>
+    cluster.running.every(({ node }, _, all) =>
+      all.every((peer) => peer.node === node || node.isPeerConnected(peer.node.member.nodeId)),
+    ),
+  );
 
   const rounds = async (count: number, lagMsMax: number, act: typeof move): Promise<void> => {
     for (let round = 0; round < count; round += 1) {
