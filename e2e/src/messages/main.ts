@@ -15,8 +15,11 @@ import { print } from '../stress-tests/output.ts';
 import { type Tally, tallyMessages, timePipeline } from './numbered-messages.ts';
 
 const LAG_MS = 400;
-/** The share of the deliveries that kills and freezes may cost. */
-const LOST_SHARE_MAX = 0.01;
+/**
+ * The share of the deliveries that kills and freezes may cost. A failed node loses what it has not forwarded yet: up to
+ * `LAG_MS` of the messages of one of the two publishers, in a round of about four seconds.
+ */
+const LOST_SHARE_MAX = 0.05;
 const PIPELINED = 2_000;
 
 interface Site {
