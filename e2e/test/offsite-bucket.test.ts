@@ -81,7 +81,8 @@ describe('off-site backups in a bucket', function () {
       const address = `127.0.0.1:${await freePort()}`;
       using strict = new StrictBucket(address, join(served, 'my-bucket'));
       await install(isChart, isStrict ? await strict.listen() : address);
-      const flags = ['--addr', address, '--auth-key', 'ACCESS_KEY,SECRET_KEY', '--dir-cache-time', '0s'];
+      // The cache expires before the next client has started. With 0, the server can spin and stall requests for minutes.
+      const flags = ['--addr', address, '--auth-key', 'ACCESS_KEY,SECRET_KEY', '--dir-cache-time', '10ms'];
       await using server = new Program([rclone, 'serve', 's3', served, ...flags], { env: { HOME: directory } });
       await server.printed(/Starting s3 server/);
       await using client = new Client({ nodes: cluster.addresses, timeoutMs: 60_000 });
