@@ -20,7 +20,7 @@ jobs:
       matrix:
         include:
           - { node: "20", command: .ci/run }
-          # .ci/run leaves the short tier to the Node.js of the image. This is the oldest supported release.
+          # .ci/run uses a recent release of Node.js 20. This is the oldest supported one.
           - { node: "20.19.0", command: npm test }
     runs-on: ubuntu-latest
     # The tests install Debian's packages, mount file systems and create network namespaces.
