@@ -1,10 +1,7 @@
-/** Tables of the manual hold exactly what the program has: no option, code or limit is missing there, and none is left over. */
+/** Tables of the manual hold exactly what the program has: no alert or code is missing there, and none is left over. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { proxyCommand } from '../../packages/cli/src/commands/proxy.ts';
-import { startCommand } from '../../packages/cli/src/commands/start.ts';
 import { exitCodeByFailure, exitCodes } from '../../packages/cli/src/exit-codes.ts';
-import { FakeIo } from '../../packages/cli/test/fake-io.ts';
 import { nodeMetrics } from '../../packages/http/src/metrics/node-metrics.ts';
 import { asRequestError } from '../../packages/node/src/start/start-failure.ts';
 import { type FailureCode, RequestError, retryRules } from '../../packages/protocol/src/index.ts';
@@ -40,20 +37,6 @@ describe('the tables of the manual', () => {
       told.filter((name) => !names.has(name)),
       [],
     );
-  });
-
-  it('have every option of start, and no other', () => {
-    const { options } = startCommand(new FakeIo());
-    const flags = options.filter(({ hidden }) => !hidden).map((option) => option.flags);
-    const told = tableBehind('operating/start-options.md', '| option ').map(([flag]) => flag);
-    assert.deepEqual(told.sort(), flags.sort());
-  });
-
-  it('have every option of proxy, and no other', () => {
-    const { options } = proxyCommand(new FakeIo());
-    const flags = options.filter(({ hidden }) => !hidden).map((option) => option.flags);
-    const told = tableBehind('operating/proxy.md', '## Options').map(([flag]) => flag);
-    assert.deepEqual(told.sort(), flags.sort());
   });
 
   it('have every exit code, and no other', () => {

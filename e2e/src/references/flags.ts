@@ -16,7 +16,7 @@ export async function flagsPage(): Promise<string> {
 ${generatedNotice}
 
 This page lists every command with its arguments and flags. [Command line](command-line.md) explains input and output, and
-[start options](../operating/start-options.md) links each setting of a node to its explanation.
+[start options](../operating/start-options.md) gives further rules for the settings of a node.
 \`holdfast COMMAND --help\` adds examples and notes.
 
 ## Common flags
