@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { Mount } from '../mounts.ts';
 import { type Instruction, pairsOf, readDockerfile, wordsOf } from './dockerfile.ts';
 
+const NODE_BINARY = '/usr/local/bin/node';
 const run = promisify(execFile);
 const ownClone = fileURLToPath(new URL('../../../', import.meta.url));
 
@@ -49,7 +50,8 @@ export class Image implements AsyncDisposable {
       await run('mount', ['-t', 'overlay', 'overlay', '-o', layers, root]);
       for (const { name, text } of stage) {
         if (name === 'COPY') await copy(text, clone, root);
-        if (name === 'RUN') await run('chroot', [root, '/bin/sh', '-c', text]);
+        // The dynamic loader needs /proc to find libraries relative to a program.
+        if (name === 'RUN') await run('unshare', ['--mount-proc', `--root=${root}`, '/bin/sh', '-c', text]);
       }
     } catch (error) {
       await image[Symbol.asyncDispose]();
@@ -79,13 +81,21 @@ async function copy(text: string, clone: string, root: string): Promise<void> {
   const isDirectory = sources.length > 1 || target.endsWith('/');
   await mkdir(join(root, isDirectory ? target : join(target, '..')), { recursive: true });
   const found = sources.map((source) => {
-    if (source === '/usr/local/bin/node') return process.execPath;
+    if (source === NODE_BINARY) return process.execPath;
     return join(clone, source.replace(/^\/package\//, ''));
   });
   await run(
     'cp',
     ['-rT', ...found, join(root, target)].filter((word) => !(isDirectory && word === '-rT')),
   );
+  if (sources.includes(NODE_BINARY)) await copyNodeLibraries(root);
+}
+
+/** Unlike the official binary, conda's Node.js loads shared libraries from `../lib`, relative to itself. */
+async function copyNodeLibraries(root: string): Promise<void> {
+  const { stdout } = await run('ldd', [process.execPath]);
+  const libraries = stdout.match(/(?<= => ).*\/bin\/\.\.\/lib\/\S+/g);
+  if (libraries !== null) await run('install', ['-D', '-t', join(root, NODE_BINARY, '../../lib'), ...libraries]);
 }
 
 function settingsOf(stage: readonly Instruction[]): ImageSettings {
