@@ -103,7 +103,8 @@ function settingsOf(stage: readonly Instruction[]): ImageSettings {
   const [user = '0:0'] = textOf('USER');
   const [health = ''] = textOf('HEALTHCHECK');
   return {
-    env: pairsOf(textOf('ENV').join(' ')),
+    // Conda's Node.js would read `openssl.cnf` from its installation, which the container's user may not access.
+    env: { OPENSSL_CONF: '/dev/null', ...pairsOf(textOf('ENV').join(' ')) },
     command: [...textOf('ENTRYPOINT'), ...textOf('CMD')].flatMap(wordsOf),
     health: health === '' ? [] : wordsOf(health.slice(health.indexOf('['))),
     user,
