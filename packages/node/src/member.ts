@@ -93,7 +93,13 @@ export class Member {
     });
     this.#clients = new ClientServices(context, network, this.#cluster, () => this.observation.overview());
     this.redisPeers = new RedisPeers(
-      { clock: environment.clock, queries, isPeerConnected: network.isPeerConnected, peers: () => network.peers() },
+      {
+        clock: environment.clock,
+        queries,
+        isPeerConnected: network.isPeerConnected,
+        peers: () => network.peers(),
+        bootCounterOf: (nodeId) => network.connections.bootCounterOf(nodeId),
+      },
       parts.redis,
       parts.environment.memory?.queueScale,
     );

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { RedisPeers } from '../../node/src/gateways/redis-peers.ts';
+import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
+import { moveMessages } from '../src/proxies/message-moves.ts';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
-import { runSeed } from '../src/replay.ts';
 
 describe('messages through a proxy that changes nodes', () => {
   let cluster: ScriptedCluster;
@@ -16,8 +17,8 @@ describe('messages through a proxy that changes nodes', () => {
 
   const send = (server: RedisServer, ...command: string[]) => cluster.complete(connectRedis(server).send(...command));
 
-  async function proxyOf({ machine }: ScriptedNode): Promise<ProxyMachine> {
-    const proxy = new ProxyMachine(cluster.world, 'p1', [machine.hostAddress]);
+  async function proxyOf({ machine }: ScriptedNode, name = 'p1'): Promise<ProxyMachine> {
+    const proxy = new ProxyMachine(cluster.world, name, [machine.hostAddress]);
     proxy.start();
     await cluster.until(() => proxy.redisPort !== undefined);
     await send(proxy, 'GET', 'key');
@@ -75,10 +76,60 @@ describe('messages through a proxy that changes nodes', () => {
     await cluster.run(5_000);
     assert.deepEqual(messages, ['during the move']);
   });
+
+  for (const isLost of [true, false]) {
+    it(`count ${isLost ? 'a' : 'no'} gap if their publisher begins ${isLost ? 'during' : 'after'} a partition`, async () => {
+      const other = cluster.followers[1] ?? assert.fail();
+      const proxy = await proxyOf(follower);
+      const messages = await subscribe(proxy);
+      cluster.cut(follower, other);
+      await cluster.until(() => other.machine.node?.isPeerConnected(follower.nodeId) === false);
+      if (isLost) await send(other.machine, 'PUBLISH', 'news', 'lost');
+      await cluster.run(3_000);
+      cluster.heal();
+      await cluster.until(() => other.machine.node?.isPeerConnected(follower.nodeId) === true);
+      await send(other.machine, 'PUBLISH', 'news', 'after');
+      await cluster.run(1_000);
+      assert.deepEqual([messages, proxy.counters?.messageGaps], [['after'], isLost ? 1 : 0]);
+    });
+  }
+
+  it('count no gap if the nodes have forgotten their publisher in a rolling restart', async () => {
+    const nodes = [follower, ...cluster.live.filter((node) => node !== follower)];
+    const publisher = await proxyOf(cluster.needLeader(), 'publisher');
+    await send(publisher, 'PUBLISH', 'news', 'before');
+    await cluster.run(100);
+    for (const node of nodes) {
+      await cluster.complete(node.machine.stop());
+      await cluster.boot(node);
+      await cluster.converge();
+    }
+    const subscribers = [];
+    for (const node of nodes) {
+      const proxy = await proxyOf(node, `p${node.nodeId}`);
+      subscribers.push({ proxy, messages: await subscribe(proxy) });
+    }
+    await send(publisher, 'PUBLISH', 'news', 'after');
+    await cluster.run(1_000);
+    for (const { proxy, messages } of subscribers)
+      assert.deepEqual([messages, proxy.counters?.messageGaps], [['after'], 0]);
+  });
 });
 
 describe('the check of planned moves', () => {
   it('waits until the followers have reconnected after a partition', async () => {
-    assert.equal((await runSeed(7_700_622, {})).violation, undefined);
+    const cluster = await VirtualCluster.start({ hasDiskEngine: false });
+    const { world, operator } = cluster;
+    const [one, other] = cluster.running.filter(({ machine }) => machine !== cluster.leader?.machine);
+    assert.ok(one !== undefined && other !== undefined);
+    world.network.setLink(one.machine.name, other.machine.name, 'stalled');
+    world.network.setLink(other.machine.name, one.machine.name, 'stalled');
+    await cluster.until(() => !one.node.isPeerConnected(other.node.member.nodeId));
+    const check = moveMessages({ world, cluster, operator });
+    await cluster.run(10_000);
+    assert.equal(world.counts.notifications, 0);
+    world.network.heal();
+    await cluster.complete(check, 600_000);
+    assert.ok(world.counts.notifications > 0);
   }).timeout(120_000);
 });

@@ -21,6 +21,7 @@ export interface OwnRedisPort extends OwnListeners, Pick<ExecutionEnvironment, '
 interface RedisPeersPorts extends OutboxPorts {
   /** The other members. */
   readonly peers: () => readonly NodeId[];
+  readonly bootCounterOf: (nodeId: NodeId) => number | undefined;
 }
 
 export class RedisPeers {
@@ -31,6 +32,8 @@ export class RedisPeers {
   readonly #outboxes = new Map<NodeId, MessageOutbox>();
   /** The peers that have forwarded messages and not announced a clean stop. If one goes down, messages may be lost. */
   readonly #senders = new Set<NodeId>();
+  /** Each peer's boot counter when it last went down. If that has not changed, the peer was cut off, not restarted. */
+  readonly #bootCountersAtDown = new Map<NodeId, number | undefined>();
 
   constructor(ports: RedisPeersPorts, own: OwnRedisPort | undefined, queueScale = 1) {
     const { queries } = ports;
@@ -44,7 +47,7 @@ export class RedisPeers {
     queries.handle('publish-numbered', ({ messages }, from) => {
       if (messages.length === 0) this.#senders.delete(from);
       else this.#senders.add(from);
-      for (const message of messages) own?.shared.backlog.add(message, message);
+      for (const message of messages) this.#receive(from, message);
       return {};
     });
   }
@@ -78,6 +81,7 @@ export class RedisPeers {
   }
 
   onPeerDown(nodeId: NodeId): void {
+    this.#bootCountersAtDown.set(nodeId, this.#ports.bootCounterOf(nodeId));
     if (this.#senders.delete(nodeId)) this.#own?.shared.backlog.noteGap();
   }
 
@@ -85,6 +89,19 @@ export class RedisPeers {
   async close(): Promise<void> {
     for (const outbox of this.#outboxes.values()) outbox.close();
     if (this.#outboxes.size > 0) await this.#flush();
+  }
+
+  /**
+   * An unknown publisher that is past its first message may simply have begun before this node started. That counts as
+   * a gap only if the forwarding peer was cut off from this node, and only once for each such disconnection.
+   */
+  #receive(from: NodeId, message: NumberedPublication): void {
+    const backlog = this.#own?.shared.backlog;
+    if (message.number > 1 && backlog?.offsets.of(message.publisher) === 0) {
+      const isSameProcess = this.#bootCountersAtDown.get(from) === this.#ports.bootCounterOf(from);
+      if (this.#bootCountersAtDown.delete(from) && isSameProcess) backlog.noteGap();
+    }
+    backlog?.add(message, message);
   }
 
   #flush(): Promise<void> {

@@ -137,6 +137,11 @@ export class PeerConnections {
     return this.#connections.get(nodeId)?.isUp === true;
   }
 
+  /** The boot counter of that node's process that connected last. */
+  bootCounterOf(nodeId: NodeId): number | undefined {
+    return this.#connections.get(nodeId)?.bootCounter;
+  }
+
   /** Whether a different process of that node, with another boot counter, is connected. */
   isOtherProcess(nodeId: NodeId, bootCounter: number): boolean {
     const connection = this.#connections.get(nodeId);
