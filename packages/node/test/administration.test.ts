@@ -42,7 +42,6 @@ describe('what operators change', () => {
         },
         machine: { conf, member: (id: NodeId) => ({ name: `n${id}` }) },
       } as unknown as Replica,
-      electionTimeoutMs: 500,
       isReachable: (id) => reachable.includes(id),
       members: () => ({ items: [] }),
       clusterEvents: { record: (_level, _kind, text) => void happened.push(text) },

@@ -13,7 +13,6 @@ describe('a start that takes long', () => {
       clock,
       log: (_level, message) => told.push(message.split(';')[0] ?? ''),
       clusterEvents: { record: () => {} },
-      electionTimeoutMs: 500,
       selfNodeId: 1,
       raft,
       appliedIndex: () => appliedIndex,

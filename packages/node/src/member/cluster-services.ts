@@ -1,4 +1,3 @@
-import { electionTimeoutMs } from '@holdfast/replica';
 import { Administration } from '../membership/administration.ts';
 import { ConsistencyCheck } from '../membership/consistency-check.ts';
 import { joinServer } from '../membership/join-server.ts';
@@ -40,7 +39,6 @@ export class ClusterServices {
     this.majority = new MajorityWatch({
       ...common,
       clusterEvents,
-      electionTimeoutMs: electionTimeoutMs(parts.settings.tickMs),
       appliedIndex: () => machine().appliedIndex,
       voters: () => machine().conf.voters,
       otherClusterAt: (address) => network.finder.otherClusterAt(address),
@@ -80,7 +78,6 @@ export class ClusterServices {
     });
     this.administration = new Administration({
       replica,
-      electionTimeoutMs: electionTimeoutMs(parts.settings.tickMs),
       isReachable: isPeerConnected,
       canLead,
       members: () => this.view.members(),

@@ -1,5 +1,5 @@
 import { formatDuration } from '@holdfast/base';
-import { type Answers, type DrainQuery, invalid, type MembersQuery, RequestError, timeouts } from '@holdfast/protocol';
+import { type Answers, type DrainQuery, invalid, type MembersQuery, RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
 import { bestTransferTarget, type Replica, type TransferOutcome } from '@holdfast/replica';
 import type { PeerQueries } from '../rpc/peer-query.ts';
@@ -9,7 +9,6 @@ const TIMEOUT_MS = 4_000;
 
 export interface AdministrationPorts {
   readonly replica: Pick<Replica, 'raft' | 'membership' | 'machine' | 'transferLeadership'>;
-  readonly electionTimeoutMs: number;
   readonly isReachable: (nodeId: NodeId) => boolean;
   readonly canLead?: (nodeId: NodeId) => boolean;
   readonly members: () => Answers['members'];
@@ -81,7 +80,7 @@ export class Administration {
   }
 
   async #stepDown(wanted: NodeId | null): Promise<Answers['step-down']> {
-    const { replica, isReachable, canLead, electionTimeoutMs } = this.#ports;
+    const { replica, isReachable, canLead } = this.#ports;
     const { raft, machine } = replica;
     // Succeed if the wanted node already leads: this request may be a retry of a transfer that has completed.
     if (wanted !== null && raft.lead === wanted) return { leader: this.#nameOf(wanted) };
@@ -92,8 +91,7 @@ export class Administration {
     const to = wanted ?? bestTransferTarget(raft.status(), isReachable, canLead);
     if (to === undefined)
       throw invalid('no other voter is available to become leader', 'start or add a voter; see holdfast status');
-    // Raft aborts a transfer after one election timeout, but the target may still be campaigning, and win.
-    const outcome = await replica.transferLeadership(to, 2 * Math.max(electionTimeoutMs, timeouts.electionMs));
+    const outcome = await replica.transferLeadership(to);
     if (outcome === 'done') return { leader: this.#nameOf(to) };
     throw new RequestError({ code: 'NO_QUORUM', problem: this.#problemOf(outcome, to) });
   }

@@ -1,11 +1,10 @@
 import type { Logger } from '@holdfast/base';
-import { totalWaitMs } from '@holdfast/protocol';
 import { type LogIndex, NONE, type NodeId } from '@holdfast/raft';
 import type { Clock, Timer } from '@holdfast/replica';
 import type { ClusterEvents } from '../status/cluster-events.ts';
 import type { MemberDirectory } from './member-directory.ts';
 
-/** The quorum counts as lost after this long without a leader. A longer election timeout extends it. */
+/** The quorum counts as lost after this long without a leader. With default timeouts, a normal election ends sooner. */
 const LOST_AFTER_MS = 3_000;
 const PROGRESS_EVERY_MS = 10_000;
 const HELP =
@@ -16,7 +15,6 @@ export interface MajorityWatchPorts {
   readonly log: Logger;
   readonly clusterEvents: Pick<ClusterEvents, 'record'>;
   readonly selfNodeId: NodeId;
-  readonly electionTimeoutMs: number;
   readonly raft: { readonly lead: NodeId; readonly commitIndex: LogIndex };
   readonly appliedIndex: () => LogIndex;
   readonly voters: () => readonly NodeId[];
@@ -89,7 +87,7 @@ export class MajorityWatch {
   }
 
   leaderChanged(): void {
-    const { clock, raft, electionTimeoutMs } = this.#ports;
+    const { clock, raft } = this.#ports;
     if (!this.#isServing) return;
     if (raft.lead !== NONE) {
       this.#timer?.cancel();
@@ -97,7 +95,7 @@ export class MajorityWatch {
       if (this.#isLossReported) this.#reportReturn(raft.lead);
     } else if (this.#timer === undefined) {
       if (!this.#isLossReported) this.#lostAtMs = clock.monotonicMs();
-      this.#timer = clock.after(totalWaitMs(LOST_AFTER_MS, electionTimeoutMs), () => this.#reportLoss());
+      this.#timer = clock.after(LOST_AFTER_MS, () => this.#reportLoss());
     }
   }
 
