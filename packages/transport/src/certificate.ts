@@ -5,7 +5,7 @@
  *
  * They are encoded by hand, because Node.js cannot create certificates, and libraries take half a second to load.
  */
-import { generateKeyPairSync, randomBytes, sign, type X509Certificate } from 'node:crypto';
+import { generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys';
 import type { PeerId, PrivateKey } from '@libp2p/interface';
 import { peerIdFromPublicKey } from '@libp2p/peer-id';
@@ -56,11 +56,8 @@ export async function makeCertificate(identity: PrivateKey): Promise<OwnCertific
     encode(tags.context + 3, encode(tags.sequence, extension)),
   );
   const signature = encode(tags.bitString, Buffer.from([0]), sign('sha256', content, privateKey));
-  const lines = Buffer.from(encode(tags.sequence, content, ecdsaWithSha256, signature))
-    .toString('base64')
-    .replace(/.{64}/g, '$&\n');
   return {
-    cert: `-----BEGIN CERTIFICATE-----\n${lines}\n-----END CERTIFICATE-----\n`,
+    cert: new X509Certificate(encode(tags.sequence, content, ecdsaWithSha256, signature)).toString(),
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
   };
 }

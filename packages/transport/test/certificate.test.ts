@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
+import { createSecureContext } from 'node:tls';
 import { generateKeyPair } from '@libp2p/crypto/keys';
 import type { PrivateKey } from '@libp2p/interface';
 import { peerIdFromPrivateKey } from '@libp2p/peer-id';
@@ -29,6 +30,14 @@ describe('a certificate', () => {
   it('proves the peer whose key vouches for it', async () => {
     const { cert } = await makeCertificate(identity);
     assert.ok(peerIdFromPrivateKey(identity).equals(await peerOf(new X509Certificate(cert))));
+  });
+
+  it('is accepted by TLS at any length, also one that fills its last PEM line', async () => {
+    for (let length = 0; length < 256; length += 1) {
+      const signer: PrivateKey = Object.assign(Object.create(identity), { sign: () => new Uint8Array(length) });
+      const certificate = await makeCertificate(signer);
+      assert.doesNotThrow(() => createSecureContext(certificate), certificate.cert);
+    }
   });
 
   it('proves nobody when a byte of it is another', async () => {
