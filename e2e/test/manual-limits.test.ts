@@ -49,7 +49,7 @@ function limitsInCode(): Record<string, string> {
     'Sessions of a user deleted atomically': count(limits.sessionsPerUserMax),
     'Value returned by `take`': size(limits.takeBytesMax),
     'List page': `${count(limits.listLimitMax)} sessions or ${size(limits.listPageBytesMax)}`,
-    'HTTP URL and headers': size(constant('http/http-port', 'HEAD_BYTES_MAX')),
+    'HTTP URL and headers': size(constant('http/http-listener', 'HEAD_BYTES_MAX')),
     Key: size(KEY_BYTES_MAX),
     Request: size(REQUEST_BYTES_MAX),
     Transaction: [
@@ -78,8 +78,8 @@ function limitsInCode(): Record<string, string> {
     'Work of one log entry': size(limits.entryWorkBytesMax),
     'Connections per node': [
       `${count(2 ** 30 / 8 / constant('frontend/resources/connection-limits', 'NATIVE_BYTES'))} native per GiB`,
-      `${count(constant('http/http-port', 'CONNECTIONS_MAX'))} HTTP`,
-      `${count(constant('redis/redis-port', 'CONNECTIONS_MAX'))} Redis`,
+      `${count(constant('http/http-listener', 'CONNECTIONS_MAX'))} HTTP`,
+      `${count(constant('redis/redis-listener', 'CONNECTIONS_MAX'))} Redis`,
     ].join(', '),
     Shards: count(limits.shardsMax),
     Tokens: count(constant(tokens, 'TOKENS_MAX')),

@@ -7,7 +7,7 @@ import { createDialler } from '@holdfast/transport/dialler';
 import { atTurnEnd } from '@holdfast/transport/turn';
 import { processGauges, systemClock } from '../../../packages/node/src/process.ts';
 import { RedisProxy } from '../../../packages/proxy/src/index.ts';
-import { RedisPort } from '../../../packages/redis/src/index.ts';
+import { RedisListener } from '../../../packages/redis/src/index.ts';
 import { RespClient } from '../../../test-kit/src/resp-client.ts';
 import { inParallel, sleep } from '../../../test-kit/src/waiting.ts';
 import { isSmoke } from '../stress-tests/criteria.ts';
@@ -70,9 +70,9 @@ await inParallel(Number(count), 8, async () => {
   const proxy = await RedisProxy.start(
     { ...system, dialler: observedDialler(report) },
     { nodes: nodes.split(','), log: () => {}, localToken: () => Buffer.from(token) },
-    (backend, statistics) => RedisPort.open({ listen: '127.0.0.1:0' }, backend, statistics),
+    (backend, statistics) => RedisListener.open({ listen: '127.0.0.1:0' }, backend, statistics),
   );
-  const port = Number(proxy.port.address.split(':')[1]);
+  const port = Number(proxy.listener.address.split(':')[1]);
   await new Promise<void>((resolve) => void runApplication(port, report, resolve));
 });
 process.on('message', () => process.send?.(reports)).on('disconnect', () => process.exit());

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { type Overview, RequestError } from '@holdfast/protocol';
 import type { HttpBackend } from '../src/backend.ts';
-import { HttpPort } from '../src/http-port.ts';
+import { HttpListener } from '../src/http-listener.ts';
 import { startingNode } from './starting-node.ts';
 
 describe('the cluster over HTTP', () => {
   let isStarting = false;
   let polls = 0;
-  let port: HttpPort | undefined;
+  let listener: HttpListener | undefined;
   const starting = () => new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
 
   const backend: HttpBackend = {
@@ -20,10 +20,10 @@ describe('the cluster over HTTP', () => {
   };
 
   before(async () => {
-    port = await HttpPort.open({ listen: '127.0.0.1:0' }, backend);
+    listener = await HttpListener.open({ listen: '127.0.0.1:0' }, backend);
   });
 
-  after(() => port?.close());
+  after(() => listener?.close());
 
   beforeEach(() => {
     isStarting = false;
@@ -31,7 +31,7 @@ describe('the cluster over HTTP', () => {
   });
 
   const send = (path: string, signal?: AbortSignal) =>
-    fetch(`http://${port?.address}${path}`, signal === undefined ? {} : { signal });
+    fetch(`http://${listener?.address}${path}`, signal === undefined ? {} : { signal });
 
   /** The first events of a stream. */
   async function follow(count: number): Promise<string[]> {

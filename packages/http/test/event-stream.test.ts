@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict';
-import { HttpPort } from '../src/http-port.ts';
+import { HttpListener } from '../src/http-listener.ts';
 import { eventStream } from '../src/sessions/events.ts';
 import { send } from './http-node.ts';
 import { startingNode } from './starting-node.ts';
 
 describe('an event stream', () => {
   it('makes an EventSource reconnect while the node starts, but not after a permanent error', async () => {
-    const port = await HttpPort.open({ listen: '127.0.0.1:0' }, startingNode);
-    assert.ok(port);
+    const listener = await HttpListener.open({ listen: '127.0.0.1:0' }, startingNode);
+    assert.ok(listener);
     try {
       const get = (query: string, accept: string) =>
-        send(port.address, `GET /v1/events${query}`, undefined, { accept });
+        send(listener.address, `GET /v1/events${query}`, undefined, { accept });
       const { status, headers, bytes } = await get('', 'text/event-stream');
       assert.deepEqual([status, headers['content-type']], [200, 'text/event-stream']);
       assert.match(String(bytes), /^retry: 1000\nevent: failed\ndata: .*NOT_READY.*\n\n$/);
       assert.equal((await get('?usr=ann', 'text/event-stream')).status, 400);
       assert.equal((await get('', 'application/x-ndjson')).status, 503);
     } finally {
-      await port.close();
+      await listener.close();
     }
   });
 

@@ -10,17 +10,17 @@ import type { TLSSocket } from 'node:tls';
 import { authenticatorOf } from '../../../test-kit/src/authenticators.ts';
 import { ownCertificate } from '../../../test-kit/src/own-certificate.ts';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
-import { HttpPort } from '../src/http-port.ts';
+import { HttpListener } from '../src/http-listener.ts';
 import { startingNode } from './starting-node.ts';
 
 const name = 'n1.shop.example';
 
 describe('the HTTP port with a certificate', () => {
   const directory = useTemporaryDirectory('test', async () => {
-    await port?.close();
-    port = undefined;
+    await listener?.close();
+    listener = undefined;
   });
-  let port: HttpPort | undefined;
+  let listener: HttpListener | undefined;
   const warnings: string[] = [];
 
   beforeEach(() => {
@@ -49,12 +49,12 @@ describe('the HTTP port with a certificate', () => {
       report: (level: string, message: string) => void (level === 'warn' && warnings.push(message)),
     };
     const files = { certificateFile: certificateFile(), keyFile: keyFile(), certificateCheckMs: 20 };
-    port = await HttpPort.open({ listen: '127.0.0.1:0', ...files }, subject);
+    listener = await HttpListener.open({ listen: '127.0.0.1:0', ...files }, subject);
   }
 
   /** As a client that trusts this certificate, and asks the port under the name in it. */
   async function send(ca: string, path = '/livez', headers: Record<string, string> = {}): Promise<number | undefined> {
-    const outgoing = request(`https://${port?.address}${path}`, {
+    const outgoing = request(`https://${listener?.address}${path}`, {
       ca,
       servername: name,
       headers: { host: name, ...headers },
@@ -102,9 +102,9 @@ describe('the HTTP port with a certificate', () => {
   it('closes though somebody is connected who never speaks TLS', async () => {
     await write(ownCertificate(name));
     await open();
-    const silent = connect(Number(port?.address.split(':')[1]), '127.0.0.1');
+    const silent = connect(Number(listener?.address.split(':')[1]), '127.0.0.1');
     await once(silent, 'connect');
-    await Promise.all([once(silent.resume(), 'close'), port?.close()]);
+    await Promise.all([once(silent.resume(), 'close'), listener?.close()]);
   });
 
   it('says what is wrong with a certificate', async () => {

@@ -4,7 +4,7 @@ import type { BackupStatus } from '@holdfast/protocol';
 import type { CopyGuard, ReplicaParts } from '@holdfast/replica';
 import type { Host } from '@holdfast/transport';
 import type { ClientListener } from './clients/client-listener.ts';
-import type { OwnRedisPort } from './gateways/redis-peers.ts';
+import type { OwnRedisListener } from './gateways/redis-peers.ts';
 import type { MemberIdentity } from './member/identity.ts';
 import type { Member } from './membership/member-directory.ts';
 import type { MemberFinderPorts } from './membership/member-finder.ts';
@@ -28,7 +28,7 @@ export interface MemberParts extends Pick<ReplicaParts, 'environment' | 'stored'
   readonly addresses: Pick<MemberFinderPorts, 'given' | 'remembered' | 'resolveAddress' | 'onFound'>;
   readonly authenticator: Authenticator;
   readonly process: ProcessInfo;
-  readonly redis?: OwnRedisPort;
+  readonly redis?: OwnRedisListener;
   /** The status of the backups taken from this node; null if none are taken. */
   readonly backupStatus: () => BackupStatus | null;
   /** The rate limit for snapshots sent to other members; 0 for no limit. */

@@ -4,7 +4,7 @@ import type { Authenticator, MemoryGauge, RequestService } from '@holdfast/front
 import type { MemberGauges, ProcessGauges } from '@holdfast/monitoring';
 import type { ClusterStatus, Overview } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
-import type { RedisPort, SentinelPort } from '@holdfast/redis';
+import type { RedisListener, SentinelListener } from '@holdfast/redis';
 import type { Environment, Replica, ReplicaSettings, StorageBootPorts, Stored } from '@holdfast/replica';
 import type { DataDirectory, Disk } from '@holdfast/storage';
 import type { Host, HostOptions } from '@holdfast/transport';
@@ -32,9 +32,9 @@ export interface Platform extends Pick<Environment, 'clock' | 'random' | 'random
   readonly canConnect: (address: string) => Promise<boolean>;
   /** The IP versions in which this machine has a routable address. Default: not known. */
   readonly routableFamilies?: () => readonly number[];
-  readonly openRedisPort: typeof RedisPort.open;
+  readonly openRedisListener: typeof RedisListener.open;
   /** Default: listens on TCP. */
-  readonly openSentinelPort?: typeof SentinelPort.open;
+  readonly openSentinelListener?: typeof SentinelListener.open;
 
   readonly process: ProcessProbes;
   /** Only the simulator sets it. */

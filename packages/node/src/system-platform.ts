@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { afterAccepts, pathProblem } from '@holdfast/base';
 import { invalid } from '@holdfast/protocol';
-import { RedisPort } from '@holdfast/redis';
+import { RedisListener } from '@holdfast/redis';
 import { DataDirectory, NodeDisk, setEngineAside } from '@holdfast/storage';
 import { atTurnEnd, createHost, generatePrivateKey, peerIdOf, routableFamilies } from '@holdfast/transport';
 import { resolvePromptly } from './clients/resolve-address.ts';
@@ -37,7 +37,7 @@ export const systemPlatform: Platform = {
   resolveAddress: resolvePromptly,
   canConnect,
   routableFamilies,
-  openRedisPort: (settings, backend, statistics) => RedisPort.open(settings, backend, statistics),
+  openRedisListener: (settings, backend, statistics) => RedisListener.open(settings, backend, statistics),
   process: {
     gauges: processGauges,
     idleMs: () => performance.nodeTiming.idleTime,

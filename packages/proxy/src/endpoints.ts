@@ -22,9 +22,9 @@ export async function openEndpoints(
   gauges: () => ProcessGauges,
 ): Promise<Endpoints> {
   proxy.meters.info.provide('redis-listener', () => ({
-    redisCertificateNotBeforeMs: proxy.port.certificate?.validity.notBeforeMs,
-    redisCertificateNotAfterMs: proxy.port.certificate?.validity.notAfterMs,
-    redisCertificateProblem: proxy.port.certificate?.reloadProblem,
+    redisCertificateNotBeforeMs: proxy.listener.certificate?.validity.notBeforeMs,
+    redisCertificateNotAfterMs: proxy.listener.certificate?.validity.notAfterMs,
+    redisCertificateProblem: proxy.listener.certificate?.reloadProblem,
   }));
   const page = new MetricsPage({ meters: proxy.meters, gauges: () => ({ process: gauges(), member: undefined }) }, [
     ...proxyMetrics(proxy),

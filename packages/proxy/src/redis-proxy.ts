@@ -5,9 +5,9 @@ import { Meters } from '@holdfast/monitoring';
 import { describe, problemOf, timeouts } from '@holdfast/protocol';
 import {
   limitRedisMemory,
-  type PortContext,
   type RedisBackend,
-  type RedisPort,
+  type RedisListener,
+  type ServerContext,
   SharedState,
   type Statistics,
 } from '@holdfast/redis';
@@ -26,7 +26,7 @@ const PROBE_MS = 1_000;
 const noPeers = { reachable: () => [], request: () => Promise.reject(new Error('a proxy has no peers')) };
 
 /** Creates the Redis listener. The simulator supplies one that opens no socket. */
-export type OpenPort = (backend: RedisBackend, statistics: Statistics) => RedisPort | Promise<RedisPort>;
+export type OpenListener = (backend: RedisBackend, statistics: Statistics) => RedisListener | Promise<RedisListener>;
 
 /** A node's Redis front end, backed by the remote cluster instead of a local replica. It stores nothing. */
 export class RedisProxy {
@@ -38,7 +38,7 @@ export class RedisProxy {
   readonly #authenticator: ProxyAuthenticator;
   readonly #messages: RemoteMessages;
   readonly #backend: RedisBackend;
-  #port: RedisPort | undefined;
+  #listener: RedisListener | undefined;
   #releaseCaches: (() => void) | undefined;
   #meterTimer: Timer | undefined;
   #isStopping = false;
@@ -55,9 +55,9 @@ export class RedisProxy {
     const proxyId = Buffer.from(randomBytes(4)).toString('hex');
     const upstreams = new Upstreams(context, settings, { proxy: platform.gauges().version, proxyId });
     this.upstreams = upstreams;
-    const portInfo = (): PortContext => this.port.context;
-    const changes = new RemoteChanges(context, upstreams, portInfo);
-    const messages = new RemoteMessages(context, upstreams, portInfo);
+    const server = (): ServerContext => this.listener.context;
+    const changes = new RemoteChanges(context, upstreams, server);
+    const messages = new RemoteMessages(context, upstreams, server);
     this.#messages = messages;
     const requests = new RequestService({
       route: () => new Relay(context, upstreams, messages),
@@ -90,7 +90,7 @@ export class RedisProxy {
       health: () => (this.#isStopping ? 'draining' : upstreams.problem === undefined ? 'ready' : 'no_quorum'),
       // Always false: true would disconnect the clients so that they try another node, but they know only this proxy.
       isCutOff: () => false,
-      otherPorts: async () => [],
+      otherListeners: async () => [],
       get timeMs() {
         const upstream = upstreams.some;
         return Math.floor(upstream === undefined ? clock.wallMs() : clock.monotonicMs() + upstream.timeOffsetMs);
@@ -99,17 +99,21 @@ export class RedisProxy {
   }
 
   /** Resolves once the proxy listens. It needs no cluster for that. */
-  static async start(platform: ProxyPlatform, settings: ProxySettings, openPort: OpenPort): Promise<RedisProxy> {
+  static async start(
+    platform: ProxyPlatform,
+    settings: ProxySettings,
+    openListener: OpenListener,
+  ): Promise<RedisProxy> {
     const proxy = new RedisProxy(platform, settings);
     const { meters } = proxy;
-    proxy.#port = await openPort(proxy.#backend, {
+    proxy.#listener = await openListener(proxy.#backend, {
       meter: meters.redis,
       meters,
       gauges: () => ({ process: platform.gauges(), member: undefined }),
       countKeys: async () => {},
       keyspace: () => undefined,
     });
-    proxy.#authenticator.isOnUnixSocket = isSocketPath(proxy.port.address);
+    proxy.#authenticator.isOnUnixSocket = isSocketPath(proxy.listener.address);
     const { resources, pauses } = proxy.#requests;
     proxy.#releaseCaches = limitRedisMemory(resources.memory, proxy.#backend.shared);
     resources.memory.start();
@@ -120,9 +124,9 @@ export class RedisProxy {
     return proxy;
   }
 
-  get port(): RedisPort {
-    if (this.#port === undefined) throw new Error('the proxy does not listen yet');
-    return this.#port;
+  get listener(): RedisListener {
+    if (this.#listener === undefined) throw new Error('the proxy does not listen yet');
+    return this.#listener;
   }
 
   /**
@@ -155,7 +159,7 @@ export class RedisProxy {
    */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    await this.port.closeQuickly(timeouts.requestMs);
+    await this.listener.closeQuickly(timeouts.requestMs);
     this.#requests.close();
     this.#requests.resources.memory.stop();
     this.#releaseCaches?.();

@@ -2,7 +2,7 @@ import type { Timer } from '@holdfast/base';
 import { pause } from '@holdfast/client/internal';
 import type { Principal, Requester } from '@holdfast/frontend';
 import { type ChangeCause, type EventCursor, failureOf, type KeyChange } from '@holdfast/protocol';
-import type { PortContext } from '@holdfast/redis';
+import type { ServerContext } from '@holdfast/redis';
 import { type ChangeListener, type ChangeSource, changeLagMs, type Gap } from '@holdfast/redis/proxy';
 import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
@@ -49,16 +49,16 @@ interface Stream {
 export class RemoteChanges implements ChangeSource {
   readonly #context: ProxyContext;
   readonly #upstreams: Upstreams;
-  readonly #port: () => PortContext;
+  readonly #server: () => ServerContext;
   readonly #listeners = new Set<ChangeListener>();
   readonly #streams = new Map<Upstream, Stream>();
   /** For the revision being passed to listeners: which keys were changed by a rename or a flush. */
   #causes = new Map<string, ChangeCause>();
 
-  constructor(context: ProxyContext, upstreams: Upstreams, port: () => PortContext) {
+  constructor(context: ProxyContext, upstreams: Upstreams, server: () => ServerContext) {
     this.#context = context;
     this.#upstreams = upstreams;
-    this.#port = port;
+    this.#server = server;
   }
 
   get revision(): number {
@@ -71,7 +71,7 @@ export class RemoteChanges implements ChangeSource {
   }
 
   get hasKeySubscribers(): boolean {
-    return this.#port().channels.areKeysWanted;
+    return this.#server().channels.areKeysWanted;
   }
 
   subscribe(listener: ChangeListener): void {
@@ -194,7 +194,7 @@ export class RemoteChanges implements ChangeSource {
 
   /** Passes the changes of one revision to listeners and keyspace subscribers. */
   #notify(upstream: Upstream, changes: readonly KeyChange[]): void {
-    const { channels, keyEvents } = this.#port();
+    const { channels, keyEvents } = this.#server();
     this.#causes = new Map(changes.flatMap(({ id, cause }) => (cause === null ? [] : [[id, cause]])));
     for (const listener of this.#listeners) listener.onChanges(changes);
     const isFor = this.#usersOf(upstream);
@@ -218,7 +218,7 @@ export class RemoteChanges implements ChangeSource {
     this.#onBehind(stream);
     stream.cursor = undefined;
     stream.started = undefined;
-    const { channels } = this.#port();
+    const { channels } = this.#server();
     if (!channels.areKeysWanted) return;
     const fields = { token: upstream.status?.name ?? null };
     this.#context.log('warn', 'disconnected Redis subscribers that missed keyspace notifications', fields);
@@ -237,7 +237,7 @@ export class RemoteChanges implements ChangeSource {
     const nowMs = this.#context.clock.monotonicMs();
     if (nowMs - stream.usedAtMs < LINGER_MS) return true;
     stream.usedAtMs = nowMs;
-    const { sessions, channels } = this.#port();
+    const { sessions, channels } = this.#server();
     const isUser = this.#usersOf(stream.upstream);
     return [...sessions.values()].some(
       ({ principal, waiter, tracker, subscriptions }) =>

@@ -5,7 +5,7 @@
 import { waitAtMost } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
 import { failureOf } from '@holdfast/protocol';
-import type { PortContext, Publication } from '@holdfast/redis';
+import type { Publication, ServerContext } from '@holdfast/redis';
 import type { SubscriptionKind } from '@holdfast/redis/proxy';
 import type { ProxyContext } from './context.ts';
 import { MessageFeed } from './message-feed.ts';
@@ -20,15 +20,15 @@ const FLUSH_MS = 1_000;
 export class RemoteMessages {
   readonly #context: ProxyContext;
   readonly #upstreams: Upstreams;
-  readonly #port: () => PortContext;
+  readonly #server: () => ServerContext;
   readonly #feeds = new Map<Upstream, MessageFeed>();
   readonly #publishers = new WeakMap<Upstream, MessagePublisher>();
   #warnedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: ProxyContext, upstreams: Upstreams, port: () => PortContext) {
+  constructor(context: ProxyContext, upstreams: Upstreams, server: () => ServerContext) {
     this.#context = context;
     this.#upstreams = upstreams;
-    this.#port = port;
+    this.#server = server;
   }
 
   onSubscription(kind: SubscriptionKind, name: string): void {
@@ -75,7 +75,7 @@ export class RemoteMessages {
   }
 
   #newFeed(upstream: Upstream): MessageFeed {
-    const { channels } = this.#port();
+    const { channels } = this.#server();
     const feed = new MessageFeed(upstream, {
       ...this.#context,
       names: (kind) => channels[kind].audiences.keys(),

@@ -12,7 +12,7 @@ import {
   systemClock,
 } from '@holdfast/node/process';
 import { invalid } from '@holdfast/protocol';
-import { RedisPort, type RedisSettings } from '@holdfast/redis';
+import { RedisListener, type RedisSettings } from '@holdfast/redis';
 import { createDialler } from '@holdfast/transport/dialler';
 import { atTurnEnd } from '@holdfast/transport/turn';
 import type { ProxyPlatform, ProxySettings } from './context.ts';
@@ -59,11 +59,11 @@ export async function startProxy(config: ProxyConfig): Promise<RunningProxy> {
   const clusterMode = config.clusterMode && { ...config.clusterMode, isEncrypted: redis.certificateFile !== undefined };
   const settings = { ...config, clusterMode, inheritsListener: inherited !== undefined };
   const proxy = await RedisProxy.start(platform, settings, (backend, statistics) =>
-    RedisPort.open(redis, backend, statistics, listen),
+    RedisListener.open(redis, backend, statistics, listen),
   );
   const stopRedis = (): Promise<void> => proxy.stop().finally(() => platform.dialler.close());
   try {
-    const { address, certificate } = proxy.port;
+    const { address, certificate } = proxy.listener;
     if (isSocketPath(address) && certificate !== undefined)
       throw invalid('TLS is not available on a Unix socket', 'omit --redis-cert and --redis-key, or use HOST:PORT');
     if (isSocketPath(address) && clusterMode !== undefined && clusterMode.advertise === undefined)

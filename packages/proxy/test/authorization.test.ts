@@ -236,11 +236,11 @@ describe('a node that gets the requests of a proxy', () => {
   });
 
   it('takes no write until the cluster has finished its upgrade', async () => {
-    const { context: portInfo } = (await cluster.addProxy()).proxy.port;
+    const { context: server } = (await cluster.addProxy()).proxy.listener;
     const commandAt = (version: number): unknown => {
-      const requests = { resources: portInfo.backend.requests.resources, state: { committed: () => ({ version }) } };
+      const requests = { resources: server.backend.requests.resources, state: { committed: () => ({ version }) } };
       const service = new ProxyService(
-        { ...portInfo, backend: { ...portInfo.backend, requests: requests as never } },
+        { ...server, backend: { ...server.backend, requests: requests as never } },
         {} as never,
       );
       return service.commandOf(localPrincipal(''), { type: 'redis-expire', id: 'a', ttlMs: 1 });

@@ -106,7 +106,7 @@ describe('commands through a proxy', () => {
     assert.equal(await redis.call('evalsha_ro', sha.toUpperCase(), 1, 'n', 'get'), '1');
     await assert.rejects(redis.call('evalsha_ro', sha, 1, 'n', 'incr'), /read-only scripts/);
     assert.deepEqual(await redis.multi().evalsha(sha, 1, 'n', 'incr').exec(), [[null, 2]]);
-    assert.equal(proxy.proxy.port.context.shared.scripts.get(sha), undefined);
+    assert.equal(proxy.proxy.listener.context.shared.scripts.get(sha), undefined);
   });
 
   it('find a script that only one of the nodes has', async () => {

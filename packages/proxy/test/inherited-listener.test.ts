@@ -10,7 +10,7 @@ describe('a proxy that has inherited its listener', function () {
   it('drops a large abandoned write that waits behind AUTH', async () => {
     const password = await cluster.createToken('web');
     const { proxy, port, network, connect: connectClient } = await cluster.addProxy({ inheritsListener: true });
-    const { sessions, backend } = proxy.port.context;
+    const { sessions, backend } = proxy.listener.context;
     const { pauses } = backend.requests;
     // In an inherited listen queue, the write and the close would already be waiting. Here the catch-up waits for them.
     let hasClosed = false;

@@ -129,7 +129,7 @@ describe('messages through a proxy', () => {
     await whileCutOff(async () => {
       await direct.pipeline(Array.from({ length: 20 }, () => ['publish', channel, ''])).exec();
       client.psubscribe(...patterns).catch(() => {});
-      await until('the proxy has them', () => proxy.proxy.port.context.channels.patterns.audiences.size > 100);
+      await until('the proxy has them', () => proxy.proxy.listener.context.channels.patterns.audiences.size > 100);
     });
     await until('it has resumed', () => proxy.proxy.counters.messageGaps > 0);
     client.disconnect();

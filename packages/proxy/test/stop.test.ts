@@ -40,9 +40,10 @@ describe('a proxy that stops', () => {
     const [redis, stuck] = [connect(), socket()];
     stuck.write('subscribe unread\r\n');
     await once(stuck, 'readable');
-    const isBehind = (): boolean => [...proxy.port.context.sessions.values()].some((each) => each.outputBytes > 4e6);
+    const isBehind = (): boolean =>
+      [...proxy.listener.context.sessions.values()].some((each) => each.outputBytes > 4e6);
     while (!isBehind()) await redis.publish('unread', Buffer.alloc(1e6));
-    await proxy.port.closeQuickly(600_000);
+    await proxy.listener.closeQuickly(600_000);
   });
 
   it('finishes a pipeline that it has begun, because a library would send all of it again', () =>

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '@holdfast/client';
 import { processGauges, systemClock } from '@holdfast/node/process';
 import { formatToken, type RequestOf, verifierOf } from '@holdfast/protocol';
-import { RedisPort } from '@holdfast/redis';
+import { RedisListener } from '@holdfast/redis';
 import type { Channel, Dialler } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
 import { atTurnEnd } from '@holdfast/transport/turn';
@@ -132,17 +132,17 @@ export class TestCluster implements AsyncDisposable {
         gauges: processGauges,
       },
       { nodes: this.addresses.slice(-1), spread: false, log: (_, message) => warnings.push(message), ...settings },
-      (backend, statistics) => RedisPort.open({ listen: '127.0.0.1:0' }, backend, statistics),
+      (backend, statistics) => RedisListener.open({ listen: '127.0.0.1:0' }, backend, statistics),
     );
-    const accept = proxy.port.accept.bind(proxy.port);
-    proxy.port.accept = (socket) =>
+    const accept = proxy.listener.accept.bind(proxy.listener);
+    proxy.listener.accept = (socket) =>
       accept(
         socket.remoteAddress === farHost
           ? Object.defineProperty(socket, 'remoteAddress', { value: '192.0.2.7' })
           : socket,
       );
     this.#closers.push(() => proxy.stop().then(() => network.close()));
-    const port = Number(proxy.port.address.split(':')[1]);
+    const port = Number(proxy.listener.address.split(':')[1]);
     return {
       proxy,
       port,

@@ -2,8 +2,8 @@ import type { Authentication, Backend } from '@holdfast/frontend';
 import type { ClusterAccess } from './access/cluster-access.ts';
 import type { SharedState } from './cluster/shared-state.ts';
 
-/** The Redis port of another node. */
-export interface OtherPort {
+/** The Redis listener of another node. */
+export interface OtherListener {
   /** `host:port` */
   readonly address: string;
   /** Whether the operator has declared the address reachable by all clients. */
@@ -25,20 +25,20 @@ export interface ClusterMode {
 export type Health = 'ready' | 'draining' | 'no_quorum' | 'not_ready';
 
 /**
- * The node or proxy that serves a Redis port. It can be called at any time, even while a node starts or rebuilds its
+ * The node or proxy that serves a Redis listener. It can be called at any time, even while a node starts or rebuilds its
  * storage engine.
  */
 export interface RedisBackend extends Omit<Backend, 'authenticator'> {
   readonly authenticator: Authentication;
   readonly cluster: ClusterAccess;
-  /** Default: the port answers as a standalone Redis. */
+  /** Default: the listener answers as a standalone Redis. */
   readonly clusterMode?: ClusterMode | undefined;
   readonly shared: SharedState;
   readonly health: () => Health;
   /** Whether the node has had no leader for at least 3 seconds, and reaches too few voters to elect one. */
   readonly isCutOff: () => boolean;
-  /** Lists the Redis ports of the other serving nodes. Never rejects. */
-  readonly otherPorts: () => Promise<readonly OtherPort[]>;
+  /** Lists the Redis listeners of the other serving nodes. Never rejects. */
+  readonly otherListeners: () => Promise<readonly OtherListener[]>;
   /** Defers `run` until this event loop turn has read all available input. */
   readonly soon: (run: () => void) => void;
   readonly random: () => number;

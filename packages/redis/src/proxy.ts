@@ -1,4 +1,4 @@
-/** `@holdfast/redis/proxy`: internals that a proxy needs besides the Redis port. Not stable. */
+/** `@holdfast/redis/proxy`: internals that a proxy needs besides the Redis listener. Not stable. */
 export { RemoteAccess } from './access/remote-access.ts';
 export { type ChangeListener, type ChangeSource, changeLagMs, type Gap } from './messages/change-feed.ts';
 export { type Subscriber, type SubscriptionKind, subscriptionKinds } from './messages/channels.ts';

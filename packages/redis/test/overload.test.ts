@@ -19,13 +19,13 @@ const STEPS = 60;
 function connect(ports: Pick<CommandRouterPorts, 'requests' | 'dispatcher'>) {
   const principal = rootPrincipal('test');
   const requester = new Requester(ports.requests, principal);
-  const port = { meter: new Meters(() => 0).redis, backend: { isCutOff: () => false } };
+  const server = { meter: new Meters(() => 0).redis, backend: { isCutOff: () => false } };
   const session = {
     sender: { onProgress() {} },
     login: { isUndecided: false },
     principal,
     requester,
-    port,
+    server,
     database: 0,
     version: 2,
     subscriptions: 0,

@@ -39,7 +39,7 @@ describe('sessions beside bulk work, through a proxy', function () {
     cluster = await new ScriptedCluster({ redis: true }).grow(3);
     proxy = new ProxyMachine(cluster.world, 'p', [cluster.followers[0]?.machine.hostAddress ?? assert.fail()]);
     proxy.start();
-    await cluster.until(() => proxy.redisPort !== undefined);
+    await cluster.until(() => proxy.redisListener !== undefined);
     for (const _ of range(3)) await cluster.complete(script(connectRedis(proxy), 0, 'other'));
     await cluster.run(1_500);
     slicesMs = [];

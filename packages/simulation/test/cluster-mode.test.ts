@@ -10,7 +10,7 @@ describe('the Redis Cluster that a proxy describes', () => {
       const proxy = new ProxyMachine(cluster.world, 'p1', [cluster.needLeader().machine.hostAddress]);
       proxy.isClusterMode = true;
       proxy.start();
-      await cluster.until(() => proxy.redisPort !== undefined);
+      await cluster.until(() => proxy.redisListener !== undefined);
       // Cluster clients refresh their topology on new connections.
       const send = (line: string) => cluster.complete(connectRedis(proxy).send(...line.split(' ')));
       const topology = async () => [

@@ -23,7 +23,7 @@ describe('a write that meets a frozen leader', () => {
   async function proxyOf({ machine }: ScriptedNode, name = 'p1'): Promise<ProxyMachine> {
     const proxy = new ProxyMachine(cluster.world, name, [machine.hostAddress]);
     proxy.start();
-    await cluster.until(() => proxy.redisPort !== undefined);
+    await cluster.until(() => proxy.redisListener !== undefined);
     await sendCommand(proxy, 'GET', 's');
     return proxy;
   }

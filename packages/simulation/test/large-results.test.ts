@@ -43,7 +43,7 @@ describe('thirty short commands that each log more than a node admits', () => {
         if (route === 'five proxies') {
           const proxies = [1, 2, 3, 4, 5].map((at) => new ProxyMachine(cluster.world, `p${at}`, [machine.hostAddress]));
           for (const proxy of proxies) proxy.start();
-          await cluster.until(() => proxies.every(({ redisPort }) => redisPort !== undefined));
+          await cluster.until(() => proxies.every(({ redisListener }) => redisListener !== undefined));
           servers = proxies;
         }
         const send = (at: number, ...command: string[]) =>

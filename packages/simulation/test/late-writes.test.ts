@@ -22,7 +22,7 @@ describe('a write whose client gives up', () => {
   async function proxyOf({ machine }: ScriptedNode): Promise<ProxyMachine> {
     const proxy = new ProxyMachine(cluster.world, 'p1', [machine.hostAddress]);
     proxy.start();
-    await cluster.until(() => proxy.redisPort !== undefined);
+    await cluster.until(() => proxy.redisListener !== undefined);
     await sendCommand(proxy, 'GET', 's');
     return proxy;
   }

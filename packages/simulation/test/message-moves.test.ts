@@ -20,7 +20,7 @@ describe('messages through a proxy that changes nodes', () => {
   async function proxyOf({ machine }: ScriptedNode, name = 'p1'): Promise<ProxyMachine> {
     const proxy = new ProxyMachine(cluster.world, name, [machine.hostAddress]);
     proxy.start();
-    await cluster.until(() => proxy.redisPort !== undefined);
+    await cluster.until(() => proxy.redisListener !== undefined);
     await send(proxy, 'GET', 'key');
     return proxy;
   }

@@ -17,7 +17,7 @@ describe('expiry in virtual time', function () {
     follower = cluster.running.find(({ machine }) => machine !== leader)?.machine ?? assert.fail();
     proxy = new ProxyMachine(cluster.world, 'proxy', [follower.hostAddress]);
     proxy.start();
-    await cluster.until(() => proxy.redisPort !== undefined);
+    await cluster.until(() => proxy.redisListener !== undefined);
   }
 
   function send(server: RedisServer, pipeline: string): Promise<unknown[]> {

@@ -30,7 +30,7 @@ describe('a proxy that reaches the cluster only in the middle of a pipeline', ()
       const proxy = new ProxyMachine(cluster.world, 'p1', [machine.hostAddress]);
       cluster.world.network.setLink(proxy.name, machine.name, 'broken');
       proxy.start();
-      await cluster.until(() => proxy.redisPort !== undefined);
+      await cluster.until(() => proxy.redisListener !== undefined);
       const client = connectRedis(proxy);
       const [refusal, write] = [client.send(...first), client.send('SET', 'key', 'value')];
       assert.match(String(await cluster.complete(refusal)), /cannot authenticate this connection now/);

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
-import { SentinelPort } from '@holdfast/redis';
+import { SentinelListener } from '@holdfast/redis';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { RespClient } from '../src/redis/resp-client.ts';
 
 /** A virtual cluster whose nodes have Sentinel ports. The Redis address of a node is `NAME:6379`. */
 export class SentinelCluster extends VirtualCluster {
-  readonly #ports = new Map<Machine, SentinelPort>();
+  readonly #ports = new Map<Machine, SentinelListener>();
 
   /**
    * @param without the names of machines that have no Sentinel port
@@ -23,8 +23,8 @@ export class SentinelCluster extends VirtualCluster {
       machine.config = { redis: { ...address, ...sentinel } };
       machine.adapt = (platform) => ({
         ...platform,
-        async openSentinelPort(listen, backend) {
-          const port = SentinelPort.unbound(listen, backend);
+        async openSentinelListener(listen, backend) {
+          const port = SentinelListener.unbound(listen, backend);
           cluster.#ports.set(machine, port);
           return port;
         },

@@ -9,7 +9,7 @@ describe('a proxy whose path to its node slows down', () => {
     const { machine } = cluster.followers[0] ?? assert.fail();
     const proxy = new ProxyMachine(cluster.world, 'p1', [machine.hostAddress]);
     proxy.start();
-    await cluster.until(() => proxy.redisPort !== undefined);
+    await cluster.until(() => proxy.redisListener !== undefined);
     const read = () => connectRedis(proxy).send('GET', 'key');
     await cluster.complete(read());
     const slowSinceMs = cluster.nowMs;

@@ -31,7 +31,7 @@ for (const route of ['a proxy', 'the native client']) {
         if (name !== follower.machine.name) cluster.world.network.setLink(proxy.name, name, 'broken');
       }
       proxy.start();
-      await cluster.until(() => proxy.redisPort !== undefined);
+      await cluster.until(() => proxy.redisListener !== undefined);
       await sendCommand(proxy, 'GET', 's');
       save = async (timeoutMs) => {
         const client = connectRedis(proxy);

@@ -59,7 +59,7 @@ export function redisBackend(
     isCutOff: () => current.member?.isCutOff === true,
     soon,
     random,
-    otherPorts: async () => current.member?.redisPeers.otherPorts() ?? [],
+    otherListeners: async () => current.member?.redisPeers.otherListeners() ?? [],
     cluster: new LocalAccess(backend.requests, shared, {
       newPublisher: () => Buffer.from(randomBytes(12)).toString('base64'),
       forward: (publication) => current.member?.redisPeers.forward(publication),

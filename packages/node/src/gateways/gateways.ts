@@ -8,7 +8,7 @@ import {
   retryingRoute,
   rootPrincipal,
 } from '@holdfast/frontend';
-import { HttpPort } from '@holdfast/http';
+import { HttpListener } from '@holdfast/http';
 import type { Meters } from '@holdfast/monitoring';
 import { invalid } from '@holdfast/protocol';
 import {
@@ -18,13 +18,13 @@ import {
   infoText,
   limitRedisMemory,
   MasterNames,
-  type PortContext,
   ProxyService,
-  portContext,
-  type RedisPort,
-  SentinelPort,
+  type RedisListener,
+  SentinelListener,
+  type ServerContext,
   type SharedState,
   type Statistics,
+  serverContext,
   type Topology,
 } from '@holdfast/redis';
 import { electionTimeoutMs } from '@holdfast/replica';
@@ -35,7 +35,7 @@ import type { EmbeddedNode, ServingNode } from '../running-node.ts';
 import { createAuthenticator, useRootSecrets } from '../start/authentication.ts';
 import { createResources } from '../start/resources.ts';
 import { type CurrentNode, httpBackend, redisBackend, sharedRedisState } from './backends.ts';
-import type { OwnRedisPort } from './redis-peers.ts';
+import type { OwnRedisListener } from './redis-peers.ts';
 
 /** A node's HTTP and Redis listeners, which stay open across in-process restarts. */
 export class Gateways {
@@ -52,10 +52,10 @@ export class Gateways {
   #tokenFileProblem: string | undefined;
   #areOpen = false;
   #isClosing = false;
-  #http: HttpPort | undefined;
-  #redis: RedisPort | undefined;
-  #redisInfo: PortContext | undefined;
-  #sentinel: SentinelPort | undefined;
+  #http: HttpListener | undefined;
+  #redis: RedisListener | undefined;
+  #redisInfo: ServerContext | undefined;
+  #sentinel: SentinelListener | undefined;
   #caches: CacheKeeper | undefined;
 
   constructor(platform: Platform, config: NodeConfig, meters: Meters) {
@@ -134,7 +134,7 @@ export class Gateways {
       const listen = http.listen ?? defaultHttpAddress(nodeListen);
       const names = [...(http.names ?? []), ...(advertised === undefined ? [] : [hostOf(advertised)])];
       const subject = httpBackend(this.#platform, backend, this.#current, this.meters);
-      this.#http = await HttpPort.open({ ...http, listen, names }, subject);
+      this.#http = await HttpListener.open({ ...http, listen, names }, subject);
       if (this.#http === undefined && (http.certificateFile ?? http.names) !== undefined) {
         this.reportIgnored(`the --http-* options are ignored, because HTTP cannot listen on ${listen}`);
       }
@@ -155,37 +155,37 @@ export class Gateways {
       this.meters.info.provide('proxy-settings', () => ({ ignoredProxySettings: service.settings.current }));
     };
     if (redis === undefined) {
-      this.#redisInfo = portContext(subject, statistics);
+      this.#redisInfo = serverContext(subject, statistics);
       serveProxies(new ProxyService(this.#redisInfo, subject.cluster));
       return;
     }
-    const port = await this.#platform.openRedisPort(redis, subject, statistics);
-    this.#redisInfo = port.context;
-    serveProxies(new ProxyService(port.context, subject.cluster));
-    this.#redis = port;
+    const listener = await this.#platform.openRedisListener(redis, subject, statistics);
+    this.#redisInfo = listener.context;
+    serveProxies(new ProxyService(listener.context, subject.cluster));
+    this.#redis = listener;
     this.meters.info.provide('redis-listener', () => ({
-      redisAddress: redis.advertise ?? reachedAt(port.address, advertised ?? nodeListen),
-      redisCertificateNotBeforeMs: port.certificate?.validity.notBeforeMs,
-      redisCertificateNotAfterMs: port.certificate?.validity.notAfterMs,
-      redisCertificateIsClientCa: port.certificate?.validity.isClientCa,
-      redisCertificateProblem: port.certificate?.reloadProblem,
+      redisAddress: redis.advertise ?? reachedAt(listener.address, advertised ?? nodeListen),
+      redisCertificateNotBeforeMs: listener.certificate?.validity.notBeforeMs,
+      redisCertificateNotAfterMs: listener.certificate?.validity.notAfterMs,
+      redisCertificateIsClientCa: listener.certificate?.validity.isClientCa,
+      redisCertificateProblem: listener.certificate?.reloadProblem,
     }));
     if (redis.sentinel === undefined) return;
-    const { openSentinelPort = SentinelPort.open } = this.#platform;
-    this.#sentinel = await openSentinelPort(redis.sentinel, {
+    const { openSentinelListener = SentinelListener.open } = this.#platform;
+    this.#sentinel = await openSentinelListener(redis.sentinel, {
       authenticator: this.authenticator,
       resources: this.requests.resources,
       sentinelAddress: () =>
         this.#current.node === undefined ? null : this.#sentinelAddress(this.#current.node.advertised),
-      certificate: port.certificate,
-      topology: () => this.#topology(redis.advertise ?? port.address),
+      certificate: listener.certificate,
+      topology: () => this.#topology(redis.advertise ?? listener.address),
       listedName: redis.sentinelName,
       names: this.#masterNames,
     });
   }
 
   /** @param nodeAddress the node's advertised address */
-  redisForPeers(nodeAddress: string): OwnRedisPort {
+  redisForPeers(nodeAddress: string): OwnRedisListener {
     const advertised = this.#config.redis?.advertise;
     return {
       offer: () => {

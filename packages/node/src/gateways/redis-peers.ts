@@ -2,7 +2,7 @@
 
 import { type Timer, waitAtMost } from '@holdfast/base';
 import type { NodeId } from '@holdfast/raft';
-import type { ExecutionEnvironment, NumberedPublication, OtherPort, SharedState } from '@holdfast/redis';
+import type { ExecutionEnvironment, NumberedPublication, OtherListener, SharedState } from '@holdfast/redis';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import { MessageOutbox, type OutboxPorts } from './message-outbox.ts';
 import type { OwnListeners } from './sentinel-group.ts';
@@ -18,9 +18,9 @@ const CONNECT_MS = 2_000;
 /** After a peer's announced stop, it counts as unreachable unless it returns within this time. */
 const RESTART_MS = 60_000;
 
-export interface OwnRedisPort extends OwnListeners, Pick<ExecutionEnvironment, 'info'> {
+export interface OwnRedisListener extends OwnListeners, Pick<ExecutionEnvironment, 'info'> {
   /** This node's Redis address, to which peers may send their clients. Null unless this node is ready for them. */
-  readonly offer: () => OtherPort | null;
+  readonly offer: () => OtherListener | null;
   readonly shared: SharedState;
 }
 
@@ -39,7 +39,7 @@ export class RedisPeers {
   readonly #waitingBytesMax: number;
   readonly #ports: RedisPeersPorts;
   readonly #queries: PeerQueries;
-  readonly #own: OwnRedisPort | undefined;
+  readonly #own: OwnRedisListener | undefined;
   readonly #outboxes = new Map<NodeId, MessageOutbox>();
   /** The boot counters of the peers that have forwarded all their messages and stopped. */
   readonly #stopped = new Map<NodeId, number>();
@@ -47,7 +47,7 @@ export class RedisPeers {
   #connectTimer: Timer | undefined;
   #isStopped = false;
 
-  constructor(ports: RedisPeersPorts, own: OwnRedisPort | undefined, queueScale = 1) {
+  constructor(ports: RedisPeersPorts, own: OwnRedisListener | undefined, queueScale = 1) {
     const { queries } = ports;
     this.#waitingBytesMax = queueScale * WAITING_BYTES_MAX;
     this.#ports = ports;
@@ -91,10 +91,10 @@ export class RedisPeers {
     return this.#queries.query(nodeId, { kind: 'redis-state', body });
   }
 
-  async otherPorts(): Promise<readonly OtherPort[]> {
-    const queryPort = (nodeId: NodeId) => this.#queries.query(nodeId, { kind: 'redis-port' }).catch(() => null);
-    const ports = await Promise.all(this.connectedPeers().map(queryPort));
-    return ports.filter((port) => port !== null);
+  async otherListeners(): Promise<readonly OtherListener[]> {
+    const queryListener = (nodeId: NodeId) => this.#queries.query(nodeId, { kind: 'redis-port' }).catch(() => null);
+    const listeners = await Promise.all(this.connectedPeers().map(queryListener));
+    return listeners.filter((listener) => listener !== null);
   }
 
   forward(publication: NumberedPublication): void {

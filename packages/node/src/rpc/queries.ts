@@ -1,7 +1,7 @@
 /** The queries between members. To add one, define it here and call `PeerQueries.handle`. */
 import { parts } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
-import type { NumberedPublication, OtherPort } from '@holdfast/redis';
+import type { NumberedPublication, OtherListener } from '@holdfast/redis';
 import { joinReply, joinRequest, member } from '../membership/join-protocol.ts';
 import type { Member } from '../membership/member-directory.ts';
 import { added, boolean, bytes, each, integer, list, mapped, members, nested, type Part, text } from './schema.ts';
@@ -49,10 +49,10 @@ const sentinelReport = members<SentinelReport>({
   master: added(nested(members<MasterChoice>({ epoch: integer, nodeId: integer, address: text }))),
   names: added(nested(each(text))),
 });
-const otherPort = mapped(
-  parts.trailing(members<OtherPort>({ address: text, isAdvertised: boolean })),
-  (port: OtherPort | null) => port ?? undefined,
-  (port) => port ?? null,
+const otherListener = mapped(
+  parts.trailing(members<OtherListener>({ address: text, isAdvertised: boolean })),
+  (listener: OtherListener | null) => listener ?? undefined,
+  (listener) => listener ?? null,
 );
 const numbered = members<NumberedPublication>({
   publisher: text,
@@ -101,7 +101,7 @@ export const queries = {
   /** Tells a peer that is about to be stopped to send its clients elsewhere. */
   drain: query(4_000, members({ forMs: integer }), empty),
   /** Returns the peer's Redis address, so that the sender can move its clients there, for example before it stops. */
-  'redis-port': query(1_000, empty, otherPort),
+  'redis-port': query(1_000, empty, otherListener),
   /** Exchanges Redis and Sentinel addresses, and the choice of the master. */
   'redis-endpoints': query(1_000, sentinelReport, sentinelReport),
   /**

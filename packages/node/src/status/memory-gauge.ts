@@ -31,7 +31,8 @@ const COLLECT_FROM = 0.5;
 const URGENT_FROM = 0.75;
 /** While memory use is above this share of the limit, the garbage limit is half of `GARBAGE_SHARE`. */
 const CRITICAL_FROM = 0.88;
-const PAUSE_PER_COLLECTION_MS = 20;
+/** When rate-limited, a forced collection is followed by a pause of this many times its duration. */
+const COLLECTION_PAUSE_FACTOR = 20;
 /** With a memory limit below this, large buffers use mmap, which returns freed memory at once but costs page faults. */
 const SMALL_LIMIT_BYTES = 1_024 * 1_048_576;
 /**
@@ -71,7 +72,7 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
   const collectGarbage = (): void => {
     const startMs = performance.now();
     collect();
-    pausedUntilMs = performance.now() + PAUSE_PER_COLLECTION_MS * (performance.now() - startMs);
+    pausedUntilMs = performance.now() + COLLECTION_PAUSE_FACTOR * (performance.now() - startMs);
     liveBytes = allocatedBytes();
     survivedBytes = liveBytes;
     collectedBytes = Number.POSITIVE_INFINITY;

@@ -18,7 +18,7 @@ export interface Caller extends Pick<TrackedClient, 'tracker'> {
   readonly requester: Requester;
   readonly version: ProtocolVersion;
   readonly subscriptions: number;
-  readonly port: Statistics & { readonly shared: SharedState };
+  readonly server: Statistics & { readonly shared: SharedState };
 }
 
 export interface ReadPorts {

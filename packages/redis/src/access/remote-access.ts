@@ -143,7 +143,7 @@ export class RemoteAccess implements ClusterAccess {
 
   /** SCRIPT runs on a node, because the proxy caches only some of the cluster's scripts. */
   async script(session: Caller, args: readonly Buffer[]): Promise<Reply> {
-    const { scripts } = session.port.shared;
+    const { scripts } = session.server.shared;
     const subcommand = String(args[1]).toLowerCase();
     const reply = await callOnNode(session, args);
     if (subcommand === 'flush') scripts.clear();

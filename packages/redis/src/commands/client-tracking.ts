@@ -16,7 +16,7 @@ interface Arguments {
 }
 
 export function tracking(session: ClientSession, args: readonly Buffer[]): Reply | Promise<Reply> {
-  const { tracking, sessions } = session.port;
+  const { tracking, sessions } = session.server;
   const given = argumentsIn(session, args);
   const action = String(args[2]).toLowerCase();
   if (action === 'off') {
@@ -36,7 +36,7 @@ export function tracking(session: ClientSession, args: readonly Buffer[]): Reply
   // A proxy must first subscribe to key changes. Reply OK even if that fails: the proxy keeps retrying, and meanwhile
   // invalidates every key that the client reads.
   const done = (): Reply => ok;
-  return session.port.changes.follow?.(session.requester).then(done, done) ?? ok;
+  return session.server.changes.follow?.(session.requester).then(done, done) ?? ok;
 }
 
 function argumentsIn(session: ClientSession, args: readonly Buffer[]): Arguments {
@@ -59,7 +59,7 @@ function argumentsIn(session: ClientSession, args: readonly Buffer[]): Arguments
 }
 
 function targetIn(session: ClientSession, value: Buffer): number {
-  const target = session.port.sessions.get(Number(requireInteger(value)));
+  const target = session.server.sessions.get(Number(requireInteger(value)));
   if (target !== undefined && mayRedirect(session, target)) return target.id;
   throw new ReplyError(
     'ERR The client ID you want redirect to does not exist: connect both clients to the same node, with the same token scope',

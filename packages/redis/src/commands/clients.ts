@@ -83,10 +83,10 @@ function userOf({ principal }: ClientSession): string {
   return principal === undefined || principal.role === 'root' ? 'default' : principal.name;
 }
 
-function list({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
+function list({ server, requester }: ClientSession, args: readonly Buffer[]): Reply {
   const option = String(args[2]).toUpperCase();
   const given = args.slice(3).map(String);
-  let sessions = [...port.sessions.values()].filter(({ principal }) => maySeeClient(requester.principal, principal));
+  let sessions = [...server.sessions.values()].filter(({ principal }) => maySeeClient(requester.principal, principal));
   if (args.length > 2) {
     if (option === 'ID' && given.length > 0) sessions = sessions.filter(({ id }) => given.includes(String(id)));
     else if (option !== 'TYPE' || given.length !== 1) throw new ReplyError(SYNTAX_ERROR);
@@ -107,9 +107,9 @@ function lineOf(session: ClientSession): string {
       `${session.subscriptions > 0 ? 'P' : ''}${session.waiter?.isBlocked ? 'b' : ''}${session.transaction === undefined ? '' : 'x'}${trackingFlags(session)}` ||
       'N',
     db: session.database,
-    sub: session.port.channels.named.of(session).size,
-    psub: session.port.channels.patterns.of(session).size,
-    ssub: session.port.channels.shard.of(session).size,
+    sub: session.server.channels.named.of(session).size,
+    psub: session.server.channels.patterns.of(session).size,
+    ssub: session.server.channels.shard.of(session).size,
     multi: session.transaction === undefined ? -1 : 0,
     watch: session.watched.size,
     qbuf: session.inputBytes,
@@ -129,7 +129,7 @@ function lineOf(session: ClientSession): string {
 
 /** CLIENT KILL takes either an address, or filters that must all match. */
 function kill(session: ClientSession, args: readonly Buffer[]): Reply {
-  const sessions = [...session.port.sessions.values()];
+  const sessions = [...session.server.sessions.values()];
   if (args.length === 3) {
     const found = sessions.find(({ address }) => address === String(args[2]));
     if (found === undefined) throw new ReplyError('ERR No such client');
@@ -170,13 +170,13 @@ function end(ended: ClientSession, session: ClientSession): void {
   else ended.destroy();
 }
 
-function unblock({ port, requester }: ClientSession, args: readonly Buffer[]): Reply {
+function unblock({ server, requester }: ClientSession, args: readonly Buffer[]): Reply {
   if (args.length > 4) throw new ReplyError(SYNTAX_ERROR);
   const reason = String(args[3] ?? 'timeout').toLowerCase();
   if (reason !== 'timeout' && reason !== 'error') {
     throw new ReplyError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR');
   }
-  const blocked = port.sessions.get(Number(requireInteger(args[2])));
+  const blocked = server.sessions.get(Number(requireInteger(args[2])));
   // A blocking command counts as blocked even during the first check of its keys, which is instantaneous in Redis.
   if (blocked?.waiter === undefined) return 0;
   audit(requester, 'client|unblock', `client=${blocked.address}`);

@@ -81,8 +81,8 @@ function idFrom(text: string): string {
   return createHash('sha1').update(text).digest('hex');
 }
 
-function requireClusterMode({ port }: ClientSession): ClusterMode {
-  const { clusterMode } = port.backend;
+function requireClusterMode({ server }: ClientSession): ClusterMode {
+  const { clusterMode } = server.backend;
   // Libraries compare this whole message to detect a standalone server, so it carries no advice.
   if (clusterMode === undefined) throw new ReplyError('ERR This instance has cluster support disabled');
   return clusterMode;

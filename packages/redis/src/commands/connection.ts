@@ -20,7 +20,7 @@ function ping(session: ClientSession, args: readonly Buffer[]): Reply {
   if (args.length > 2) throw wrongArity('ping');
   if (isOnlyListening(session)) return ['pong', args[1] ?? ''];
   // A subscriber's PING succeeds even in an outage: it is a keepalive, and pub/sub needs no quorum.
-  const health = session.subscriptions > 0 ? 'ready' : session.port.backend.health();
+  const health = session.subscriptions > 0 ? 'ready' : session.server.backend.health();
   if (health === 'no_quorum') throw new ReplyError(NO_QUORUM);
   if (health === 'not_ready') throw new ReplyError('LOADING this node is not ready');
   return args[1] ?? pong;
@@ -94,7 +94,7 @@ async function hello(session: ClientSession, args: readonly Buffer[]): Promise<R
     version: HELLO_VERSION,
     proto: version,
     id: session.id,
-    mode: session.port.backend.clusterMode === undefined ? 'standalone' : 'cluster',
+    mode: session.server.backend.clusterMode === undefined ? 'standalone' : 'cluster',
     role: 'master',
   };
   return new MapReply([...Object.entries(fields).flat(), 'modules', []]);
@@ -117,7 +117,7 @@ function reset(session: ClientSession): Reply {
   session.watched.clear();
   session.unsubscribe();
   session.moving = undefined;
-  session.port.tracking.disable(session);
+  session.server.tracking.disable(session);
   session.database = 0;
   session.name = '';
   session.version = 2;
@@ -133,13 +133,13 @@ function authenticate(session: ClientSession, user: string, password: Uint8Array
   const before = readableKeys(session.principal);
   const nameBefore = session.principal?.name;
   return session.login.authenticate(user, password).finally(() => {
-    session.port.channels.principalChanged(session);
+    session.server.channels.principalChanged(session);
     if (readableKeys(session.principal) !== before) session.tracker?.invalidateAll();
     // A principal's name normally identifies its access token. `root` is the exception: while that token is rotated, it
     // names both the old and the new secret.
     const name = session.principal?.name;
     const hasChanged = name !== undefined && (name !== nameBefore || name === 'root');
-    return hasChanged ? session.port.cluster.onTokenChange(session) : undefined;
+    return hasChanged ? session.server.cluster.onTokenChange(session) : undefined;
   });
 }
 

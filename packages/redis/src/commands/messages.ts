@@ -24,7 +24,7 @@ function nameOf(bytes: Buffer): string {
 }
 
 function confirmation(session: ClientSession, verb: string, kind: SubscriptionKind, name?: string): readonly Reply[] {
-  const { channels } = session.port;
+  const { channels } = session.server;
   session.subscriptions = channels.countOf(session);
   const shardCount = channels.shard.of(session).size;
   const count = kind === 'shard' ? shardCount : session.subscriptions - shardCount;
@@ -33,7 +33,7 @@ function confirmation(session: ClientSession, verb: string, kind: SubscriptionKi
 
 function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
   const run: ConnectionCommand['run'] = async (session, args) => {
-    const { channels, changes, keyEvents, sessions } = session.port;
+    const { channels, changes, keyEvents, sessions } = session.server;
     const names = args.slice(1).map(nameOf);
     // Authorize ordinary channels now. Patterns, keyspace notifications and invalidations are authorized per message.
     for (const name of kind === 'patterns' ? [] : names) {
@@ -52,7 +52,7 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
     if (wantsKeys) for (const name of names) reportUnsentEvent(session.requester, name, kind === 'patterns');
     if (wantsKeys) await changes.follow?.(session.requester);
     const reply = wantsKeys ? await keyEvents.whenWatching(subscribe) : subscribe();
-    await session.port.cluster.announceSubscriptions(session.requester);
+    await session.server.cluster.announceSubscriptions(session.requester);
     return reply;
   };
   // Commands of one group do not wait for each other. A subscription to keyspace notifications gets no group, because
@@ -64,7 +64,7 @@ function subscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
 
 function unsubscribing(verb: string, kind: SubscriptionKind): ConnectionCommand {
   const run: ConnectionCommand['run'] = async (session, args) => {
-    const { channels, keyEvents } = session.port;
+    const { channels, keyEvents } = session.server;
     const names = args.length > 1 ? args.slice(1).map(nameOf) : [...channels[kind].of(session)];
     if (names.length === 0) return new Push([confirmation(session, verb, kind)]);
     const confirmations = names.map((name) => {
@@ -72,7 +72,7 @@ function unsubscribing(verb: string, kind: SubscriptionKind): ConnectionCommand 
       return confirmation(session, verb, kind, name);
     });
     keyEvents.endIfUnwanted();
-    await session.port.cluster.announceSubscriptions(session.requester);
+    await session.server.cluster.announceSubscriptions(session.requester);
     return new Push(confirmations);
   };
   return { ...ofSubscribers, name: verb, access: 'monitor', arity: -1, group: () => 'subscriptions', run };
@@ -89,14 +89,14 @@ export function publicationIn(requester: Requester, database: number, args: read
   return { channel, message, database: requester.principal.scope?.db ?? database, isSharded: verb === 'spublish' };
 }
 
-function publish({ port, requester, database }: ClientSession, args: readonly Buffer[]): Reply | Promise<Reply> {
-  return port.cluster.publish(requester, publicationIn(requester, database, args));
+function publish({ server, requester, database }: ClientSession, args: readonly Buffer[]): Reply | Promise<Reply> {
+  return server.cluster.publish(requester, publicationIn(requester, database, args));
 }
 
 const usage = ['CHANNELS [<pattern>]', 'NUMPAT', 'NUMSUB', 'SHARDCHANNELS [<pattern>]', 'SHARDNUMSUB'];
 
-export function pubsub({ port, requester }: Caller, args: readonly Buffer[]): Reply {
-  return describeSubscriptions(port.shared.counts, requester, args);
+export function pubsub({ server, requester }: Caller, args: readonly Buffer[]): Reply {
+  return describeSubscriptions(server.shared.counts, requester, args);
 }
 
 export function describeSubscriptions(
@@ -148,6 +148,6 @@ export const messages: readonly ConnectionCommand[] = [
     name: 'pubsub',
     access: 'read',
     arity: -2,
-    run: (session, args) => session.port.cluster.pubsub(session, args),
+    run: (session, args) => session.server.cluster.pubsub(session, args),
   },
 ];

@@ -36,7 +36,7 @@ function keyCountOf(call: Call): number {
 
 /** Compiles and caches the script of an EVAL. Errors are ignored here, because executing the script reports them. */
 function bindText(args: readonly Buffer[], session: ClientSession): readonly Buffer[] | Promise<readonly Buffer[]> {
-  const { scripts } = session.port.shared;
+  const { scripts } = session.server.shared;
   const source = args[1] ?? Buffer.alloc(0);
   if (source.length > SCRIPT_BYTES_MAX) return args;
   const cached = scripts.get(shaOf(source));
@@ -52,9 +52,9 @@ function bindText(args: readonly Buffer[], session: ClientSession): readonly Buf
 /** Turns EVALSHA into EVAL, if any node has the script. A proxy that lacks the script forwards EVALSHA unchanged. */
 export function bindSha(
   args: readonly Buffer[],
-  session: Pick<ClientSession, 'port'>,
+  session: Pick<ClientSession, 'server'>,
 ): readonly Buffer[] | Promise<readonly Buffer[]> {
-  const { scripts } = session.port.shared;
+  const { scripts } = session.server.shared;
   const sha = String(args[1]).toLowerCase();
   const withText = (source: Buffer | undefined): readonly Buffer[] =>
     source === undefined ? args : [Buffer.from(String(args[0]).replace(/sha/i, '')), source, ...args.slice(2)];
@@ -65,7 +65,7 @@ export function bindSha(
 const usage = ['LOAD <script>', 'EXISTS <sha1>...', 'FLUSH', 'KILL'];
 
 export async function script(session: Caller, args: readonly Buffer[]): Promise<Reply> {
-  const { scripts } = session.port.shared;
+  const { scripts } = session.server.shared;
   const subcommand = String(args[1]).toLowerCase();
   const first = args[2];
   if (subcommand === 'kill') throw new ReplyError('NOTBUSY No scripts in execution right now.');
@@ -107,7 +107,7 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
       arity: -2,
       isAlone: true,
       inTransaction: 'early',
-      run: (session, args) => session.port.cluster.script(session, args),
+      run: (session, args) => session.server.cluster.script(session, args),
     },
   ];
 }

@@ -6,7 +6,7 @@ import type { Requester } from '@holdfast/frontend';
 import type { Gauges } from '@holdfast/monitoring';
 import type { GroupTotals } from '@holdfast/protocol';
 import type { Caller } from '../access/cluster-access.ts';
-import type { ClientSession, PortContext } from '../connection/client-session.ts';
+import type { ClientSession, ServerContext } from '../connection/client-session.ts';
 import type { SubscriptionKind } from '../messages/channels.ts';
 import { type Reply, VerbatimText } from '../protocol/reply.ts';
 import { REDIS_VERSION } from '../protocol/version.ts';
@@ -21,25 +21,25 @@ const KEYSPACE_WAIT_MS = 100;
 
 type Fields = Readonly<Record<string, string | number>>;
 
-const sections: Readonly<Record<string, (port: PortContext, gauges: Gauges) => Fields>> = {
-  Server: (port) => ({
+const sections: Readonly<Record<string, (server: ServerContext, gauges: Gauges) => Fields>> = {
+  Server: (server) => ({
     redis_version: REDIS_VERSION,
-    redis_mode: port.backend.clusterMode === undefined ? 'standalone' : 'cluster',
+    redis_mode: server.backend.clusterMode === undefined ? 'standalone' : 'cluster',
     server_name: 'holdfast',
     os: `${process.platform} ${release()} ${process.arch}`,
     arch_bits: 64,
     process_id: process.pid,
-    run_id: port.runId,
-    tcp_port: port.tcpPort(),
-    server_time_usec: port.backend.timeMs * 1_000,
-    uptime_in_seconds: secondsSince(port.startedMs),
-    uptime_in_days: Math.floor(secondsSince(port.startedMs) / 86_400),
+    run_id: server.runId,
+    tcp_port: server.tcpPort(),
+    server_time_usec: server.backend.timeMs * 1_000,
+    uptime_in_seconds: secondsSince(server.startedMs),
+    uptime_in_days: Math.floor(secondsSince(server.startedMs) / 86_400),
   }),
-  Health: (port) => ({ holdfast_health: port.backend.health() }),
+  Health: (server) => ({ holdfast_health: server.backend.health() }),
   Clients: clientFields,
   Memory: memoryFields,
-  Persistence: (port) => ({
-    loading: port.backend.hasStarted() ? 0 : 1,
+  Persistence: (server) => ({
+    loading: server.backend.hasStarted() ? 0 : 1,
     async_loading: 0,
     rdb_bgsave_in_progress: 0,
     aof_enabled: 1,
@@ -53,10 +53,10 @@ const sections: Readonly<Record<string, (port: PortContext, gauges: Gauges) => F
     return { used_cpu_sys: seconds(systemProcessorMs), used_cpu_user: seconds(processorMs - systemProcessorMs) };
   },
   Commandstats: commandFields,
-  Cluster: (port) => ({ cluster_enabled: port.backend.clusterMode === undefined ? 0 : 1 }),
+  Cluster: (server) => ({ cluster_enabled: server.backend.clusterMode === undefined ? 0 : 1 }),
 };
 
-function clientFields({ sessions, tracking, meters }: PortContext): Fields {
+function clientFields({ sessions, tracking, meters }: ServerContext): Fields {
   const all = [...sessions.values()];
   const largest = (buffer: 'inputBytes' | 'outputBytes'): number =>
     all.reduce((max, session) => Math.max(max, session[buffer]), 0);
@@ -72,7 +72,7 @@ function clientFields({ sessions, tracking, meters }: PortContext): Fields {
   };
 }
 
-function memoryFields({ meters }: PortContext, { process }: Gauges): Fields {
+function memoryFields({ meters }: ServerContext, { process }: Gauges): Fields {
   const usedBytes = process.anonymousMemoryBytes ?? process.memoryBytes;
   const sizes = {
     used_memory: usedBytes,
@@ -94,7 +94,7 @@ function memoryFields({ meters }: PortContext, { process }: Gauges): Fields {
 }
 
 /** 0 means no memory limit, as in Redis. */
-export function maxMemoryBytes({ memory: { limitBytes } }: PortContext['meters']): number {
+export function maxMemoryBytes({ memory: { limitBytes } }: ServerContext['meters']): number {
   return Number.isFinite(limitBytes) ? limitBytes : 0;
 }
 
@@ -105,7 +105,7 @@ function humanBytes(sizeBytes: number): string {
   return `${(sizeBytes / 1_024 ** power).toFixed(2)}${'BKMGTP'[power]}`;
 }
 
-function statsFields({ meter, meters, sessions, channels, tracking }: PortContext, { member }: Gauges): Fields {
+function statsFields({ meter, meters, sessions, channels, tracking }: ServerContext, { member }: Gauges): Fields {
   const distinct = (kind: SubscriptionKind): number =>
     new Set([...sessions.values()].flatMap((session) => [...channels[kind].of(session)])).size;
   const evictedByQuotas = member?.quotas.reduce((sum, { evictedTotal }) => sum + evictedTotal, 0) ?? 0;
@@ -131,7 +131,7 @@ function statsFields({ meter, meters, sessions, channels, tracking }: PortContex
   };
 }
 
-function commandFields({ meter }: PortContext): Fields {
+function commandFields({ meter }: ServerContext): Fields {
   const lines = [...meter.commands.values()].map(({ name, calls, totalMs, rejected, failed }) => {
     const usec = Math.round(totalMs * 1_000);
     const perCall = (usec / Math.max(1, calls)).toFixed(2);
@@ -159,29 +159,29 @@ function wantsKeyspace({ principal }: Requester, args: readonly Buffer[]): Retur
 }
 
 export async function info(session: ClientSession, args: readonly Buffer[]): Promise<Reply> {
-  const { port, requester } = session;
-  return new VerbatimText(await port.cluster.info(session, args, () => infoText(port, requester, args)));
+  const { server, requester } = session;
+  return new VerbatimText(await server.cluster.info(session, args, () => infoText(server, requester, args)));
 }
 
 export async function infoOnNode(
-  { port, requester }: Caller,
+  { server, requester }: Caller,
   args: readonly Buffer[],
   ownText: () => string,
 ): Promise<string> {
   const wanted = wantsKeyspace(requester, args);
-  if (wanted === 'requested') await port.countKeys();
-  else if (wanted === 'default') await Promise.race([port.countKeys(), sleep(KEYSPACE_WAIT_MS)]);
+  if (wanted === 'requested') await server.countKeys();
+  else if (wanted === 'default') await Promise.race([server.countKeys(), sleep(KEYSPACE_WAIT_MS)]);
   return ownText();
 }
 
 /** Builds INFO without waiting, as scripts require. The Keyspace section is omitted until the keys have been counted. */
-export function infoText(port: PortContext, requester: Requester, args: readonly Buffer[]): string {
-  const gauges = port.gauges();
+export function infoText(server: ServerContext, requester: Requester, args: readonly Buffer[]): string {
+  const gauges = server.gauges();
   const parts = Object.entries(sections).flatMap(([title, fieldsOf]) =>
-    isWanted(title, args) ? infoSection(title, fieldsOf(port, gauges)) : [],
+    isWanted(title, args) ? infoSection(title, fieldsOf(server, gauges)) : [],
   );
-  const databases = wantsKeyspace(requester, args) && port.keyspace();
-  const logTimeMs = port.backend.timeMs - requester.service.state.wallOffsetMs();
+  const databases = wantsKeyspace(requester, args) && server.keyspace();
+  const logTimeMs = server.backend.timeMs - requester.service.state.wallOffsetMs();
   if (databases !== undefined) parts.push(infoSection('Keyspace', keyspaceFields(databases, logTimeMs)));
   return parts.join('\r\n');
 }

@@ -30,20 +30,20 @@ const TRACKING_SETTING = 'tracking-table-max-keys';
 const layout = /^((hash|list|set|stream|zset)-max-[a-z-]+|list-compress-depth)$/i;
 
 /** Libraries turn on the notifications that they need when they start, with an application's token. */
-function asksForEnabledEvents({ port }: ClientSession, args: readonly Buffer[]): boolean {
+function asksForEnabledEvents({ server }: ClientSession, args: readonly Buffer[]): boolean {
   if (args.length !== 4 || `${args[1]} ${args[2]}`.toLowerCase() !== `set ${EVENTS_SETTING}`) return false;
-  return port.keyEvents.areEnabled(String(args[3]));
+  return server.keyEvents.areEnabled(String(args[3]));
 }
 
 function config(session: ClientSession, args: readonly Buffer[]): Reply {
-  const { port, requester } = session;
-  const { keyEvents, meters, tracking, idleTimeout } = port;
+  const { server, requester } = session;
+  const { keyEvents, meters, tracking, idleTimeout } = server;
   const subcommand = String(args[1]).toLowerCase();
   if (subcommand === 'resetstat') return ok;
   const current: typeof settings = {
     ...settings,
     maxclients: String(meters.connections.listeners.get('redis')?.max ?? 0),
-    port: String(port.tcpPort()),
+    port: String(server.tcpPort()),
     timeout: String(idleTimeout.seconds),
     maxmemory: String(maxMemoryBytes(meters)),
     'slowlog-log-slower-than': String(Math.round(meters.requests.slowLog.executionMs * 1_000)),
@@ -138,5 +138,5 @@ export const server: readonly ConnectionCommand[] = [
   { ...one, name: 'function', subcommandAccess: new Map([['flush', 'admin']]), arity: -2, run: functions },
   { ...one, name: 'module', arity: -2, run: modules },
   { ...one, name: 'role', arity: 1, run: role },
-  { ...one, name: 'time', arity: 1, run: ({ port }) => timeReply(port.backend.timeMs) },
+  { ...one, name: 'time', arity: 1, run: ({ server }) => timeReply(server.backend.timeMs) },
 ];

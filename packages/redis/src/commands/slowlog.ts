@@ -17,7 +17,7 @@ const help = [
   '    Empty the log.',
 ];
 
-async function run({ requester, port }: ClientSession, args: readonly Buffer[]): Promise<Reply> {
+async function run({ requester, server }: ClientSession, args: readonly Buffer[]): Promise<Reply> {
   const read = async (limit: number, reset = false): Promise<SlowLogPage> =>
     (await requester.execute<'slowlog'>({ type: 'slowlog', limit, token: null, reset })).page;
   const subcommand = String(args[1]).toLowerCase();
@@ -28,7 +28,7 @@ async function run({ requester, port }: ClientSession, args: readonly Buffer[]):
   const count = args[2] === undefined ? DEFAULT_COUNT : Number(integerIn(args[2]));
   if (!(count >= -1)) throw new ReplyError('ERR count should be greater than or equal to -1');
   // Read all entries, even beyond `count`, because `renumber` must see each one to give consecutive IDs.
-  const entries = port.slowLogNumbers.renumber((await read(Number.MAX_SAFE_INTEGER)).entries);
+  const entries = server.slowLogNumbers.renumber((await read(Number.MAX_SAFE_INTEGER)).entries);
   return entries.slice(0, count === -1 ? undefined : count).map(replyOf);
 }
 

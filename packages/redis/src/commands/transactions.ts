@@ -62,7 +62,7 @@ const watch: ConnectionCommand['run'] = async (session, args) => {
     watched.set(id, { id, ...unwatchable });
     throw new ReplyError(`ERR a connection can watch at most ${WATCHED_KEYS_MAX} keys: send UNWATCH, and watch fewer`);
   }
-  const { revision, expiries } = await session.port.cluster.watch(session.requester, ids).catch((error) => {
+  const { revision, expiries } = await session.server.cluster.watch(session.requester, ids).catch((error) => {
     // If this read fails, make EXEC fail too. Otherwise a pipelined transaction would run without its condition.
     for (const id of ids) watched.set(id, { id, ...unwatchable });
     throw error;

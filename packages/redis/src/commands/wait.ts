@@ -32,16 +32,16 @@ async function run(session: ClientSession, args: readonly Buffer[]): Promise<Rep
   const wanted = requireInteger(args[1]);
   const timeoutMs = requireInteger(args[2], 'ERR timeout is not an integer or out of range');
   if (timeoutMs < 0n) throw new ReplyError('ERR timeout is negative');
-  const { requester, port } = session;
+  const { requester, server } = session;
   const { clock, state } = requester.service;
   const untilMs = timeoutMs === 0n ? Number.POSITIVE_INFINITY : clock.monotonicMs() + Number(timeoutMs);
   const leftMs = (): number => untilMs - clock.monotonicMs();
   let { replicas } = state.committed();
   let index: number | undefined;
   const poll = async (): Promise<number> => {
-    const found = index ?? (await port.cluster.writtenIndex(requester));
+    const found = index ?? (await server.cluster.writtenIndex(requester));
     index ??= found;
-    return countReplicas(port.cluster, requester, index);
+    return countReplicas(server.cluster, requester, index);
   };
   for (
     let pollMs = POLL_MS_MIN;

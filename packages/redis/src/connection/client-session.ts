@@ -18,7 +18,7 @@ import type { Transaction } from './transaction.ts';
 /** The state of one client connection, as commands see it. */
 export interface ClientSession extends TrackedClient {
   readonly id: number;
-  readonly port: PortContext;
+  readonly server: ServerContext;
   /** The client's `host:port`. */
   readonly address: string;
   /** The server's `host:port`. */
@@ -69,8 +69,8 @@ export interface ClientSession extends TrackedClient {
   destroy(): void;
 }
 
-/** The state and services that all connections of a port share. */
-export interface PortContext extends Pick<RedisBackend, 'shared' | 'cluster'>, Statistics {
+/** The state and services that all connections of a listener share. */
+export interface ServerContext extends Pick<RedisBackend, 'shared' | 'cluster'>, Statistics {
   readonly backend: RedisBackend;
   readonly channels: Channels;
   readonly changes: ChangeSource;

@@ -54,7 +54,7 @@ export class CommandMeter {
 
   /** @param name from the command table */
   received(name: string | undefined, sizeBytes: number): void {
-    const { meter } = this.#session.port;
+    const { meter } = this.#session.server;
     if (name !== this.#stats?.name) this.#stats = name === undefined ? undefined : meter.statsOf(name);
     meter.receivedBytes += sizeBytes;
     this.#receivedBytes = sizeBytes;

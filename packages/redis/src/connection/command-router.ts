@@ -164,8 +164,8 @@ export class CommandRouter {
       return;
     }
     this.#session.lastCommand = command.name;
-    if (command.name === 'info') this.#knowsOutage = this.#session.port.backend.isCutOff();
-    if (needsQuorum(command) && this.#session.port.backend.isCutOff()) {
+    if (command.name === 'info') this.#knowsOutage = this.#session.server.backend.isCutOff();
+    if (needsQuorum(command) && this.#session.server.backend.isCutOff()) {
       this.#failAtOnce();
       return;
     }
@@ -179,9 +179,9 @@ export class CommandRouter {
       else if (transaction !== undefined) this.#queue(transaction, command, args);
       else if (command.kind === 'connection') this.#runConnectionCommand(command, args);
       else {
-        const { requester, database: number, port } = this.#session;
+        const { requester, database: number, server } = this.#session;
         this.#alone(
-          async () => command.run({ requester, number, cluster: port.cluster, cursors: port.shared.cursors }, args),
+          async () => command.run({ requester, number, cluster: server.cluster, cursors: server.shared.cursors }, args),
           [],
         );
       }
@@ -361,7 +361,7 @@ export class CommandRouter {
       if (tracked !== undefined) tracked.outcome = outcome;
       done(reply);
       if (publications === undefined) return;
-      for (const publication of publications) this.#session.port.cluster.deliver(requester, publication);
+      for (const publication of publications) this.#session.server.cluster.deliver(requester, publication);
     };
     this.#pipeline.add({
       requester,

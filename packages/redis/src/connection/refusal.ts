@@ -60,7 +60,8 @@ export function isOnlyListening({ subscriptions, version }: ClientSession): bool
 }
 
 function refuseUnknown(args: readonly Buffer[], session: ClientSession): string {
-  if (reportUnsupported(session.requester, args[0])) session.port.cluster.reportUnsupported?.(session, String(args[0]));
+  if (reportUnsupported(session.requester, args[0]))
+    session.server.cluster.reportUnsupported?.(session, String(args[0]));
   return withUnsupportedHint(unknownCommand(args), args[0]);
 }
 

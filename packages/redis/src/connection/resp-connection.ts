@@ -11,7 +11,7 @@ import { READ_AHEAD_BYTES, REQUEST_BYTES_MAX } from '../protocol/limits.ts';
 import { isError, type Push, ReplyError } from '../protocol/reply.ts';
 import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { ARGUMENT_OVERHEAD_BYTES, ProtocolError } from '../protocol/request-reader.ts';
-import type { ClientSession, PortContext } from './client-session.ts';
+import type { ClientSession, ServerContext } from './client-session.ts';
 import { ClientSocket, UNSENT_BYTES_MAX } from './client-socket.ts';
 import { CommandRouter, type CommandRouterPorts } from './command-router.ts';
 import { Login } from './login.ts';
@@ -49,7 +49,7 @@ const OVERHEAD_BYTES = 512;
 export interface ConnectionPorts extends Omit<CommandRouterPorts, 'wake' | 'isClosing'> {
   /** Undefined if the connection uses no file descriptor. */
   readonly slot: ConnectionSlot | undefined;
-  readonly context: PortContext;
+  readonly context: ServerContext;
   /** Schedules `flush` for after the current work. */
   readonly flushSoon: (connection: RespConnection) => void;
   readonly onClose: () => void;
@@ -58,7 +58,7 @@ export interface ConnectionPorts extends Omit<CommandRouterPorts, 'wake' | 'isCl
 export class RespConnection implements ClientSession, BufferHolder {
   readonly listener = 'redis';
   readonly id: number;
-  readonly port: PortContext;
+  readonly server: ServerContext;
   readonly address: string;
   readonly localAddress: string;
   readonly createdMs = performance.now();
@@ -97,7 +97,7 @@ export class RespConnection implements ClientSession, BufferHolder {
 
   constructor(id: number, socket: Socket, ports: ConnectionPorts) {
     this.id = id;
-    this.port = ports.context;
+    this.server = ports.context;
     const wake = (): void => ports.flushSoon(this);
     const { clock, pauses } = ports.requests;
     this.lastReadAtMs = clock.monotonicMs();
@@ -115,7 +115,7 @@ export class RespConnection implements ClientSession, BufferHolder {
     const failIfCutOff = (): void => {
       if (ports.context.backend.isCutOff()) this.destroy();
     };
-    this.login = new Login(this.port.backend.authenticator, caller, () => this.destroy(), failIfCutOff);
+    this.login = new Login(this.server.backend.authenticator, caller, () => this.destroy(), failIfCutOff);
     ports.requests.resources.memory.addClient(this);
     if (this.principal !== undefined) return;
     const closeIfUnauthenticated = (): void => {
@@ -169,7 +169,7 @@ export class RespConnection implements ClientSession, BufferHolder {
   get bufferBytes(): number {
     const count = this.subscriptions + this.watched.size;
     if (count !== this.#names.count) {
-      const names = [this.watched.keys(), ...subscriptionKinds.map((kind) => this.port.channels[kind].of(this))];
+      const names = [this.watched.keys(), ...subscriptionKinds.map((kind) => this.server.channels[kind].of(this))];
       this.#names = { count, sizeBytes: count * OVERHEAD_BYTES };
       for (const some of names) for (const { length } of some) this.#names.sizeBytes += 2 * length;
     }
@@ -219,8 +219,8 @@ export class RespConnection implements ClientSession, BufferHolder {
   unsubscribe(): void {
     if (this.subscriptions === 0) return;
     this.subscriptions = 0;
-    this.port.channels.leave(this);
-    this.port.keyEvents.endIfUnwanted();
+    this.server.channels.leave(this);
+    this.server.keyEvents.endIfUnwanted();
   }
 
   /** @param lingerMs how long the socket still accepts input, to avoid a TCP reset */
@@ -265,14 +265,14 @@ export class RespConnection implements ClientSession, BufferHolder {
   #drain(writer: ReplyWriter): void {
     this.#replies.drain((reply, version) => {
       const hasFailed = isError(reply);
-      if (hasFailed) this.port.meter.errorReplies += 1;
+      if (hasFailed) this.server.meter.errorReplies += 1;
       writer.write(hasFailed ? this.#router.errorToSend(reply) : reply, version);
       if (writer.length > UNSENT_BYTES_MAX) this.#write(writer);
     });
   }
 
   #write(writer: ReplyWriter): void {
-    this.port.meter.sentBytes += writer.length;
+    this.server.meter.sentBytes += writer.length;
     this.#socket.write(writer.take());
   }
 
@@ -351,7 +351,7 @@ export class RespConnection implements ClientSession, BufferHolder {
     this.transaction = undefined;
     this.watched.clear();
     this.unsubscribe();
-    this.port.tracking.disable(this);
+    this.server.tracking.disable(this);
     this.#ports.onClose();
   }
 }

@@ -32,7 +32,7 @@ const HEAD_BYTES_MAX = 32;
 /** An upper bound for the RESP framing bytes per string that `replyBytes` does not count. */
 const ITEM_FRAMING_BYTES = 12;
 
-/** Encodes replies consecutively into one buffer. A port's connections share one writer. */
+/** Encodes replies consecutively into one buffer. A listener's connections share one writer. */
 export class ReplyWriter {
   #buffer = Buffer.allocUnsafe(START_BYTES);
   #length = 0;

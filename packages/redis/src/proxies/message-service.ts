@@ -11,7 +11,7 @@ import {
 } from '@holdfast/protocol';
 import type { LocalAccess } from '../access/local-access.ts';
 import { publicationIn } from '../commands/messages.ts';
-import type { PortContext } from '../connection/client-session.ts';
+import type { ServerContext } from '../connection/client-session.ts';
 import type { Publication } from '../messages/channels.ts';
 import { checkDatabase } from './checked-units.ts';
 import { MessageStream, noPage } from './message-stream.ts';
@@ -26,13 +26,13 @@ const [publishVerb, shardVerb] = [Buffer.from('publish'), Buffer.from('spublish'
 
 /** A node's side of pub/sub through proxies. `receive` and `publish` serve proxies older than 0.6.0. */
 export class MessageService {
-  readonly #port: PortContext;
+  readonly #server: ServerContext;
   readonly #access: LocalAccess;
   readonly #streams = new Map<ProxyConnection, MessageStream>();
   readonly #flushes = new WeakMap<ProxyConnection, Promise<void>>();
 
-  constructor(port: PortContext, access: LocalAccess) {
-    this.#port = port;
+  constructor(server: ServerContext, access: LocalAccess) {
+    this.#server = server;
     this.#access = access;
   }
 
@@ -40,7 +40,7 @@ export class MessageService {
     connection: ProxyConnection,
     query: RequestOf<'redis-stream-update'>,
   ): Promise<Answers['redis-stream-update']> {
-    const { shared } = this.#port;
+    const { shared } = this.#server;
     const stream = query.stream === null ? this.#newStream(connection) : this.#streamOf(connection, query.stream);
     if (stream === undefined) return { stream: null, offsets: [] };
     for (const change of query.changes) stream.update(change);
@@ -94,7 +94,7 @@ export class MessageService {
 
   /** Waits for the messages that a publisher sent through its previous node. Gives up if a peer is unresponsive. */
   async #awaitEarlier(publisher: string, first: number): Promise<void> {
-    const { shared, backend } = this.#port;
+    const { shared, backend } = this.#server;
     if (first === 1) return;
     let isFlushed = false;
     const flushed = this.#access.flushOthers().then(() => (isFlushed = true));
@@ -111,7 +111,7 @@ export class MessageService {
 
   #newStream(connection: ProxyConnection): MessageStream {
     this.onClose(connection);
-    const { shared, backend } = this.#port;
+    const { shared, backend } = this.#server;
     const stream = new MessageStream(
       Math.floor(backend.random() * 2 ** 48),
       connection.principal,

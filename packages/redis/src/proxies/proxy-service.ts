@@ -32,7 +32,7 @@ import { bindSha } from '../commands/scripts.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
 import { watchedIn } from '../commands/transactions.ts';
 import { reportUnsupported } from '../commands/unsupported.ts';
-import type { ClientSession, PortContext } from '../connection/client-session.ts';
+import type { ClientSession, ServerContext } from '../connection/client-session.ts';
 import { authorize } from '../connection/refusal.ts';
 import { encodeInput, encodeOutput } from '../execution/codec.ts';
 import type { ExecutionEnvironment } from '../execution/keyspace.ts';
@@ -42,15 +42,15 @@ import { scriptOf } from '../execution/slow-runs.ts';
 import { describeCalls, isScriptBySha, namesScript, recordOversizedScripts } from '../execution/slow-units.ts';
 import { afterNotice, isSlowToDecode } from '../execution/stalls.ts';
 import { isRead, type Unit } from '../execution/unit.ts';
-import { environmentOf } from '../port-context.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
+import { environmentOf } from '../server-context.ts';
 import { checkDatabase, checkedUnits } from './checked-units.ts';
 import { MessageService } from './message-service.ts';
 import { ProxySettingsReports } from './proxy-settings.ts';
 import { WriteScheduler } from './write-scheduler.ts';
 
-/** The commands allowed in `redis-call`. They get a partial session, with only `port`, `requester` and `version`. */
+/** The commands allowed in `redis-call`. They get a partial session, with only `server`, `requester` and `version`. */
 const callable: ReadonlySet<string> = new Set(['info', 'pubsub', 'script']);
 const noOutput = new Uint8Array(0);
 const notUpgraded: Failure = {
@@ -60,17 +60,17 @@ const notUpgraded: Failure = {
 
 export class ProxyService implements ProxyHandler {
   readonly settings: ProxySettingsReports;
-  readonly #port: PortContext;
+  readonly #server: ServerContext;
   readonly #requests: RequestService;
   readonly #environment: ExecutionEnvironment;
   readonly #messages: MessageService;
   readonly #schedulers = new WeakMap<ProxyConnection, WriteScheduler>();
 
-  constructor(port: PortContext, access: LocalAccess) {
-    this.#port = port;
-    this.#messages = new MessageService(port, access);
-    this.#requests = port.backend.requests;
-    this.#environment = environmentOf(port);
+  constructor(server: ServerContext, access: LocalAccess) {
+    this.#server = server;
+    this.#messages = new MessageService(server, access);
+    this.#requests = server.backend.requests;
+    this.#environment = environmentOf(server);
     this.settings = new ProxySettingsReports(this.#requests.clock);
   }
 
@@ -105,7 +105,7 @@ export class ProxyService implements ProxyHandler {
   schedule(connection: ProxyConnection, write: ProxiedWrite): void {
     let scheduler = this.#schedulers.get(connection);
     if (scheduler === undefined) {
-      scheduler = new WriteScheduler(this.#requests, this.#port.slowRuns);
+      scheduler = new WriteScheduler(this.#requests, this.#server.slowRuns);
       this.#schedulers.set(connection, scheduler);
     }
     scheduler.add(write);
@@ -170,7 +170,7 @@ export class ProxyService implements ProxyHandler {
   }
 
   async #withScript({ requester, args: given, keys, database }: Call): Promise<Call> {
-    const args = await bindSha(given, { port: this.#port });
+    const args = await bindSha(given, { server: this.#server });
     return new Call(requester, executableOf(args[0] as Buffer), args, keys, database);
   }
 
@@ -245,7 +245,7 @@ export class ProxyService implements ProxyHandler {
     // Catch up before INFO, so that its key counts include writes that the proxy sent to another node.
     if (command.name === 'info') await this.#view(requester.principal, timeoutMs, 0, () => ({}));
     const version = query.version === 3 ? 3 : 2;
-    const session = { port: this.#port, requester, version } as ClientSession;
+    const session = { server: this.#server, requester, version } as ClientSession;
     let reply: Reply;
     try {
       if (!fitsArity(command.arity, args)) throw wrongArity(command.name);

@@ -34,7 +34,7 @@ export interface TrackingOptions {
 }
 
 export interface TrackedClient extends Subscriber {
-  readonly port: { readonly sessions: ReadonlyMap<number, TrackedClient> };
+  readonly server: { readonly sessions: ReadonlyMap<number, TrackedClient> };
   readonly version: ProtocolVersion;
   readonly subscriptions: number;
   readonly transaction: object | undefined;
@@ -109,7 +109,7 @@ export class ClientTracker {
   get target(): TrackedClient | undefined {
     const { session, options } = this;
     if (options.redirectId === 0) return session;
-    const target = session.port.sessions.get(options.redirectId);
+    const target = session.server.sessions.get(options.redirectId);
     return target !== undefined && !target.isEnding && mayRedirect(session, target) ? target : undefined;
   }
 

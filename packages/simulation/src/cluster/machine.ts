@@ -3,7 +3,7 @@ import type { EmbeddedNode, NodeConfig } from '@holdfast/node';
 import { type MemberInternals, type Platform, startNodeOn } from '@holdfast/node/simulated';
 import { MACHINE_VERSION_MAX, problemOf } from '@holdfast/protocol';
 import { NONE, type NodeId } from '@holdfast/raft';
-import type { RedisPort } from '@holdfast/redis';
+import type { RedisListener } from '@holdfast/redis';
 import { lua } from '@holdfast/redis/simulated';
 import type { Stored } from '@holdfast/replica';
 import type { DiskCopy } from '@holdfast/storage';
@@ -48,7 +48,7 @@ export class Machine extends Hardware {
   node: RunningNode | undefined;
   /** The node's public handle. Set once startup has completed, and cleared when the node begins to stop. */
   serving: EmbeddedNode | undefined;
-  redisPort: RedisPort | undefined;
+  redisListener: RedisListener | undefined;
   /** If set, the next process crashes at its nth call of `Incarnation.effect`, and is restarted. */
   crashAtNextStart: number | undefined;
   /** A fault has damaged the disk, and no start has repaired it yet. */
@@ -102,8 +102,8 @@ export class Machine extends Hardware {
       onListening: (peerId) => {
         if (incarnation.isAlive) this.peerId = peerId;
       },
-      onRedisPort: (port) => {
-        if (incarnation.isAlive) this.redisPort = port;
+      onRedisListener: (listener) => {
+        if (incarnation.isAlive) this.redisListener = listener;
       },
       report: (level, message, fields) => {
         log(level, message, fields);
@@ -376,7 +376,7 @@ export class Machine extends Hardware {
     this.incarnation = undefined;
     this.node = undefined;
     this.serving = undefined;
-    this.redisPort = undefined;
+    this.redisListener = undefined;
     if (incarnation !== undefined) this.#world.network.leave(incarnation, isPowerCut);
     const watchers = [...this.#deathWatch];
     this.#deathWatch.clear();

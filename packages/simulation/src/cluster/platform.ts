@@ -3,7 +3,7 @@ import type { Clock, Logger } from '@holdfast/base';
 import type { NodeConfig } from '@holdfast/node';
 import type { Instruments, Platform } from '@holdfast/node/simulated';
 import { versionNeededBy } from '@holdfast/protocol';
-import { RedisPort } from '@holdfast/redis';
+import { RedisListener } from '@holdfast/redis';
 import type { StorageBootPorts } from '@holdfast/replica';
 import type { ApplyObserver } from '@holdfast/sessions';
 import { Ballast, checksum, DataDirectory, noCompression } from '@holdfast/storage';
@@ -33,7 +33,7 @@ export interface ProcessHooks extends Pick<Instruments, 'onMember' | 'raftTap'> 
   readonly report: Logger;
   readonly isCopy?: boolean;
   readonly onListening?: (peerId: string) => void;
-  readonly onRedisPort?: (port: RedisPort) => void;
+  readonly onRedisListener?: (listener: RedisListener) => void;
 }
 
 /**
@@ -101,11 +101,11 @@ export function platformOf(world: World, hardware: Hardware, incarnation: Incarn
     },
     resolveAddress: async (address) => [address],
     canConnect: async (address) => network.listenerAt(address) !== undefined,
-    async openRedisPort({ listen }, backend, statistics) {
-      const port = RedisPort.unbound(backend, statistics);
-      port.address = listen;
-      hooks.onRedisPort?.(port);
-      return port;
+    async openRedisListener({ listen }, backend, statistics) {
+      const listener = RedisListener.unbound(backend, statistics);
+      listener.address = listen;
+      hooks.onRedisListener?.(listener);
+      return listener;
     },
     process: {
       gauges: gaugesOf(clock),

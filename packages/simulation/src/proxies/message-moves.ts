@@ -39,7 +39,7 @@ export async function moveMessages(target: Target): Promise<void> {
   const addresses = machines.map(({ hostAddress }) => hostAddress);
   const proxies = ['left', 'right'].map((name) => new ProxyMachine(world, name, addresses));
   for (const proxy of proxies) proxy.start();
-  await until(world, () => proxies.every(({ redisPort }) => redisPort !== undefined));
+  await until(world, () => proxies.every(({ redisListener }) => redisListener !== undefined));
   const traffic = new MessageTraffic(world, proxies);
   await traffic.subscribe();
   const isConnected = (): boolean =>
@@ -84,7 +84,7 @@ async function subscribeLate(target: Target): Promise<void> {
   await until(world, () => cluster.hasConverged);
   const proxy = new ProxyMachine(world, 'late', [machine.hostAddress]);
   proxy.start();
-  await until(world, () => proxy.redisPort !== undefined);
+  await until(world, () => proxy.redisListener !== undefined);
   const client = connectRedis(proxy);
   client.onPush = (push) => {
     if (push[0] === 'pmessage')

@@ -1,6 +1,6 @@
 import type { Logger } from '@holdfast/base';
 import { type ProxyPlatform, RedisProxy } from '@holdfast/proxy';
-import { RedisPort } from '@holdfast/redis';
+import { RedisListener } from '@holdfast/redis';
 import { Incarnation } from '../cluster/incarnation.ts';
 import { MachineClock } from '../cluster/machine-clock.ts';
 import { gaugesOf, rootSecret, soonOf } from '../cluster/platform.ts';
@@ -20,7 +20,7 @@ export class ProxyMachine implements ProxyServer {
   isClusterMode = false;
   incarnation: Incarnation | undefined;
   /** Undefined while the proxy is not listening. */
-  redisPort: RedisPort | undefined;
+  redisListener: RedisListener | undefined;
   readonly #world: World;
   readonly #nodes: readonly string[];
   readonly #deathWatch = new Set<() => void>();
@@ -62,7 +62,7 @@ export class ProxyMachine implements ProxyServer {
       inheritsListener: acceptQueued !== undefined,
       localToken: this.isCompromised ? undefined : () => rootSecret,
     };
-    RedisProxy.start(this.#platformOf(incarnation), settings, RedisPort.unbound).then(
+    RedisProxy.start(this.#platformOf(incarnation), settings, RedisListener.unbound).then(
       (proxy) => {
         if (!incarnation.isAlive) return;
         this.#onListening(proxy);
@@ -90,9 +90,9 @@ export class ProxyMachine implements ProxyServer {
   async stop(): Promise<void> {
     const { incarnation } = this;
     const proxy = this.#proxy;
-    if (incarnation === undefined || proxy === undefined || this.redisPort === undefined) return;
+    if (incarnation === undefined || proxy === undefined || this.redisListener === undefined) return;
     this.#world.trace.line(this.name, () => 'is told to stop');
-    this.redisPort = undefined;
+    this.redisListener = undefined;
     await new Promise<void>((resolve) => {
       this.onDeath(resolve);
       incarnation.enter(() => void proxy.stop().then(() => incarnation.isAlive && this.crash(false)));
@@ -112,7 +112,7 @@ export class ProxyMachine implements ProxyServer {
     counts.unknownProxyWrites += this.#proxy?.counters.unknownOutcomes ?? 0;
     this.incarnation?.end();
     this.incarnation = undefined;
-    this.redisPort = undefined;
+    this.redisListener = undefined;
     this.#proxy = undefined;
   }
 
@@ -129,7 +129,7 @@ export class ProxyMachine implements ProxyServer {
 
   #onListening(proxy: RedisProxy): void {
     this.#proxy = proxy;
-    this.redisPort = proxy.port;
+    this.redisListener = proxy.listener;
     if (!this.isCompromised) return;
     const { upstreams } = proxy;
     const principalOf = upstreams.principalOf.bind(upstreams);

@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
-import type { RedisPort } from '@holdfast/redis';
+import type { RedisListener } from '@holdfast/redis';
 import type { Incarnation } from '../cluster/incarnation.ts';
 import { RespClient } from './resp-client.ts';
 
@@ -11,13 +11,13 @@ export interface RedisServer {
   readonly name: string;
   readonly who: string;
   readonly incarnation: Incarnation | undefined;
-  readonly redisPort: RedisPort | undefined;
+  readonly redisListener: RedisListener | undefined;
   onDeath(run: () => void): unknown;
 }
 
 /** Opens a loopback connection to a machine's Redis listener. Returns a closed client if no listener is running. */
 export function connectRedis(machine: RedisServer): RespClient {
-  const { incarnation, redisPort } = machine;
+  const { incarnation, redisListener } = machine;
   let inbound = '';
   // One buffer keeps the bytes in order across a pause of the process.
   const deliver = (): void => {
@@ -48,9 +48,9 @@ export function connectRedis(machine: RedisServer): RespClient {
     end: () => close(true),
     destroySoon: () => close(true),
   });
-  if (redisPort === undefined) client.onClose();
+  if (redisListener === undefined) client.onClose();
   else {
-    redisPort.accept(socket as unknown as Socket);
+    redisListener.accept(socket as unknown as Socket);
     machine.onDeath(() => client.onClose());
   }
   return client;

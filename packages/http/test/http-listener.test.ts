@@ -3,21 +3,21 @@ import { once } from 'node:events';
 import { Agent } from 'node:http';
 import { createConnection } from 'node:net';
 import { hostname } from 'node:os';
-import { HttpPort } from '../src/http-port.ts';
+import { HttpListener } from '../src/http-listener.ts';
 import { send } from './http-node.ts';
 import { startingNode } from './starting-node.ts';
 
 describe('the HTTP port', () => {
-  let port: HttpPort | undefined;
+  let listener: HttpListener | undefined;
 
   before(async () => {
-    port = await HttpPort.open({ listen: '127.0.0.1:0', names: ['Sessions.example'] }, startingNode);
+    listener = await HttpListener.open({ listen: '127.0.0.1:0', names: ['Sessions.example'] }, startingNode);
   });
 
-  after(() => port?.close());
+  after(() => listener?.close());
 
   const get = (path: string, headers: Record<string, string> = {}) =>
-    send(port?.address ?? '', `GET ${path}`, undefined, headers);
+    send(listener?.address ?? '', `GET ${path}`, undefined, headers);
 
   it('lives, and is not ready, while the node starts', async () => {
     const [live, ready] = [await get('/livez'), await get('/readyz')];
@@ -29,7 +29,7 @@ describe('the HTTP port', () => {
 
   it('requires a voter only if the parameter says so', async () => {
     const notReady = async (_: string, needsVoter = false) => (needsVoter ? 'this node is a learner' : undefined);
-    const learner = await HttpPort.open({ listen: '127.0.0.1:0', names: [] }, { ...startingNode, notReady });
+    const learner = await HttpListener.open({ listen: '127.0.0.1:0', names: [] }, { ...startingNode, notReady });
     assert.ok(learner);
     const statusOf = async (query: string) => (await send(learner.address, `GET /readyz${query}`)).status;
     const queries = ['', '?voter=false', '?voter', '?voter=true', '?voter=no'];
@@ -50,7 +50,7 @@ describe('the HTTP port', () => {
   });
 
   it('is asked under its address, its own names, and from its own pages', async () => {
-    const address = port?.address ?? '';
+    const address = listener?.address ?? '';
     for (const headers of [
       { host: 'localhost:1' },
       { host: '[::1]:8400' },
@@ -73,7 +73,7 @@ describe('the HTTP port', () => {
       ['\x16\x03\x01', 400],
       [`GET /${'a'.repeat(120_000)} HTTP/1.1\r\n\r\n`, 431],
     ] as const) {
-      const { port: number, hostname: host } = new URL(`http://${port?.address}`);
+      const { port: number, hostname: host } = new URL(`http://${listener?.address}`);
       const socket = createConnection({ port: Number(number), host });
       let heard = '';
       socket.on('data', (chunk) => {
@@ -88,7 +88,7 @@ describe('the HTTP port', () => {
   });
 
   it('keeps a connection, also when it refuses what comes with a body', async () => {
-    const { port: number, hostname: host } = new URL(`http://${port?.address}`);
+    const { port: number, hostname: host } = new URL(`http://${listener?.address}`);
     const socket = createConnection({ port: Number(number), host });
     const statuses: (string | undefined)[] = [];
     for (const sent of ['GET /livez', 'PUT /nothing', 'PUT /v1/sessions/s1', 'POST /livez', 'GET /livez']) {
@@ -103,7 +103,7 @@ describe('the HTTP port', () => {
   });
 
   it('accepts a probe while idle clients hold all connections', async () => {
-    const small = await HttpPort.open({ listen: '127.0.0.1:0', connectionsMax: 10 }, startingNode);
+    const small = await HttpListener.open({ listen: '127.0.0.1:0', connectionsMax: 10 }, startingNode);
     const agent = new Agent({ keepAlive: true });
     try {
       const live = (agent?: Agent) => send(small?.address ?? '', 'GET /livez', undefined, {}, agent);
@@ -118,11 +118,11 @@ describe('the HTTP port', () => {
   });
 
   it('warns of a port that is taken if nobody asked for it, and else refuses', async () => {
-    const listen = port?.address ?? '';
+    const listen = listener?.address ?? '';
     const warnings: string[] = [];
     const told = { ...startingNode, report: (_: string, message: string) => void warnings.push(message) };
-    assert.equal(await HttpPort.open({ listen, isOptional: true }, told), undefined);
+    assert.equal(await HttpListener.open({ listen, isOptional: true }, told), undefined);
     assert.match(warnings[0] ?? '', /--http none/);
-    await assert.rejects(HttpPort.open({ listen }, told), { code: 'VALIDATION' });
+    await assert.rejects(HttpListener.open({ listen }, told), { code: 'VALIDATION' });
   });
 });

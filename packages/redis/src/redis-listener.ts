@@ -9,15 +9,15 @@ import { invalid, problemOf } from '@holdfast/protocol';
 import type { RedisBackend } from './backend.ts';
 import { PopWaiters } from './blocking/pop-waiters.ts';
 import { StreamWaiters } from './blocking/stream-waiters.ts';
-import type { PortContext } from './connection/client-session.ts';
+import type { ServerContext } from './connection/client-session.ts';
 import { MOVING_SECONDS, movingPush } from './connection/moving.ts';
 import { closeInPauses } from './connection/quick-close.ts';
 import { TOO_MANY_CLIENTS } from './connection/reserved-commands.ts';
 import { RespConnection } from './connection/resp-connection.ts';
 import { RunDispatcher } from './execution/run-dispatcher.ts';
-import { environmentOf, portContext } from './port-context.ts';
 import { nullList } from './protocol/reply.ts';
 import { ReplyWriter } from './protocol/reply-writer.ts';
+import { environmentOf, serverContext } from './server-context.ts';
 import type { RedisSettings } from './settings.ts';
 import type { Statistics } from './statistics.ts';
 
@@ -47,7 +47,7 @@ const bind: Listen = (server, address) =>
     throw invalid(problem, 'choose another --redis HOST:PORT', 'redis-port-unavailable');
   });
 
-export class RedisPort {
+export class RedisListener {
   readonly #server: Server;
   readonly #sockets: OpenSockets;
   readonly #dispatcher: RunDispatcher;
@@ -57,7 +57,7 @@ export class RedisPort {
   readonly #moving = new WeakSet<RespConnection>();
   readonly #writer = new ReplyWriter();
   readonly #backend: RedisBackend;
-  readonly context: PortContext;
+  readonly context: ServerContext;
   #flushing: RespConnection[] = [];
   /** A random base for client IDs, so that CLIENT TRACKING REDIRECT with an ID from another node matches no client here. */
   #idBase = 0;
@@ -74,7 +74,7 @@ export class RedisPort {
     backend.requests.pauses.waitFor(() => this.#hasBacklog());
     this.#backend = backend;
     const tcpPort = (): number => (server.address() as AddressInfo | null)?.port ?? 0;
-    this.context = portContext(backend, statistics, this.#connections, tcpPort);
+    this.context = serverContext(backend, statistics, this.#connections, tcpPort);
     this.#dispatcher = new RunDispatcher(
       backend.soon,
       environmentOf(this.context),
@@ -93,7 +93,7 @@ export class RedisPort {
     backend: RedisBackend,
     statistics: Statistics,
     listen: Listen = bind,
-  ): Promise<RedisPort> {
+  ): Promise<RedisListener> {
     const certificate = await ServedCertificate.read(settings, 'redis', backend.report);
     // A client that half-closes after its last request still gets the replies.
     const options = { allowHalfOpen: true, noDelay: true, ...tcpKeepAlive };
@@ -101,19 +101,21 @@ export class RedisPort {
       certificate === undefined
         ? createServer(options)
         : createTlsServer({ ...options, ...certificate.serverOptions, handshakeTimeout: HANDSHAKE_TIMEOUT_MS });
-    const port = new RedisPort(server, backend, statistics, certificate !== undefined);
-    port.certificate = certificate;
-    port.#idBase = randomInt(1, 1e6) * 1e9;
-    server.on(certificate === undefined ? 'connection' : 'secureConnection', (socket: Socket) => port.accept(socket));
-    port.address = await listen(server, settings.listen);
-    port.context.idleTimeout.seconds = Math.ceil((settings.idleTimeoutMs ?? 0) / 1_000);
+    const listener = new RedisListener(server, backend, statistics, certificate !== undefined);
+    listener.certificate = certificate;
+    listener.#idBase = randomInt(1, 1e6) * 1e9;
+    server.on(certificate === undefined ? 'connection' : 'secureConnection', (socket: Socket) =>
+      listener.accept(socket),
+    );
+    listener.address = await listen(server, settings.listen);
+    listener.context.idleTimeout.seconds = Math.ceil((settings.idleTimeoutMs ?? 0) / 1_000);
     certificate?.renewOn(server as TlsServer, settings.certificateCheckMs);
-    return port;
+    return listener;
   }
 
-  /** A port that does not listen: the simulator passes its connections to `accept`. */
-  static unbound(backend: RedisBackend, statistics: Statistics): RedisPort {
-    return new RedisPort(createServer(), backend, statistics);
+  /** A listener that does not listen: the simulator passes its connections to `accept`. */
+  static unbound(backend: RedisBackend, statistics: Statistics): RedisListener {
+    return new RedisListener(createServer(), backend, statistics);
   }
 
   /**
@@ -129,7 +131,7 @@ export class RedisPort {
       await this.#pollUntil(graceMs, () => open().length === 0 || isCancelled());
       if (isCancelled()) return;
     }
-    const others = open().some(({ moving }) => moving?.wantsAddress) ? await this.#backend.otherPorts() : [];
+    const others = open().some(({ moving }) => moving?.wantsAddress) ? await this.#backend.otherListeners() : [];
     const targets = others.filter(({ isAdvertised }) => isAdvertised).map(({ address }) => address);
     // Use the time as the sequence number, because clients ignore a MOVING whose number they have seen from any node.
     const number = Date.now();
@@ -171,7 +173,7 @@ export class RedisPort {
     clearTimeout(timer);
   }
 
-  /** Closes the port of a proxy. Commands in progress get `timeoutMs` to finish. */
+  /** Closes the listener of a proxy. Commands in progress get `timeoutMs` to finish. */
   async closeQuickly(timeoutMs: number): Promise<void> {
     let hasSockets = this.#server.listening;
     this.#server.close(() => {

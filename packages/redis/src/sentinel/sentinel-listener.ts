@@ -19,9 +19,9 @@ const DEFAULT_NAME = 'mymaster';
 export interface SentinelBackend {
   readonly authenticator: Authenticator;
   readonly resources: Resources;
-  /** This port's address as other nodes report it to clients; null until it is known. */
+  /** This listener's address as other nodes report it to clients; null until it is known. */
   readonly sentinelAddress: () => string | null;
-  /** The Redis port's certificate. */
+  /** The Redis listener's certificate. */
   readonly certificate: ServedCertificate | undefined;
   readonly topology: () => Topology;
   /** The master's name in SENTINEL MASTERS, ROLE and INFO. Default: `mymaster`. */
@@ -30,7 +30,7 @@ export interface SentinelBackend {
   readonly names?: MasterNames;
 }
 
-export class SentinelPort {
+export class SentinelListener {
   readonly #server: Server;
   readonly #sockets: OpenSockets;
   readonly #backend: SentinelBackend;
@@ -65,21 +65,21 @@ export class SentinelPort {
   }
 
   /** @throws {RequestError} VALIDATION */
-  static async open(listen: string, backend: SentinelBackend): Promise<SentinelPort> {
+  static async open(listen: string, backend: SentinelBackend): Promise<SentinelListener> {
     const server = createServer({ noDelay: true, ...tcpKeepAlive });
-    const port = new SentinelPort(server, backend);
+    const listener = new SentinelListener(server, backend);
     try {
-      port.address = await listenAt(server, listen);
+      listener.address = await listenAt(server, listen);
     } catch (error) {
       const problem = `the Sentinel port cannot listen on ${listen}: ${problemOf(error)}`;
       throw new RequestError({ code: 'VALIDATION', problem, hint: 'choose another --redis-sentinel HOST:PORT' });
     }
-    return port;
+    return listener;
   }
 
-  /** A port that does not listen: the simulator passes its connections to `accept`. */
-  static unbound(address: string, backend: SentinelBackend): SentinelPort {
-    return Object.assign(new SentinelPort(createServer(), backend), { address });
+  /** A listener that does not listen: the simulator passes its connections to `accept`. */
+  static unbound(address: string, backend: SentinelBackend): SentinelListener {
+    return Object.assign(new SentinelListener(createServer(), backend), { address });
   }
 
   /** Tells clients the new master, then closes. Take this node out of service first, so that it is not chosen as master. */

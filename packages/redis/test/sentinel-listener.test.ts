@@ -11,12 +11,12 @@ import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts
 import { testService } from '../../../test-kit/src/test-service.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 import { Wire } from '../../../test-kit/src/wire.ts';
-import { SentinelPort } from '../src/index.ts';
+import { SentinelListener } from '../src/index.ts';
 
 describe('the Sentinel port', () => {
   let master: string | undefined;
   let sentinels: string[];
-  let sentinel: SentinelPort;
+  let sentinel: SentinelListener;
   const connect = (): Wire => new Wire(splitHostPort(sentinel.address).port);
   /** The reply as words, without RESP framing. */
   const query = async (subcommand: string, name = 'mymaster'): Promise<string> => {
@@ -30,7 +30,7 @@ describe('the Sentinel port', () => {
   beforeEach(async () => {
     master = '0.0.0.0:6379';
     sentinels = ['n2:26379', 'n3:26379'];
-    sentinel = await SentinelPort.open('127.0.0.1:0', {
+    sentinel = await SentinelListener.open('127.0.0.1:0', {
       authenticator: authenticatorOf(),
       resources: testService().resources,
       sentinelAddress: () => 'n1:26379',

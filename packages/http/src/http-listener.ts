@@ -46,7 +46,7 @@ const CROWDED_SHARE = 0.9;
 /** The size limit of a request line plus headers: a percent-encoded Redis key of 32 KiB, and 16 KiB of headers. */
 const HEAD_BYTES_MAX = 112 * 1_024;
 
-export class HttpPort {
+export class HttpListener {
   readonly #server: Server;
   readonly #sockets: OpenSockets;
   /** `host:port` it listens on. */
@@ -62,7 +62,7 @@ export class HttpPort {
    * Logs a warning and returns undefined if an optional listener cannot bind.
    * @throws {RequestError} VALIDATION
    */
-  static async open(settings: HttpSettings, backend: HttpBackend): Promise<HttpPort | undefined> {
+  static async open(settings: HttpSettings, backend: HttpBackend): Promise<HttpListener | undefined> {
     const certificate = await ServedCertificate.read(settings, 'http', backend.report);
     const { memory, connections } = backend.requests.resources;
     const connectionBytes = bytesPerConnection[certificate === undefined ? 'plain' : 'tls'];
@@ -111,7 +111,7 @@ export class HttpPort {
       httpCertificateIsClientCa: certificate?.validity.isClientCa,
       httpCertificateProblem: certificate?.reloadProblem,
     }));
-    return new HttpPort(server, sockets, address);
+    return new HttpListener(server, sockets, address);
   }
 
   async close(): Promise<void> {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { RedisBackend } from './backend.ts';
 import { infoText } from './commands/server-info.ts';
-import type { PortContext } from './connection/client-session.ts';
+import type { ServerContext } from './connection/client-session.ts';
 import { IdleTimeout } from './connection/idle-timeout.ts';
 import type { ExecutionEnvironment } from './execution/keyspace.ts';
 import { SlowRuns } from './execution/slow-runs.ts';
@@ -12,12 +12,12 @@ import type { Statistics } from './statistics.ts';
 import { Tracking } from './tracking/tracking.ts';
 
 /** A node without a Redis listener also needs a context, to execute scripts as leader. It uses the default arguments. */
-export function portContext(
+export function serverContext(
   backend: RedisBackend,
   statistics: Statistics,
-  sessions: PortContext['sessions'] = new Map(),
+  sessions: ServerContext['sessions'] = new Map(),
   tcpPort = (): number => 0,
-): PortContext {
+): ServerContext {
   const { shared, requests, report, cluster } = backend;
   const { channels } = shared;
   const { changes, watcher } = cluster;
@@ -41,7 +41,7 @@ export function portContext(
 }
 
 /** The environment of commands that this process executes on its own replica. */
-export function environmentOf(context: PortContext): ExecutionEnvironment {
+export function environmentOf(context: ServerContext): ExecutionEnvironment {
   const { backend } = context;
   return {
     scripts: backend.shared.scripts,
