@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { boolean, type Codec, integerOrNull, request, text } from '../src/bytes/parts.ts';
-import { encodeArray, problemOf, setText, textAt } from '../src/index.ts';
+import { encodeArray, problemOf, setText, textAt, withLegacyText } from '../src/index.ts';
 import { type GetQuery, get } from '../src/operations/sessions/get.ts';
 import { type TouchCommand, touch } from '../src/operations/sessions/touch.ts';
 
@@ -27,6 +27,14 @@ describe('what is read and written in place', () => {
       }),
     );
     assert.equal(textAt(Uint8Array.of(0x61, 0xc3), 0, 2), undefined);
+  });
+
+  it('keeps the byte order mark of a touched ID in the logs of versions 1 to 3', () => {
+    const id = `\uFEFF${'a'.repeat(64)}`;
+    const replayedId = ({ decode }: Codec<TouchCommand>) =>
+      withLegacyText(() => decode(encodeArray([id, null]), 'it')).id;
+    assert.equal(replayedId(touch.request), id);
+    assert.equal(replayedId(anyTouch), id.slice(1));
   });
 
   it('is of gets and touches what msgpack makes of them, also of broken ones', () => {

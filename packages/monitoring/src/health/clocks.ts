@@ -55,6 +55,7 @@ export function clientClockFinding(clientAheadMs: number, nodes: readonly Releas
  */
 function howToCorrect(nodes: readonly Released[]): string {
   const steps = 'NTP while the cluster runs, and keep it running for 15 s after the clock is set.';
+  // No member runs beside these releases, but `doctor` may be pointed at such a cluster before its upgrade.
   if (!nodes.some(({ version }) => /^0\.[345]\./.test(version ?? ''))) return `Enable ${steps}`;
   return `Upgrade all nodes first, because before release 0.6.0 a correction can end every session. Then enable ${steps}`;
 }

@@ -2,7 +2,7 @@ import { invalid, type RequestError } from '@holdfast/protocol';
 import type { Clock } from '@holdfast/replica';
 import type { DataDirectory, NodeRecord } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
-import { isUnsupported, withStream } from '../rpc/client.ts';
+import { withStream } from '../rpc/client.ts';
 import { isMatch, probeProtocol, serveProbe } from '../rpc/probe.ts';
 import type { RpcStream } from '../rpc/stream.ts';
 import { qualifiedClusterId } from './epoch.ts';
@@ -30,21 +30,17 @@ export async function refuseRivalRecovery(
   const origin = qualifiedClusterId({ clusterId, epoch: fromEpoch });
   const protocol = probeProtocol('/holdfast/recovered/2');
   serveProbe({ host, clock }, protocol, origin);
-  // A recovered node of release 0.2.0 detects another one only by whether this protocol ID is served.
-  const oldProtocol = { ...protocol, id: `/holdfast/recovered/${origin}` };
-  host.handle(oldProtocol.id, (channel) => void channel.close());
   // Skip the check once other nodes have joined: the operator has then chosen this recovered node as the one to keep.
   if (members.length > 1) return;
 
   const wasMember = ({ channel }: RpcStream): boolean => retired.some(({ peerId }) => peerId === channel.remote.peerId);
   const isRival = (address: string): Promise<boolean> =>
-    withStream({ host, clock }, protocol, { address }, async (stream) => wasMember(stream) && isMatch(stream, origin))
-      .catch(
-        (error: unknown) =>
-          isUnsupported(error) &&
-          withStream({ host, clock }, oldProtocol, { address }, async (stream) => wasMember(stream)),
-      )
-      .catch(() => false);
+    withStream(
+      { host, clock },
+      protocol,
+      { address },
+      async (stream) => wasMember(stream) && isMatch(stream, origin),
+    ).catch(() => false);
 
   const addresses = [...new Set([...retired.map(({ address }) => address), ...join])];
   const results = await Promise.all(addresses.map(isRival));

@@ -12,6 +12,9 @@ type Setting = boolean | number | null;
 /**
  * A fast codec for requests of a session ID and one setting, such as a TTL. It handles the common encodings directly,
  * and leaves all others, including malformed ones, to `general`.
+ *
+ * `general` cannot replace it. Under `withLegacyText`, only this codec keeps an ID's leading byte order mark, and
+ * replaying a `touch` from an old log must find the same session as before.
  * @param make builds the request, or returns undefined if the setting has the wrong type
  */
 export function idRequest<R extends { readonly id: string }>(

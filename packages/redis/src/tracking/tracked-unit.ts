@@ -1,7 +1,6 @@
 import type { Call } from '../commands/call.ts';
 import type { ClientSession } from '../connection/client-session.ts';
 import type { Outcome, Unit } from '../execution/unit.ts';
-import { ReplyError } from '../protocol/reply.ts';
 import type { ClientTracker } from './client-tracker.ts';
 
 /** Reports one command's or transaction's reads and writes to its `ClientTracker` once the reply is sent. */
@@ -30,12 +29,11 @@ export class TrackedUnit {
 
   readonly onReplied = (): void => {
     const { tracker } = this.#session;
-    const { reply, reads } = this.outcome ?? {};
+    const reads = this.outcome?.reads;
     const ownRevision = this.tracking === 'exclusive' && reads?.isWritten === true ? reads.revision + 1 : undefined;
     this.#writer?.onWriteReplied(ownRevision);
-    if (!this.#tracksReads || reply === undefined || tracker === undefined) return;
-    if (reads !== undefined) tracker.onReadReplied({ ids: reads.ids, revision: ownRevision ?? reads.revision });
-    // A leader of an older release does not report what was read.
-    else if (!(reply instanceof ReplyError)) tracker.invalidateAll();
+    // Commands that were refused or aborted report no reads, and their error is not cached.
+    if (this.#tracksReads && reads !== undefined)
+      tracker?.onReadReplied({ ids: reads.ids, revision: ownRevision ?? reads.revision });
   };
 }
