@@ -5,12 +5,12 @@ import {
   isRetryable,
   mayBeApplied,
   problemOf,
-  RequestError,
   timeouts,
 } from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
 import type { ClusterTime } from './cluster-time.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
+import { EpochFence } from './epoch-fence.ts';
 import type { Identity } from './identity.ts';
 import { type LeaveReason, withdraw } from './leaving.ts';
 import type { NodeList } from './node-list.ts';
@@ -49,9 +49,7 @@ export class Connector {
   /** The address of the node in use. Unless that node has failed, it is dialled first for a new connection. */
   #address: string | undefined;
   #clusterId: string | null;
-  /** Every open connection, including the one to the leader and those on trial. */
-  readonly #dialled = new Set<Connection>();
-  readonly #unwatchEpochs: () => void;
+  readonly #fence: EpochFence;
   #connection: Connection | undefined;
   readonly #draining = new Set<Connection>();
   #connecting: AbortController | undefined;
@@ -71,7 +69,7 @@ export class Connector {
     this.#options = options;
     this.nodes = options.nodes;
     this.#clusterId = options.clusterId ?? null;
-    this.#unwatchEpochs = this.nodes.epochs.onIncrease(() => this.#leaveSuperseded());
+    this.#fence = new EpochFence(this.nodes.epochs, (connection) => this.leave(connection, 'failed'));
     const { events } = options;
     this.#events = {
       onReply: (connection, request, reply) => {
@@ -242,7 +240,7 @@ export class Connector {
 
   async close(): Promise<void> {
     this.#closed = true;
-    this.#unwatchEpochs();
+    this.#fence.close();
     this.stopRetrying();
     this.#connecting?.abort();
     this.#connecting = undefined;
@@ -294,9 +292,7 @@ export class Connector {
           extensions: this.#options.proxy,
         }),
       );
-      this.#checkEpoch(connection);
-      for (const earlier of this.#dialled) if (earlier.hasEnded) this.#dialled.delete(earlier);
-      this.#dialled.add(connection);
+      this.#fence.admit(connection);
       this.#setAvoided(connection, connection.advice !== null);
       return connection;
     } catch (error) {
@@ -306,28 +302,6 @@ export class Connector {
       if (isNodeAtFault) this.nodes.setAvoided(address, this.#nowMs);
       throw error;
     }
-  }
-
-  /**
-   * Refuses a node of the old cluster after a disaster recovery. The old nodes may still form a quorum, but writes sent
-   * to them would never reach the recovered cluster.
-   */
-  #checkEpoch(connection: Connection): void {
-    if (this.#isSuperseded(connection)) {
-      void connection.close();
-      // NOT_READY makes the client retry, because the recovered cluster's nodes may only be down for a restart.
-      const problem = `${connection.address} belongs to a cluster that a recovery has superseded; stop that node`;
-      throw new RequestError({ code: 'NOT_READY', problem });
-    }
-    this.nodes.epochs.observe(connection.welcome.clusterId, epochOf(connection));
-  }
-
-  #leaveSuperseded(): void {
-    for (const connection of this.#dialled) if (this.#isSuperseded(connection)) this.leave(connection, 'failed');
-  }
-
-  #isSuperseded(connection: Connection): boolean {
-    return epochOf(connection) < this.nodes.epochs.of(connection.welcome.clusterId);
   }
 
   #adopt(connection: Connection): void {
@@ -385,12 +359,6 @@ export class Connector {
 
 function isNotAuthorised(error: unknown): boolean {
   return isRequestError(error) && error.code === 'NOT_AUTHORISED';
-}
-
-/** The node's recovery epoch; 0 for earlier releases, which report none. */
-function epochOf({ welcome }: Connection): number {
-  const epoch = welcome.extensions?.epoch;
-  return typeof epoch === 'number' ? epoch : 0;
 }
 
 /** Whether a node that refused a connection with `failure` would refuse the next one too. */
