@@ -52,11 +52,7 @@ const SLOWDOWN = 1.5;
 const STOP = 2.5;
 /** Throttling pauses applying for a share of each window of this length. */
 const THROTTLE_WINDOW_MS = 40;
-/**
- * Applying an entry cannot be interrupted, so slow entries could leave a checkpoint almost no time to run. If applying
- * took at least this long, throttling ignores `THROTTLE_WINDOW_MS`, and delays the next entry by
- * `applyMs * LONG_APPLY_PAUSE_FACTOR * (backlog - HURRY)`.
- */
+/** Applying an entry cannot be interrupted. From this duration, it is throttled by a proportional pause. */
 const longApplyMs = new Threshold('replica.longApplyMs', 10, [0, 2]);
 const LONG_APPLY_PAUSE_FACTOR = 4;
 const LONG_APPLY_PAUSE_MS_MAX = 750;
@@ -130,16 +126,24 @@ export class CheckpointPace {
    * @param applyMs how long the last slice of applying took
    */
   isThrottled(applyMs: number): boolean {
-    const { clock } = this.#ports;
     // Large entries use the actual trigger, because a few would use up the remaining memory. They need no proportional
     // pause, because background work runs while the next one is received.
-    const backlog = this.#isLastEntryLarge ? this.#backlog() : this.#easedBacklog();
-    if (!this.#isLastEntryLarge && backlog > HURRY && backlog < STOP && longApplyMs.isReachedBy(applyMs)) {
-      const pauseMs = applyMs * LONG_APPLY_PAUSE_FACTOR * (backlog - HURRY);
-      return clock.monotonicMs() - this.#appliedAtMs < Math.min(pauseMs, LONG_APPLY_PAUSE_MS_MAX);
-    }
+    if (this.#isLastEntryLarge) return this.#isInWindowPause(this.#backlog());
+    const backlog = this.#easedBacklog();
+    const isLongApply = backlog > HURRY && backlog < STOP && longApplyMs.isReachedBy(applyMs);
+    return isLongApply ? this.#isInProportionalPause(backlog, applyMs) : this.#isInWindowPause(backlog);
+  }
+
+  /** Short entries pause for a share of each window, because timers are too coarse for a pause after each one. */
+  #isInWindowPause(backlog: number): boolean {
     const share = (backlog - SLOWDOWN) / (STOP - SLOWDOWN);
-    return share > 0 && clock.monotonicMs() % THROTTLE_WINDOW_MS < share * THROTTLE_WINDOW_MS;
+    return share > 0 && this.#ports.clock.monotonicMs() % THROTTLE_WINDOW_MS < share * THROTTLE_WINDOW_MS;
+  }
+
+  /** A slow entry can run through a window's whole pause, so it is followed by a pause in proportion to its duration. */
+  #isInProportionalPause(backlog: number, applyMs: number): boolean {
+    const pauseMs = applyMs * LONG_APPLY_PAUSE_FACTOR * (backlog - HURRY);
+    return this.#ports.clock.monotonicMs() - this.#appliedAtMs < Math.min(pauseMs, LONG_APPLY_PAUSE_MS_MAX);
   }
 
   /** Awaited between slices of background work, to spread it out under load. Undefined if it must not slow down. */

@@ -66,8 +66,8 @@ export function rowSnapshot(
     for await (const { key, value } of readRows(engine, rowRanges.clients)) {
       yield item(itemKinds.client, key.subarray(PREFIX_BYTES), value);
     }
-    const isStaged = restore !== null && restore.phase !== 'done';
-    for await (const { key, value } of isStaged ? readRows(engine, rowRanges.staged) : []) {
+    const hasStoredChunks = restore !== null && restore.phase !== 'done';
+    for await (const { key, value } of hasStoredChunks ? readRows(engine, rowRanges.staged) : []) {
       yield item(itemKinds.staged, key.subarray(PREFIX_BYTES), value);
     }
     for await (const { key, value } of readRows(engine, rowRanges.tombstones)) {

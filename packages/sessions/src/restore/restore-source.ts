@@ -67,7 +67,7 @@ export async function* restoreChunks(
  * without being read. A malformed item is left as it is.
  */
 export function withoutFieldRevisions(item: Uint8Array): Uint8Array {
-  const head = ITEM_ID_AT + (((item[0] ?? 0) << 8) | (item[1] ?? 0));
+  const head = headOffset(item);
   if (head + LABELS_AT > item.length || (item[head + headAt.fields] === 0 && item[head + headAt.fields + 1] === 0))
     return item;
   const view = viewOf(item);
@@ -85,10 +85,7 @@ export function withoutFieldRevisions(item: Uint8Array): Uint8Array {
 /** Adds to the timestamps of the sessions in a valid chunk, in place. */
 export function shiftTimes(chunk: Uint8Array, shiftMs: number): void {
   const view = viewOf(chunk);
-  for (let at = 0; at < chunk.length; at += LENGTH_BYTES + view.getUint32(at)) {
-    const item = at + LENGTH_BYTES;
-    if (chunk[item + ITEM_ID_AT] === HIDDEN_ID_BYTE) continue;
-    const head = item + ITEM_ID_AT + view.getUint16(item);
+  for (const head of sessionHeadOffsets(chunk)) {
     const expires = (view.getUint8(head + headAt.flags) & headFlags.expires) !== 0;
     for (const field of [headAt.createdAt, headAt.lastAccessedAt, ...(expires ? [headAt.expiresAt] : [])]) {
       view.setFloat64(head + field, Math.max(0, view.getFloat64(head + field) + shiftMs));
@@ -100,10 +97,7 @@ export function shiftTimes(chunk: Uint8Array, shiftMs: number): void {
 export function latestExpiryIn(chunk: Uint8Array): number {
   const view = viewOf(chunk);
   let latestMs = 0;
-  for (let at = 0; at < chunk.length; at += LENGTH_BYTES + view.getUint32(at)) {
-    const item = at + LENGTH_BYTES;
-    if (chunk[item + ITEM_ID_AT] === HIDDEN_ID_BYTE) continue;
-    const head = item + ITEM_ID_AT + (((chunk[item] ?? 0) << 8) | (chunk[item + 1] ?? 0));
+  for (const head of sessionHeadOffsets(chunk)) {
     const expires = head + LABELS_AT <= chunk.length && (view.getUint8(head + headAt.flags) & headFlags.expires) !== 0;
     if (!expires) return Number.POSITIVE_INFINITY;
     latestMs = Math.max(latestMs, view.getFloat64(head + headAt.expiresAt));
@@ -111,9 +105,23 @@ export function latestExpiryIn(chunk: Uint8Array): number {
   return latestMs;
 }
 
+/** Where the metadata of the item at `itemAt` begins, after its ID. For a truncated item, this can lie past the end. */
+function headOffset(bytes: Uint8Array, itemAt = 0): number {
+  const idBytes = ((bytes[itemAt] ?? 0) << 8) | (bytes[itemAt + 1] ?? 0);
+  return itemAt + ITEM_ID_AT + idBytes;
+}
+
+/** The `headOffset` of each session in a chunk. Hidden records, such as the pages of collections, are skipped. */
+function* sessionHeadOffsets(chunk: Uint8Array): Generator<number> {
+  const view = viewOf(chunk);
+  for (let at = 0; at < chunk.length; at += LENGTH_BYTES + view.getUint32(at)) {
+    const itemAt = at + LENGTH_BYTES;
+    if (chunk[itemAt + ITEM_ID_AT] !== HIDDEN_ID_BYTE) yield headOffset(chunk, itemAt);
+  }
+}
+
 function isOfCollection(item: Uint8Array): boolean {
-  const idBytes = ((item[0] ?? 0) << 8) | (item[1] ?? 0);
-  const flags = item[ITEM_ID_AT + idBytes + headAt.flags] ?? 0;
+  const flags = item[headOffset(item) + headAt.flags] ?? 0;
   return item[ITEM_ID_AT] === HIDDEN_ID_BYTE || (flags & headFlags.collection) !== 0;
 }
 

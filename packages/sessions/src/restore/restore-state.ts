@@ -1,4 +1,14 @@
-/** The replicated state of the current restore, or of the last completed one. */
+/**
+ * The replicated state of the current restore, or of the last completed one. There are two kinds of restore:
+ *
+ * - A non-blocking restore applies each chunk to a second set of sessions, its generation, which the commit swaps in.
+ *   Its phases are `staging`, `committed` and `done`.
+ * - A blocking restore stores its chunks, and applies them after the commit while requests wait. Before `done`, it
+ *   passes through `clearing`, if it replaces the existing sessions, and `moving`.
+ *
+ * They share one record, because a merge into existing sessions begins as a blocking restore, and becomes non-blocking
+ * with its first `restore-copy`. Older clients and logs have no such command.
+ */
 
 import { copyOf } from '@holdfast/base';
 import type { Fields, Packed } from '@holdfast/protocol';
@@ -7,10 +17,7 @@ import { ShardCounters } from '../records/shard-counters.ts';
 
 const COUNTERS_PER_SHARD = 4;
 const restoreModes = ['replace', 'merge'] as const;
-/**
- * `staging`: chunks are arriving. `committed`: the commit's entry is being applied. Only a blocking restore then has the
- * phases `clearing`, which removes the existing sessions, and `moving`, which applies the chunks.
- */
+/** While `staging`, chunks are arriving. `committed` lasts until the end of the log entry with the commit. */
 const restorePhases = ['staging', 'committed', 'clearing', 'moving', 'done'] as const;
 
 export interface GenerationCounters {
@@ -18,7 +25,19 @@ export interface GenerationCounters {
   readonly collections: CollectionCounters;
 }
 
-export interface RestoreState {
+interface BlockingProgress {
+  /** The number of stored chunks that have been applied. Always 0 in a non-blocking restore. */
+  moved: number;
+}
+
+interface NonBlockingProgress {
+  /** The counters of the second set of sessions. Null in a blocking restore, and once the set has been swapped in. */
+  generation: GenerationCounters | null;
+  /** A merge's progress in copying existing sessions to the second set. `lastKey` is the last ID copied. */
+  copy?: { readonly lastKey: Uint8Array; readonly isDone: boolean } | undefined;
+}
+
+export interface RestoreState extends BlockingProgress, NonBlockingProgress {
   readonly id: string;
   readonly mode: (typeof restoreModes)[number];
   /** Sessions deleted after this revision stay deleted. If it is null, deleted sessions are restored too. */
@@ -26,9 +45,8 @@ export interface RestoreState {
   phase: (typeof restorePhases)[number];
   /** The log time of the restore's latest command. For a completed restore, that is the time of the commit. */
   timeMs: number;
-  /** The numbers of chunks that were staged, and that a blocking restore has applied. */
+  /** The number of chunks that have arrived. */
   chunks: number;
-  moved: number;
   restored: number;
   skipped: number;
   /** The part of `skipped` that was left out because of a deletion. */
@@ -42,10 +60,6 @@ export interface RestoreState {
     /** A checksum of the uploaded collection pages and the references to them. It is 0 when they match. */
     checksum: number;
   } | null;
-  /** The counters of the second set of sessions that a non-blocking restore builds until its commit. Otherwise null. */
-  generation: GenerationCounters | null;
-  /** A non-blocking merge's progress in copying existing sessions to the second set. `lastKey` is the last ID copied. */
-  copy?: { readonly lastKey: Uint8Array; readonly isDone: boolean } | undefined;
   /** True if this process applied every chunk so far, and none held a collection. Not replicated or stored. */
   hasNoCollections?: boolean;
 }
@@ -56,7 +70,7 @@ export function isOpen(restore: RestoreState | null): boolean {
 }
 
 /** Whether this is an unfinished blocking restore, whose chunks are therefore still stored. */
-export function isStaged(restore: RestoreState | null): restore is RestoreState {
+export function hasStoredChunks(restore: RestoreState | null): restore is RestoreState {
   return restore !== null && restore.phase !== 'done' && restore.generation === null;
 }
 

@@ -7,7 +7,7 @@ import { TableStore } from '../engine/table-store.ts';
 import { decodeState, type MachineState } from '../machine-state.ts';
 import { ACCESS_VALUE_BYTES } from '../records/access-table.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
-import { isStaged } from '../restore/restore-state.ts';
+import { hasStoredChunks } from '../restore/restore-state.ts';
 import { TOMBSTONE_BYTES, timedTombstoneBytesAt } from '../restore/tombstones.ts';
 import type { SessionMachineOptions } from '../types.ts';
 import { builtInVersions } from '../versions.ts';
@@ -150,7 +150,7 @@ class Installation {
     const numbers: number[] = [];
     while (fields.left > 0) numbers.push(fields.integer('counter'));
     if (!ShardCounters.import(numbers).equals(counters)) throw damagedSnapshot('state hash mismatch in the trailer');
-    const chunks = isStaged(restore) ? restore.chunks : 0;
+    const chunks = hasStoredChunks(restore) ? restore.chunks : 0;
     if (this.#stagedChunks !== chunks)
       throw damagedSnapshot(`it contains ${this.#stagedChunks} of ${chunks} staged chunks`);
     // A snapshot sent as raw blocks, instead of row by row, needs no audit here: the sender audited the rows in those

@@ -8,7 +8,7 @@ import type { HashBytes } from '../hash.ts';
 import { decodeState, encodeState, infoOf, type MachineState, type StateInfo } from '../machine-state.ts';
 import { MemberTable } from '../member-table.ts';
 import { isAccessOf } from '../records/access-table.ts';
-import { isMoving, isStaged } from '../restore/restore-state.ts';
+import { hasStoredChunks, isMoving } from '../restore/restore-state.ts';
 import { isDropped, TOMBSTONE_BYTES, tombstoneIn } from '../restore/tombstones.ts';
 import { TokenTable } from '../token-table.ts';
 import type { MachineVersions } from '../versions.ts';
@@ -106,7 +106,8 @@ async function* readRows(
       emit(userIndexKind, writeUserIndexItem, row);
     });
   }
-  if (isStaged(state.restore)) yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged, writer));
+  if (hasStoredChunks(state.restore))
+    yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged, writer));
   yield* tables.tombstones.scan({}, pacer, (row) => {
     // Skip expired and dropped tombstones: nodes remove them at different times, but their snapshots must be equal.
     const tombstone = tombstoneIn(row);
@@ -151,7 +152,8 @@ async function* readBlocks(
   yield* writeBlockItems(view, writer, pacer, (table) => audits.get(table));
   for (const { audit } of generations) checkAudit(audit, ports);
   yield* readClients(tables, pacer, writer);
-  if (isStaged(state.restore)) yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged, writer));
+  if (hasStoredChunks(state.restore))
+    yield* tables.system.scan(stagedRange, pacer, systemItem(itemKinds.staged, writer));
 }
 
 function readClients(
