@@ -40,7 +40,7 @@ describe('latency histogram', () => {
     assert.equal(both.percentileUs(0.75), 30);
   });
 
-  it('takes values beyond its range as the largest it knows', () => {
+  it('clamps values beyond its range to its maximum', () => {
     assert.ok(histogramOf([1e12]).percentileUs(1) > 2_000_000_000);
   });
 });

@@ -16,11 +16,11 @@ async function contents(client: Client): Promise<Record<string, unknown>> {
 /** For a busy machine. */
 const timeoutMs = 30_000;
 
-describe('a backup that goes on', function () {
+describe('a backup chain', function () {
   this.timeout(240_000);
   const directory = useTemporaryDirectory();
 
-  it('is restored to no moment outside of it', async () => {
+  it('cannot be restored to a time outside its range', async () => {
     const dir = join(directory, 'b');
     await using cluster = await ClusterProcess.start(1);
     const node = cluster.addresses[0] ?? '';
@@ -53,7 +53,7 @@ describe('a backup that goes on', function () {
     for (const { path } of await filesOf(dir)) assert.equal((await stat(path)).mode & 0o777, 0o600, path);
   });
 
-  it('that was deleted from since stays so where it was taken, and what has expired stays away', async () => {
+  it('restores no session that its cluster has since deleted, and none that has expired', async () => {
     const dir = join(directory, 'b');
     await using cluster = await ClusterProcess.start(1);
     const node = cluster.addresses[0] ?? '';
@@ -74,7 +74,7 @@ describe('a backup that goes on', function () {
     assert.deepEqual(Object.keys(await contents(client)).sort(), ['deleted', 'kept']);
   });
 
-  it('is refused where it cannot be: another cluster, no backup, a log that is gone; a full one is offered', async () => {
+  it('cannot be extended from another cluster, without a backup or after compaction, and suggests a full backup', async () => {
     const dir = join(directory, 'b');
     await using cluster = await ClusterProcess.start(1, ['--log-keep-size', '1M', '--backup-log-limit', '0']);
     const node = cluster.addresses[0] ?? '';
@@ -96,7 +96,7 @@ describe('a backup that goes on', function () {
     await commandJson(['backup', 'verify', dir]);
   });
 
-  it('of an encrypted cluster is encrypted, every part of it', async () => {
+  it('of an encrypted cluster has every part encrypted', async () => {
     const dir = join(directory, 'b');
     const keyFile = join(directory, 'keys');
     await writeFile(keyFile, 'ab'.repeat(32), { mode: 0o600 });

@@ -14,7 +14,7 @@ describe('a backup', function () {
   this.timeout(300_000);
   const directory = useTemporaryDirectory();
 
-  it('is taken while writes go on, verified, and restored into another cluster, though its leader dies', async () => {
+  it('is taken during writes, verified, and restored into another cluster although its leader dies', async () => {
     const dir = join(directory, 'b');
     await using source = await ClusterProcess.start(1);
     await using client = new Client({ nodes: source.addresses, timeoutMs });

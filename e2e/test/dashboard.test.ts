@@ -27,7 +27,7 @@ describeInBrowser('the dashboard of a cluster', function (browser) {
     redis.disconnect();
   });
 
-  it('says what is left, also without a majority and when its own node has died', async () => {
+  it('shows the remaining nodes, also without a quorum and when its own node has died', async () => {
     const [n1, n2, n3] = cluster.nodes;
     const page = await browser().newPage();
     const heading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name }).waitFor();

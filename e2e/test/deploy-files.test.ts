@@ -14,7 +14,7 @@ const deploy = fileURLToPath(new URL('../../deploy/', import.meta.url));
 const EXPOSURE_MAX = 15;
 
 describe('the files in deploy', () => {
-  it('hold units that systemd takes, and that open little to their processes', async function () {
+  it('contain units that systemd accepts, and that sandbox their processes', async function () {
     if (spawnSync('systemd-analyze', ['--version']).status !== 0) skip(this, 'requires systemd-analyze');
     await using scratch = await temporaryDirectory();
     for (const name of ['holdfast.service', 'holdfast-proxy.service', 'holdfast-backup.service']) {

@@ -35,7 +35,7 @@ describe('a node process whose disk fills up', function () {
     return holdfast(['store', id, '{"n":1}', '--node', node.address]).then(({ code }) => code);
   }
 
-  it('refuses stores when it is alone, serves the rest, and goes on when there is space', async () => {
+  it('as a single node refuses stores, serves other requests, and resumes when there is space', async () => {
     await using mount = await Mount.tmpfs(join(scratch, 'alone'), 64 * MEBIBYTE);
     await using cluster = await ClusterProcess.start(1, flags, mount.path);
     const [node] = cluster.nodes;
@@ -71,7 +71,7 @@ describe('a node process whose disk fills up', function () {
     assert.deepEqual(JSON.parse(stdout), { count: 40 });
   });
 
-  it('lets another lead, so that a cluster takes stores while one disk is full', async () => {
+  it('hands over leadership, so that the cluster accepts stores while one disk is full', async () => {
     const directory = join(scratch, 'three');
     await using mount = await Mount.tmpfs(join(directory, 'n1'), 64 * MEBIBYTE);
     await using cluster = await ClusterProcess.start(3, flags, directory);

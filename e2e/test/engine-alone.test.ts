@@ -27,7 +27,7 @@ describe('a single node process whose engine is damaged, and whose log was trimm
     return kept;
   }
 
-  it('refuses to start, deletes nothing, and serves all that was acknowledged once the engine is whole', async () => {
+  it('refuses to start, deletes nothing, and serves all that was acknowledged once the engine is intact again', async () => {
     await using cluster = await ClusterProcess.start(1, ['--backend', 'disk', '--log-keep-size', '1M']);
     const [node] = cluster.nodes;
     assert.ok(node !== undefined);

@@ -11,7 +11,7 @@ const external = fileURLToPath(new URL('../../examples/engine-file/src/file-engi
 describe('engines in processes', function () {
   this.timeout(360_000);
 
-  it('keeps equal states on memory, disk and an external engine in one cluster, also over kills of all', async () => {
+  it('keeps equal states on memory, disk and an external engine in one cluster, also after all nodes are killed', async () => {
     await using cluster = await ClusterProcess.start(1, ['--backend', 'memory']);
     await cluster.add(['--backend', 'disk']);
     await cluster.add(['--backend', external]);
@@ -34,7 +34,7 @@ describe('engines in processes', function () {
     assert.deepEqual(kinds, ['memory', 'disk', 'external']);
   });
 
-  it('refuses a backend that cannot be loaded, and makes no member of the node', async () => {
+  it('refuses a backend that cannot be loaded, and does not make the node a member', async () => {
     await using scratch = await temporaryDirectory();
     const data = join(scratch.path, 'data');
     const flags = ['--listen', '127.0.0.1:0', '--backend', './no-such-engine.js'];

@@ -30,7 +30,7 @@ describe('the tables of the manual', () => {
     assert.deepEqual(told, alerts);
   });
 
-  it('have metrics that there are', () => {
+  it('name only metrics that exist', () => {
     const names = new Set(nodeMetrics.map(({ name }) => name));
     const told = tableBehind('operating/monitoring.md', '## Metrics').map(([name = '']) => name);
     assert.deepEqual(
@@ -56,7 +56,7 @@ describe('the tables of the manual', () => {
     assert.deepEqual(told.sort(), known.sort());
   });
 
-  it('have every code of storage, and what a start makes of it', () => {
+  it('have every storage error code, with the code that a start reports for it', () => {
     // A record, so that a new code does not compile until it stands here.
     const codes: Record<StorageFailureCode, true> = {
       LOG_DAMAGED: true,

@@ -43,7 +43,7 @@ function anchorsOf(text: string): string[] {
 }
 
 describe('the pages of this repository', () => {
-  it('name commands and options that there are', async () => {
+  it('name only commands and options that exist', async () => {
     const helps = new Map<string, Promise<string>>();
     const helpOf = (command: string) => {
       const help = helps.get(command) ?? new FakeIo().run(`${command} --help`).then(({ stdout }) => stdout);
@@ -71,7 +71,7 @@ describe('the pages of this repository', () => {
     assert.deepEqual(documented.sort(), defined.sort());
   });
 
-  it('link to files and headings that there are', () => {
+  it('link only to files and headings that exist', () => {
     const broken: string[] = [];
     for (const [page, text] of pages) {
       const links = [...text.replaceAll(/^```.*?^```/gms, '').matchAll(/\]\(([^)\s]+)\)/g)].map(

@@ -8,7 +8,7 @@ interface MemberItem {
   readonly role: string;
 }
 
-describe('members, by command', function () {
+describe('membership commands', function () {
   this.timeout(600_000);
 
   const json = async (args: readonly string[]) => JSON.parse(await succeed(...args, '--json'));
@@ -23,7 +23,7 @@ describe('members, by command', function () {
       ({ name, state }: { name: string; state: string }) => `${name} ${state}`,
     );
 
-  it('are drained, step down and are removed, asked through any of them, but never below a majority', async () => {
+  it('drain, demote the leader and remove members through any node, but never below a majority', async () => {
     // On a busy host too, only the commands below may change the leader.
     const stableLeader = ['--election-timeout', '2s', '--slow-node-policy', 'report'];
     await using cluster = await ClusterProcess.start(3, stableLeader);

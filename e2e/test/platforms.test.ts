@@ -25,7 +25,7 @@ describe('a platform without a LevelDB binary', () => {
     assert.match(stderr, /^error: LevelDB.* cannot be loaded on this platform: .*riscv64.*\n.*run nodes on Linux/);
   });
 
-  it('lets a program go on that catches the error', async () => {
+  it('lets a program continue if it catches the error', async () => {
     const storage = new URL('../../packages/storage/dist/engine/leveldb/load-leveldb.js', import.meta.url);
     const script = `import { loadLevelDb } from '${storage}';
       await loadLevelDb().catch((error) => console.log(error.code));`;

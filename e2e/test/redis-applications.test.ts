@@ -22,7 +22,7 @@ describe('Express with connect-redis', function () {
   this.timeout(60_000);
   const listen = useServers();
 
-  it('keeps every session to its end, though the node that it asks goes away', async () => {
+  it('keeps every session until it ends, although its node fails', async () => {
     await using first = await startRedisNode({ name: 'n1' });
     const join = [first.node.address];
     await using second = await startRedisNode({ name: 'n2', join });

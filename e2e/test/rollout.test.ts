@@ -179,7 +179,7 @@ describe('the rollout Job with ready pods', () => {
     assert.equal(await decideIf('no memory', {}, (command) => command.startsWith('txn')), 'evicted holdfast-2');
   });
 
-  it('goes on in an image that lacks the check', async () => {
+  it('continues in an image that lacks the check', async () => {
     assert.equal(await decideIf("unknown option '--dry-run'"), 'evicted holdfast-2');
   });
 });

@@ -29,11 +29,11 @@ async function assertAlert({ name, dashboard }: NodeProcess): Promise<void> {
   assert.equal(scrapes.difference([['HoldfastBackupFailed', { instance: name }]]), undefined);
 }
 
-describe('nodes that take backups by themselves', function () {
+describe('nodes with scheduled backups', function () {
   this.timeout(180_000);
   const directory = useTemporaryDirectory();
 
-  it('take one for all in each span, over the death of the leader and a directory that is gone, and it can be restored', async () => {
+  it('take one restorable backup per interval, despite a killed leader and a missing directory', async () => {
     const backups = join(directory, 'backups');
     const flags = ['--backup-dir', backups, '--backup-every', `${EVERY_MS}ms`];
     const beganMs = Date.now();

@@ -73,7 +73,7 @@ function inBrowser(this: Mocha.Suite): void {
     if (pictures !== undefined) await two.screenshot({ path: `${pictures}/cart.png` });
   });
 
-  it('stays logged out in both tabs, though one was still at work', async () => {
+  it('stays logged out in both tabs, although one had a request in progress', async () => {
     const [one, two] = await twoTabs();
     // Whether it is answered as logged in or as logged out is a matter of which comes first.
     const late = Promise.all([

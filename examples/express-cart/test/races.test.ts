@@ -20,7 +20,7 @@ class OrderedMemoryStore extends session.MemoryStore {
 }
 
 describe('the races of the shop', () => {
-  it('are lost over MemoryStore, and won over three nodes, with the same code', async () => {
+  it('lose data with MemoryStore, but not with three nodes and the same code', async () => {
     const lost = await races(new OrderedMemoryStore());
     assert.match(lost.cart, /^(book|lamp) × 1$/);
     assert.equal(lost.afterLogout, 'You are ada.');

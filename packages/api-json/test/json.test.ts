@@ -71,7 +71,7 @@ describe('numbers in JSON', () => {
     ['[[1],[2,3],{"a":"b"},900719925474099.3e1]', '900719925474099.3e1', '$[3]'],
     [`0.${'0'.repeat(400)}1`, `0.${'0'.repeat(400)}1`, '$'],
   ] as const) {
-    it(`are found that do not survive: ${text.slice(0, 60)}`, () => {
+    it(`are detected if they would lose precision: ${text.slice(0, 60)}`, () => {
       const lost = findLostNumber(text);
       assert.deepEqual([lost?.literal, lost?.path], [literal, path]);
       assert.equal(lost?.stored, Number(literal));
@@ -102,7 +102,7 @@ describe('numbers in JSON', () => {
     fc.assert(fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (x) => !findLostNumber(`[${x}]`)));
   });
 
-  it('are looked at once, however long the text', () => {
+  it('are scanned once, however long the text', () => {
     // Looked at more than once, a text as long as these would take minutes: the test would not end in time.
     assert.equal(
       findLostNumber(`[1e0,${'0,'.repeat(500_000)}"${'\\\\'.repeat(500_000)}",1${'0'.repeat(300)}]`),
@@ -112,7 +112,7 @@ describe('numbers in JSON', () => {
   });
 });
 
-describe('JSON that is longer than what is stored of it', () => {
+describe('JSON that is longer than its stored form', () => {
   const read = (text: string) => readJson(Buffer.from(text), 'the data', '', 1_000);
 
   it('is read up to the limit, however it is written', () => {

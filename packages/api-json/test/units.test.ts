@@ -22,7 +22,7 @@ describe('durations and sizes', () => {
   }
 
   for (const text of ['', '5', '-5s', '5 s', 's', '1e3s', '5S', '99999999999999999d', 'Infinity', '1h30']) {
-    it(`${JSON.stringify(text)} is no duration`, () => {
+    it(`${JSON.stringify(text)} is not a duration`, () => {
       assert.throws(() => parseDurationMs(text, '--ttl'), { message: /^--ttl .* is not a duration$/ });
     });
   }
@@ -43,7 +43,8 @@ describe('durations and sizes', () => {
   }
 
   for (const text of ['', '-1', '4iB', '4MBs', 'k', '1 k', '0x10']) {
-    it(`${JSON.stringify(text)} is no size`, () => assert.throws(() => parseSizeBytes(text), { code: 'VALIDATION' }));
+    it(`${JSON.stringify(text)} is not a size`, () =>
+      assert.throws(() => parseSizeBytes(text), { code: 'VALIDATION' }));
   }
 
   it('are printed so that they read back the same', () => {

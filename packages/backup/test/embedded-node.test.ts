@@ -46,7 +46,7 @@ describe('backups of an embedded node', () => {
     }
   });
 
-  it('are taken, added to, verified, and restored to a moment within them', async () => {
+  it('are taken, extended, verified, and restored to a moment within them', async () => {
     const node = await startNode({
       dataDirectory: join(directory, 'n1'),
       listen: '127.0.0.1:0',

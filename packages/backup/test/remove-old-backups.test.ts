@@ -42,7 +42,7 @@ describe('old backups', () => {
     (await readdir(directory)).sort().map((name) => name.replace(/^20261123T(\d\d)0000Z/, '$1'));
   const file = (hour: string, name: string) => join(directory, `20261123T${hour}0000Z`, name);
 
-  it('all stay, unless it is said how many', async () => {
+  it('are all kept unless a number is given', async () => {
     await takeMany(4);
     assert.deepEqual(await hours(), ['00', '01', '02', '03']);
   });
@@ -74,21 +74,21 @@ describe('old backups', () => {
     assert.deepEqual(await hours(), ['01', '02']);
   });
 
-  it('go, the newest so many stay, and it is told', async () => {
+  it('are removed and reported, except for the given number of newest ones', async () => {
     await takeMany(3);
     await take(2);
     assert.deepEqual(await hours(), ['02', '03']);
     assert.deepEqual(told.slice(-2), Array(2).fill('info an old backup was removed'));
   });
 
-  it('stay when the newest is not whole', async () => {
+  it('are kept if the newest is damaged', async () => {
     await takeMany(2);
     cluster.failsAtChunk = 0;
     await assert.rejects(take(1));
     assert.deepEqual(await hours(), ['00', '01', '02']);
   });
 
-  it('go only after every byte of the newest is verified', async () => {
+  it('are removed only after every byte of the newest is verified', async () => {
     await takeMany(2);
     const series = new BackupSeries({
       directory,
@@ -112,7 +112,7 @@ describe('old backups', () => {
     assert.match((await series.warning()) ?? '', /old backups were not removed: .*0001\.data/);
   });
 
-  it('that are damaged do not count as those that stay', async () => {
+  it('that are damaged do not count toward the number to keep', async () => {
     await takeMany(4);
     await truncate(file('03', '0001.data'), 5);
     await take(2);
@@ -130,7 +130,7 @@ describe('old backups', () => {
     assert.deepEqual(await hours(), ['00', '01', '03', 'notes']);
   });
 
-  it('whose removal was interrupted go the next time, and one that is in use later', async () => {
+  it('are removed at the next run after an interrupted removal, and later if they are in use', async () => {
     await mkdir(join(directory, '20251123T000000Z.removed'));
     await takeMany(2);
     const unlock = await lockBackup(join(directory, '20261123T000000Z'));

@@ -19,7 +19,7 @@ function taker(number: number, more: Partial<NodeStatus> = {}): NodeStatus {
   return { ...leader, name: `n${number}`, peerId: `p${number}`, role: 'follower', backup, ...more };
 }
 
-describe('whose turn a backup is', () => {
+describe('the turn to take a backup', () => {
   const at = (timeMs: number, runningMs: number | null = null) => ({
     backup: { timeMs, runningMs, problem: null, warning: null },
   });
@@ -32,13 +32,13 @@ describe('whose turn a backup is', () => {
       .map(({ name }) => name);
   }
 
-  it('is that of the leader, once the time has passed since the newest of all', () => {
+  it("is the leader's once the interval has passed since the newest backup of any node", () => {
     const nodes = [taker(1, at(5_000)), taker(2, { role: 'leader' }), taker(3, at(9_000))];
     assert.deepEqual(due(8_999 + HOUR_MS, nodes), []);
     assert.deepEqual(due(9_000 + HOUR_MS, nodes), ['n2']);
   });
 
-  it('does not wait for times that a clock has told which was set back since', () => {
+  it('ignores timestamps from a clock that has since been set back', () => {
     const nodes = [taker(1, at(25 * HOUR_MS)), taker(2, { role: 'leader' })];
     assert.deepEqual(due(2 * HOUR_MS, nodes, 24 * HOUR_MS), ['n1', 'n2']);
     nodes.push(taker(3, at(2 * HOUR_MS)));
@@ -46,26 +46,26 @@ describe('whose turn a backup is', () => {
     assert.deepEqual(due(3 * HOUR_MS, nodes), ['n2']);
   });
 
-  it('passes to the others, one after the other, when nothing comes of it', () => {
+  it('passes to the other nodes in order if no backup results', () => {
     const nodes = [taker(1), taker(2, { role: 'leader' }), taker(3)];
     assert.deepEqual(due(59_999, nodes), ['n2']);
     assert.deepEqual(due(60_000, nodes), ['n1', 'n2']);
     assert.deepEqual(due(120_000, nodes), ['n1', 'n2', 'n3']);
   });
 
-  it('is not that of a node which takes none, or is down', () => {
+  it('skips a node that takes no backups or is down', () => {
     const nodes = [taker(1), taker(2, { role: 'leader', backup: null }), taker(3, { state: 'down' })];
     assert.deepEqual(due(0, nodes), ['n1']);
     assert.deepEqual(due(HOUR_MS, [taker(1, { state: 'down' }), taker(2, { backup: null })]), []);
   });
 
-  it("is nobody's while one is taken", () => {
+  it("is nobody's while a backup is running", () => {
     const nodes = [taker(1, { role: 'leader' }), taker(2, at(0, HOUR_MS))];
     assert.deepEqual(due(HOUR_MS, nodes), []);
     assert.deepEqual(due(HOUR_MS, [nodes[0] ?? assert.fail(), taker(2, { ...at(0, HOUR_MS), state: 'down' })]), ['n1']);
   });
 
-  it('passes to the others, one after the other, when the one that is taken does not come on', () => {
+  it('passes to the other nodes in order if the running backup stalls', () => {
     const nodes = [taker(1, { role: 'leader', ...at(0, HOUR_MS) }), taker(2, at(0)), taker(3, at(0))];
     assert.deepEqual(due(HOUR_MS + 299_999, nodes), []);
     assert.deepEqual(due(HOUR_MS + 300_000, nodes), ['n2']);
@@ -76,7 +76,7 @@ describe('whose turn a backup is', () => {
     assert.deepEqual(due(2 * HOUR_MS + 300_000, taken), ['n2']);
   });
 
-  it('comes after the nodes have started, and to one first, however long ago the newest is', () => {
+  it('comes after startup, and to one node first, however old the newest backup is', () => {
     for (const times of [{}, at(1)]) {
       const nodes = [taker(1, times), taker(2, { ...times, role: 'leader' })];
       const startMs = 9 * HOUR_MS;
@@ -87,7 +87,7 @@ describe('whose turn a backup is', () => {
   });
 });
 
-describe('backups that are taken again and again', () => {
+describe('scheduled backups', () => {
   let directory: string;
   let cluster: FakeCluster;
   let nowMs: number;
@@ -121,7 +121,7 @@ describe('backups that are taken again and again', () => {
     );
   }
 
-  it('begin with a full one, named after its time, and go on with what has changed', async () => {
+  it('begin with a full one, named after its time, and continue incrementally', async () => {
     assert.equal(await series().newestMs(), null);
     await take();
     assert.deepEqual(await names(), ['20261123T190507Z']);
@@ -134,7 +134,7 @@ describe('backups that are taken again and again', () => {
     assert.deepEqual(told, []);
   });
 
-  it('begin anew when the log is gone, and with another cluster, and say so', async () => {
+  it('start a new chain after log compaction or for another cluster, and report that', async () => {
     await take();
     cluster.hasGap = true;
     nowMs += HOUR_MS;
@@ -147,7 +147,7 @@ describe('backups that are taken again and again', () => {
     assert.deepEqual(told, Array(2).fill('warn incremental backup is not possible; starting a new full backup'));
   });
 
-  it('let go of the log that the one before needed, once the new one is there', async () => {
+  it('release the log that the previous backup needed once the new one is complete', async () => {
     await take();
     cluster.hasGap = true;
     cluster.failsAtChunk = 0;
@@ -164,7 +164,7 @@ describe('backups that are taken again and again', () => {
     assert.deepEqual(cluster.released, ['b1']);
   });
 
-  it('begin anew when a file of the newest is not as long as it was, and warn of it while it is there', async () => {
+  it('start a new chain if a file of the newest has changed size, and warn while it exists', async () => {
     const taken = series();
     const { path } = await take(taken);
     nowMs += HOUR_MS;
@@ -208,7 +208,7 @@ describe('backups that are taken again and again', () => {
     assert.equal((await names()).length, 3);
   });
 
-  it('begin anew when another process has been adding to the newest for longer than one may hang', async () => {
+  it('start a new chain if another process has been extending the newest beyond the stall limit', async () => {
     const { path } = await take();
     const unlock = await lockBackup(path);
     const taken = series();
@@ -222,7 +222,7 @@ describe('backups that are taken again and again', () => {
     await unlock();
   });
 
-  it('go on with the one begun last, not with one that a clock has begun which was set back since', async () => {
+  it('extend the chain that was started last, even if the clock has since been set back', async () => {
     nowMs += 24 * HOUR_MS;
     await take();
     nowMs -= 24 * HOUR_MS;
@@ -233,7 +233,7 @@ describe('backups that are taken again and again', () => {
     assert.deepEqual(await kinds(), [['full', 'incremental'], ['full']]);
   });
 
-  it('begin anew beside a damaged one', async () => {
+  it('start a new chain beside a damaged one', async () => {
     const { path } = await take();
     await writeFile(join(path, '0001.manifest'), 'x');
     nowMs += HOUR_MS;
@@ -242,7 +242,7 @@ describe('backups that are taken again and again', () => {
     assert.equal((await names()).length, 2);
   });
 
-  it('take up a full one that was broken off', async () => {
+  it('resume after an interrupted full backup', async () => {
     cluster.failsAtChunk = 0;
     await assert.rejects(take(), { code: 'TIMEOUT' });
     cluster.failsAtChunk = Number.POSITIVE_INFINITY;
@@ -289,7 +289,7 @@ describe('backups that are taken again and again', () => {
       assert.match(states[0] ?? '', /^null gs:\/\/bucket\/b is not a local path.* \.\/gs:\/bucket\/b /);
     });
 
-    it('are told, with why one failed, and tried again later', async () => {
+    it('are reported with the cause of a failure, and retried later', async () => {
       cluster.failsAtChunk = 0;
       begin();
       await poll(3);
@@ -310,7 +310,7 @@ describe('backups that are taken again and again', () => {
       assert.deepEqual(states, ['now well'], 'also over a restart');
     });
 
-    it('are told with a warning while a damaged one is there', async () => {
+    it('are reported with a warning while a damaged one exists', async () => {
       const { path } = await take();
       await truncate(join(path, '0001.data'), 1);
       nowMs += HOUR_MS;
@@ -331,7 +331,7 @@ describe('backups that are taken again and again', () => {
       await unlock();
     });
 
-    it('end with it, also in the middle of one', async () => {
+    it('stop with the node, even during a backup', async () => {
       let onRequested = () => {};
       const requested = new Promise<void>((resolve) => {
         onRequested = resolve;
@@ -352,7 +352,7 @@ describe('backups that are taken again and again', () => {
       assert.deepEqual(await kinds(), [[]]);
     });
 
-    it('do not hold up its end, though their disk hangs', async () => {
+    it("do not delay the node's shutdown when their disk hangs", async () => {
       let onRequested = () => {};
       const requested = new Promise<void>((resolve) => {
         onRequested = resolve;

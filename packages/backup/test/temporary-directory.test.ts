@@ -23,7 +23,7 @@ describe('temporary directories', () => {
     writeFileSync(join(directory, name, 'temporary'), createdAs);
   }
 
-  it('a data directory with a similar name, and a saved copy of a temporary one: kept', async () => {
+  it('keeps a data directory with a similar name, and a saved copy of a temporary one', async () => {
     mkdirSync(join(directory, 'some-mine', 'n1', 'lock'), { recursive: true });
     mkdirSync(join(directory, 'some-node01', 'lock'), { recursive: true });
     abandon('some-saved', 'some-killed');
@@ -31,7 +31,7 @@ describe('temporary directories', () => {
     assert.deepEqual(readdirSync(directory).sort(), ['some-mine', 'some-node01', 'some-saved']);
   });
 
-  it('directories of killed processes: removed by the next one; those in use and others stay', async () => {
+  it('removes those of killed processes, and keeps those in use and unrelated ones', async () => {
     abandon('some-killed');
     mkdirSync(join(directory, 'some-killed', 'n1', 'lock'), { recursive: true });
     mkdirSync(join(directory, 'some-folder'));
@@ -46,7 +46,7 @@ describe('temporary directories', () => {
     assert.deepEqual(readdirSync(directory).sort(), ['other', 'some-folder']);
   });
 
-  it('directories of killed processes on Windows, which has no numbers of users: removed', async () => {
+  it('removes those of killed processes on Windows, which has no user IDs', async () => {
     const { getuid } = process;
     Object.assign(process, { getuid: undefined });
     try {
@@ -58,7 +58,7 @@ describe('temporary directories', () => {
     }
   });
 
-  it('a TMPDIR that is not there: named, with what to do', async () => {
+  it('names a missing TMPDIR and the remedy', async () => {
     process.env.TMPDIR = join(directory, 'missing');
     await assert.rejects(temporaryDirectory('some-'), /cannot create a temporary directory in .*missing: no such file/);
   });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { TransientMap } from '../src/index.ts';
 
-describe('a map for what passes', () => {
+describe('a map for short-lived entries', () => {
   it('holds what a Map holds, in the same order, however often it moves', () => {
     const [ours, plain] = [new TransientMap<number, number>(), new Map<number, number>()];
     for (let step = 0; step < 2_000; step += 1) {

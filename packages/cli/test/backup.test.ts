@@ -32,7 +32,7 @@ describe('a part of a backup', () => {
 
   const take = async (keyring?: Keyring) => takePart(cluster.client, await openBackup(disk, keyring), progress);
 
-  it('is held before a whole state is read, and again when it is finished', async () => {
+  it('has the log retained before a full state is read, and again when it is finished', async () => {
     assert.equal((await take()).holdProblem, undefined);
     assert.deepEqual(cluster.requests.splice(0), ['backup-begin', 'backup-hold', 'backup-hold', 'backup-end']);
     cluster.store(2_000, 'c');
@@ -41,7 +41,7 @@ describe('a part of a backup', () => {
     assert.deepEqual(cluster.requests, ['backup-begin', 'backup-hold', 'backup-end']);
   });
 
-  it('is finished though the cluster cannot hold its log, and that is told', async () => {
+  it('is finished with a warning if the cluster cannot retain its log', async () => {
     cluster.failsToHold = true;
     assert.equal((await take()).holdProblem, 'no room');
     assert.equal((await openBackup(disk)).links.length, 1);
@@ -80,7 +80,7 @@ describe('a part of a backup', () => {
   });
 });
 
-describe('the state of a backup at a moment', () => {
+describe('the state of a backup at a point in time', () => {
   let temporary: string;
   let before: string | undefined;
 
@@ -120,7 +120,7 @@ describe('the state of a backup at a moment', () => {
     return [revision, logTimeMs, sessions];
   }
 
-  it('is that of its end, of any revision, and of any time', async () => {
+  it('can be read at its end, at any revision and at any time', async () => {
     const backup = await chain(await FakeCluster.start());
     assert.deepEqual(await sessionsAt(backup, {}), [5, 3_000, 4]);
     assert.deepEqual(await sessionsAt(backup, { toRevision: 2 }), [2, 1_000, 2]);
@@ -131,14 +131,14 @@ describe('the state of a backup at a moment', () => {
     assert.deepEqual(await sessionsAt(backup, { at: 3_000 }), [5, 3_000, 4]);
   });
 
-  it('is refused when the log leads to another one than the cluster had', async () => {
+  it('is refused if replaying the log gives a different state than the cluster had', async () => {
     const cluster = await FakeCluster.start();
     cluster.shardsDigest = 1;
     await assert.rejects(sessionsAt(await chain(cluster), {}), { code: 'CORRUPT' });
     assert.deepEqual(await readdir(temporary), [], 'nothing is left');
   });
 
-  it('is read from no more parts than it takes, and from all that have its time', () => {
+  it('is read from only the necessary parts, including all with that timestamp', () => {
     const part = (number: number, revision: number, logTimeMs: number) =>
       ({ number, revision, logTimeMs }) as unknown as BackupPart;
     const parts: BackupLinks = [part(1, 10, 1_000), part(2, 20, 2_000), part(3, 20, 2_000), part(4, 30, 3_000)];

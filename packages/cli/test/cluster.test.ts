@@ -72,7 +72,7 @@ describe('status', () => {
     assert.match(stdout, /^n2 +127\.0\.0\.1:7401 +follower +down +- /m);
   });
 
-  it('tells why the last backup of a node failed', async () => {
+  it('reports why the last backup of a node failed', async () => {
     const io = new FakeIo();
     const backup = { timeMs: 2_000, runningMs: null, problem: 'mkdir failed with EACCES: /backups', warning: null };
     io.respond = () => ({ ...status, nodes: status.nodes.map((node) => ({ ...node, backup })) });
@@ -81,7 +81,7 @@ describe('status', () => {
     assert.match(stderr, /The last backup on n1 failed: mkdir failed with EACCES/);
   });
 
-  it('tells a backup that does not come on, and what to see to though backups are taken', async () => {
+  it('reports a stalled backup, and warnings about successful ones', async () => {
     const io = new FakeIo();
     const [first, second] = status.nodes;
     const stalled = { timeMs: 2_000, runningMs: io.nowMs() - 300_000, problem: null, warning: null };
@@ -147,7 +147,7 @@ describe('check', () => {
     ],
   });
 
-  it('is exit code 0 when all nodes hold the same', async () => {
+  it('exits with 0 when all nodes have the same data', async () => {
     const io = new FakeIo();
     io.respond = () => report('bb');
     const { exitCode, stdout } = await io.run('check --json');
@@ -155,7 +155,7 @@ describe('check', () => {
     assert.deepEqual(JSON.parse(stdout), report('bb'));
   });
 
-  it('is exit code 9 when they differ, and names the shards', async () => {
+  it('exits with 9 when they differ, and names the shards', async () => {
     const io = new FakeIo();
     io.respond = () => report('xx');
     const { exitCode, stdout } = await io.run('check');
@@ -176,7 +176,7 @@ describe('step-down, promote, remove and replace', () => {
     return io;
   };
 
-  it('take a name or an id, and ask for what was said', async () => {
+  it('accept a name or an ID, and send the matching request', async () => {
     for (const [line, request, said] of [
       ['step-down', { type: 'step-down', to: null }, 'n2 is the leader'],
       ['step-down --to n1', { type: 'step-down', to: 1 }, 'n2 is the leader'],
@@ -254,7 +254,7 @@ describe('drain', () => {
     assert.equal(steps(other), 0);
   });
 
-  it('has the node refuse new requests for a while, or takes it back', async () => {
+  it('has the node refuse new requests for a while, or cancels that', async () => {
     const nodes = [node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower')];
     const requested = async (line: string) => {
       const io = cluster(...nodes);
@@ -266,7 +266,7 @@ describe('drain', () => {
     assert.deepEqual(await requested('drain n1 --for 0'), ['n1 is no longer draining\n', drain(0)]);
   });
 
-  it('works with nodes of the first release, which nobody can tell that they are about to stop', async () => {
+  it('works with nodes of the first release, which cannot be marked as drained', async () => {
     drained = () => {
       throw new RequestError({ code: 'NOT_SUPPORTED', problem: 'operation 85' });
     };
@@ -365,7 +365,7 @@ describe('drain', () => {
 });
 
 describe('cluster commands with failed nodes, slow clocks and unknown names', () => {
-  it('two of three nodes are down: status --check fails, and prints who', async () => {
+  it('status --check fails and names the nodes if two of three are down', async () => {
     const io = new FakeIo();
     io.respond = ({ type }) => {
       if (type === 'status') return status;
@@ -379,7 +379,7 @@ describe('cluster commands with failed nodes, slow clocks and unknown names', ()
     assert.equal((await io.run('status')).exitCode, 0);
   });
 
-  it('a majority serves: status --check is a success', async () => {
+  it('status --check succeeds while a majority serves', async () => {
     const io = new FakeIo();
     io.respond = (request) => {
       if (request.type === 'status') return status;
@@ -389,7 +389,7 @@ describe('cluster commands with failed nodes, slow clocks and unknown names', ()
     assert.doesNotMatch(io.errors, /error/);
   });
 
-  it("this machine's clock is an hour slow: what expires soon is counted and told by the cluster's", async () => {
+  it("use the cluster's time for expiry if the local clock is an hour slow", async () => {
     const io = new FakeIo();
     io.tty = true;
     io.clockDifferenceMs = 3_600_000;
@@ -403,7 +403,7 @@ describe('cluster commands with failed nodes, slow clocks and unknown names', ()
     assert.match(stdout, /\(in 5m\)/);
   });
 
-  it('a name that no member has: told with those there are', async () => {
+  it('list the members when given an unknown name', async () => {
     for (const command of ['drain', 'remove']) {
       const io = new FakeIo();
       io.respond = ({ type }) =>

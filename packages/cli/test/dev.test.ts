@@ -71,7 +71,7 @@ describe('dev', () => {
     assert.equal(io.errors, 'n1: warn before event=leader\nstopping\nn1: warn failed to save\n');
   });
 
-  it('reports a node that dies and goes on', async () => {
+  it('reports a node that dies and continues', async () => {
     const io = clusterIo();
     const running = io.run('dev');
     await until('dev proceeds', async () => io.output.includes('Ctrl-C'));
@@ -103,7 +103,7 @@ describe('dev', () => {
     assert.ok(!existsSync(file));
   });
 
-  it('restarts what has exited on SIGUSR2, and goes on if that fails', async () => {
+  it('restarts what has exited on SIGUSR2, and continues if that fails', async () => {
     const io = clusterIo();
     const running = io.run('dev');
     await until('dev proceeds', async () => io.output.includes('Ctrl-C'));

@@ -68,7 +68,7 @@ describe('failures', () => {
     [{ code: 'NOT_READY', problem: 'this node is starting' }, /retry; .* node's log/],
     [{ code: 'TIMEOUT', timeoutMs: 5 }, /retry; .* holdfast status/],
   ] as const) {
-    it(`${failure.code} may go on for long: the hint says where the reason is`, async () => {
+    it(`${failure.code} can persist, so the hint says where to find the cause`, async () => {
       const io = new FakeIo();
       io.respond = () => {
         throw new RequestError(failure);

@@ -166,7 +166,7 @@ describe('start', () => {
     }
   });
 
-  it('ends with the error of a node that cannot go on', async () => {
+  it('ends with the error of a node that cannot continue', async () => {
     const io = new FakeIo();
     const failure = new RequestError({ code: 'CORRUPT', problem: 'the log is damaged', hint: 'restore it' });
     io.node = async () => runningNode(Promise.resolve(failure));
@@ -194,7 +194,7 @@ describe('start', () => {
     });
   }
 
-  it('logs from the asked level on, on stderr only', async () => {
+  it('logs at the requested level and above, on stderr only', async () => {
     const io = new FakeIo();
     io.node = async () => {
       io.started[0]?.log('info', 'hidden');

@@ -85,7 +85,7 @@ describe('options of start from the environment', () => {
     assert.equal((await settings('start --data d', env)).ignoredSettings, undefined);
   });
 
-  it('are there for every flag that the help shows, and for no other', async () => {
+  it('exist for every flag that the help shows, and for no other', async () => {
     const io = new FakeIo();
     const seen = new Set<string>();
     io.env = new Proxy({}, { get: (_, name) => void seen.add(`${String(name)}`) });
@@ -112,7 +112,7 @@ describe('options of start from the environment', () => {
     });
   }
 
-  it('are named by what the node refuses, too, and flags stay flags', async () => {
+  it("are named in the node's own errors too, while flags are named as flags", async () => {
     const problem = '--shards is 9000; --log-keep-size is 5 bytes';
     const failure = new RequestError({ code: 'VALIDATION', problem, hint: 'leave --shards out' });
     const env = { HOLDFAST_SHARDS: '4000', HOLDFAST_LOG_KEEP_SIZE: '9' };

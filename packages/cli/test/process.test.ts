@@ -85,7 +85,7 @@ describe('the command as a process', function () {
     assert.match(dev.stderr, /^n1: not killed$/m);
   });
 
-  it('a slow reader of little that is left: waited for, then the process ends', async () => {
+  it('waits for a slow reader to take the remaining output, and then exits', async () => {
     const read: string[] = [];
     const slow = new Writable({
       write: (chunk, _encoding, done) => {

@@ -25,7 +25,7 @@ function linesOf(losses: Partial<Losses>): string[] {
 }
 
 describe('the losses of a recovery', () => {
-  it('are printed one a line, with control and invisible characters escaped', () => {
+  it('are printed one per line, with control and invisible characters escaped', () => {
     const id = '\ufeffa\n\u001b[2J\u202e';
     const lines = linesOf({
       entries: { firstIndex: 7, lastIndex: 8, writes: [{ index: 7, operation: 'delete', ids: [id, 'b c'] }] },

@@ -4,7 +4,7 @@ import { cacheOption } from '../src/cache-option.ts';
 const refused = (problem: RegExp) => (error: Error) => problem.test(error.message);
 
 describe('the option --redis-cache', () => {
-  it('names a database, its size, and how long its keys may lie unused', () => {
+  it('names a database, its size, and how long its keys may stay unused', () => {
     const first = cacheOption('1:256M', undefined);
     assert.deepEqual(cacheOption('2:1k:7d', first), [
       { database: 1, sizeBytesMax: 256 * 1_048_576 },
@@ -16,7 +16,7 @@ describe('the option --redis-cache', () => {
     assert.deepEqual(cacheOption('1:4096', undefined), [{ database: 1, sizeBytesMax: 4_096 }]);
   });
 
-  it('refuses database 0, where sessions are, and what makes no sense', () => {
+  it('refuses database 0, which holds sessions, and invalid values', () => {
     assert.throws(() => cacheOption('0:1M', undefined), refused(/database 0 cannot be a cache/));
     assert.throws(() => cacheOption('1:1M', [{ database: 1, sizeBytesMax: 1 }]), refused(/twice/));
     for (const value of ['1', '1:', 'x:1M', '1:1M:1d:1', '1:0', '1:1M:0s']) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { FakeIo } from './fake-io.ts';
 
-describe('start with a port for clients of Redis', () => {
+describe('start with a Redis listener', () => {
   it('hands its address and certificate to the node, and prints where it is', async () => {
     const io = new FakeIo();
     io.node = async () => ({
@@ -41,7 +41,7 @@ describe('start with a port for clients of Redis', () => {
     assert.deepEqual(io.started[0]?.redisCaches, [{ database: 1, sizeBytesMax: 1_048_576 }]);
   });
 
-  it('refuses settings for connections that would have no effect, or another than was meant', async () => {
+  it('refuses settings for connections that would have no effect, or an unintended one', async () => {
     for (const option of ['--redis-client-ca ca.pem', '--redis-idle-timeout 5m'])
       assert.match((await new FakeIo().run(`start --data d ${option}`)).stderr, /set it on the proxies/);
     assert.match((await new FakeIo().run('proxy --redis-idle-timeout 300ms')).stderr, /whole number of seconds/);

@@ -99,7 +99,7 @@ describe('restoring a backup', () => {
     assert.doesNotMatch(await restored(0, 0, '--include-deleted'), /warning/);
   });
 
-  it('tells why sessions stayed away, and how those that were deleted come back', async () => {
+  it('reports why sessions were skipped, and how to restore deleted ones', async () => {
     const both = await restored(3, 2, '--replace');
     assert.match(both, /^sessions skipped because they have expired: 1$/m);
     assert.match(

@@ -73,7 +73,7 @@ describe('command line', () => {
     assert.deepEqual([error.code, error.retryable], ['VALIDATION', false]);
   });
 
-  it('takes what follows two dashes as it is', async () => {
+  it('treats everything after two dashes as arguments', async () => {
     const io = new FakeIo();
     await io.run('delete -- --json');
     assert.deepEqual(io.requests[0]?.request, { type: 'delete', ids: ['--json'] });

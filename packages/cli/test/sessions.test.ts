@@ -42,7 +42,7 @@ describe('store', () => {
     assert.equal(io.closed, 1);
   });
 
-  it('stores without expiry, user and tags unless told', async () => {
+  it('stores without expiry, user and tags by default', async () => {
     const io = new FakeIo();
     await io.run('store s1 true --if-absent');
     const { request } = io.requests[0] ?? {};
@@ -71,7 +71,7 @@ describe('store', () => {
     assert.equal(Buffer.from(request.data).toString(), '[1,2]');
   });
 
-  it('keeps bytes as they are with --raw, there and back', async () => {
+  it('round-trips bytes unchanged with --raw', async () => {
     const io = new FakeIo();
     await io.run(['store', 's1', 'no json \u0001', '--raw']);
     const { request } = io.requests[0] ?? {};
@@ -81,7 +81,7 @@ describe('store', () => {
     assert.deepEqual((await back.run('get s1 --raw')).bytes, Buffer.from('no json \u0001'));
   });
 
-  it('names a number that does not survive, its path, and the fix', async () => {
+  it('names a number that would lose precision, its path, and the fix', async () => {
     const { exitCode, stderr } = await new FakeIo().run(['store', 's1', '{"cart":[{"price":1e400}]}']);
     assert.equal(exitCode, 2);
     assert.equal(
@@ -190,7 +190,7 @@ describe('get and meta', () => {
     }
   });
 
-  it('ask the nodes of the environment unless told others', async () => {
+  it('use the nodes from the environment unless others are given', async () => {
     const io = new FakeIo();
     io.env.HOLDFAST_NODE = '10.0.0.1:7400,/ip4/10.0.0.2/tcp/7400';
     await io.run('meta s1');
@@ -207,7 +207,7 @@ describe('get and meta', () => {
 });
 
 describe('delete, touch, count, cleanup', () => {
-  it('delete prints how many were there, and is no error for none', async () => {
+  it('delete prints how many sessions existed, and succeeds if none did', async () => {
     const io = new FakeIo();
     io.respond = () => ({ deleted: 0 });
     const { exitCode, stdout } = await io.run('delete a b --json');
@@ -231,7 +231,7 @@ describe('delete, touch, count, cleanup', () => {
     assert.deepEqual(JSON.parse(stdout), { count: 3 });
   });
 
-  it('cleanup tells the exact counts', async () => {
+  it('cleanup prints the exact counts', async () => {
     const io = new FakeIo();
     io.respond = () => ({ removed: 2, removedSinceLastCleanup: 5 });
     assert.deepEqual(JSON.parse((await io.run('cleanup --json')).stdout), { removed: 2, removedSinceLastCleanup: 5 });
@@ -303,7 +303,7 @@ describe('list', () => {
     });
   });
 
-  it('a session with data that is no value is listed as its bytes, and the others as usual', async () => {
+  it('lists a session with undecodable data as bytes, and the others as usual', async () => {
     const io = new FakeIo();
     const items = [Uint8Array.of(0xc1), encodeValue({ cart: [1] })].map((data, i) => ({
       id: `s${i}`,

@@ -19,7 +19,7 @@ describe('token file', () => {
   };
 
   for (const mode of [0o600, 0o400]) {
-    it(`of mode 0${mode.toString(8)} is taken without a word`, async () => {
+    it(`of mode 0${mode.toString(8)} is accepted without a warning`, async () => {
       writeFileSync(file, 'secret\n', { mode });
       const { exitCode, stderr, token } = await touch();
       assert.deepEqual([exitCode, stderr, token], [0, '', 'secret']);
@@ -38,7 +38,7 @@ describe('token file', () => {
 
   describe('permissions, links and encodings', () => {
     for (const mode of [0o440, 0o444, 0o640, 0o644]) {
-      it(`a file of mode 0${mode.toString(8)}, as secrets are mounted: taken, with a warning`, async () => {
+      it(`a file of mode 0${mode.toString(8)}, as secrets are mounted: accepted, with a warning`, async () => {
         writeFileSync(file, 'secret\n', { mode });
         const { exitCode, stderr, token } = await touch();
         assert.deepEqual([exitCode, token], [0, 'secret']);
@@ -47,7 +47,7 @@ describe('token file', () => {
       });
     }
 
-    it('a file of root that its group may read, as Kubernetes mounts it: taken without a word', async function () {
+    it('accepts without a warning a group-readable file of root, as Kubernetes mounts it', async function () {
       if (process.getuid?.() !== 0) skip(this, 'requires root');
       writeFileSync(file, 'secret\n', { mode: 0o440 });
       // This test is root: so the file is somebody else's.
@@ -55,7 +55,7 @@ describe('token file', () => {
       assert.deepEqual([(await touch()).stderr, (await touch()).token], ['', 'secret']);
     });
 
-    it('a secret behind the links of Kubernetes: read', async () => {
+    it('reads a secret through the symbolic links of Kubernetes', async () => {
       mkdirSync(join(directory, '..2026'));
       writeFileSync(join(directory, '..2026', 'token'), 'secret', { mode: 0o440 });
       symlinkSync('..2026', join(directory, '..data'));
@@ -63,7 +63,7 @@ describe('token file', () => {
       assert.equal((await touch()).token, 'secret');
     });
 
-    it('two secrets in a Cyrillic code page: refused, as they would count as one', async () => {
+    it('refuses secrets in a Cyrillic code page, because two could decode alike', async () => {
       for (const secret of [
         [0xd1, 0xee, 0xed],
         [0xcc, 0xee, 0xf0],
@@ -75,7 +75,7 @@ describe('token file', () => {
       }
     });
 
-    it('a secret in UTF-16: refused by name', async () => {
+    it('refuses a secret in UTF-16, and names the encoding', async () => {
       writeFileSync(file, '\ufeffsecret\r\n', { encoding: 'utf16le', mode: 0o600 });
       assert.match((await touch()).stderr, /token is UTF-16, not UTF-8 text/);
     });
@@ -91,7 +91,7 @@ describe('token file', () => {
       });
     }
 
-    it('a file with nothing but a line end: refused', async () => {
+    it('refuses a file with only a line break', async () => {
       writeFileSync(file, '\r\n', { mode: 0o600 });
       assert.match((await touch()).stderr, /is empty\n {2}hint: specify a file that contains a token/);
     });

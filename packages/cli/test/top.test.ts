@@ -96,7 +96,7 @@ describe('top', () => {
     }
   });
 
-  it('goes on showing what it knows when no node answers, and says so', async () => {
+  it('keeps showing the last data when no node answers, and says so', async () => {
     const io = ioWith(100);
     let polls = 0;
     io.overview = () => {
@@ -108,7 +108,7 @@ describe('top', () => {
     assert.match(io.screen.pictures.at(-1)?.[0] ?? '', /^no response, showing stale data: /);
   });
 
-  it('ends by Ctrl-C at once, also while no node answers', async () => {
+  it('exits on Ctrl-C at once, also while no node answers', async () => {
     const io = ioWith(100);
     let polls = 0;
     const response = io.connect.bind(io);
@@ -136,7 +136,7 @@ describe('top', () => {
     );
   });
 
-  it('a node of the first release has no overview: the error says what has', async () => {
+  it('names an alternative for a node of the first release, which has no overview', async () => {
     const io = new FakeIo();
     const { exitCode, stderr } = await io.run('top');
     assert.equal(exitCode, 1);

@@ -25,7 +25,7 @@ describe('verifying a backup', () => {
   const verify = (...flags: string[]) => new FakeIo().run(['backup', 'verify', directory, ...flags]);
   const remove = (...names: string[]) => Promise.all(names.map((name) => rm(join(directory, name))));
 
-  it('says nothing more of one that is whole, also at the root of a volume', async () => {
+  it('gives no warning for an intact one, also at the root of a volume', async () => {
     await mkdir(join(directory, 'lost+found'));
     const { exitCode, stderr } = await verify();
     assert.equal(exitCode, 0);
@@ -49,7 +49,7 @@ describe('verifying a backup', () => {
     assert.deepEqual(unfinishedFiles, ['0003.data.partial']);
   });
 
-  it('tells data whose manifest may have been lost', async () => {
+  it('reports data whose manifest may have been lost', async () => {
     await remove('0002.manifest');
     const { exitCode, stderr } = await verify();
     assert.equal(exitCode, 0);
@@ -57,7 +57,7 @@ describe('verifying a backup', () => {
     assert.match(stderr, /manifest was lost; check other copies/);
   });
 
-  it('tells files that are none of the backup', async () => {
+  it('reports files that do not belong to the backup', async () => {
     await writeFile(join(directory, 'notes\u001b.txt'), '');
     const { exitCode, stderr } = await verify();
     assert.equal(exitCode, 0);
@@ -66,7 +66,7 @@ describe('verifying a backup', () => {
     assert.deepEqual(JSON.parse((await verify('--json')).stdout).otherFiles, ['notes\u001b.txt']);
   });
 
-  it('leads on from a directory below which nodes put theirs', async () => {
+  it('points to the chains inside a directory of scheduled backups', async () => {
     const names = ['20261123T000000Z', '20261124T000000Z'];
     for (const name of names) await mkdir(join(directory, 'all', name), { recursive: true });
     const { exitCode, stderr } = await new FakeIo().run(['backup', 'verify', join(directory, 'all')]);
@@ -87,7 +87,7 @@ describe('verifying a backup', () => {
     await unlock();
   });
 
-  it('refuses one of which a file is a directory', async () => {
+  it('refuses one in which a file is a directory', async () => {
     for (const name of ['0002.data', '0002.manifest']) {
       await remove(name);
       await mkdir(join(directory, name));
@@ -99,7 +99,7 @@ describe('verifying a backup', () => {
     }
   });
 
-  it('refuses one of which no part is finished', async () => {
+  it('refuses one without a finished part', async () => {
     await remove('0001.manifest', '0002.manifest', '0002.data');
     const { exitCode, stderr } = await verify();
     assert.equal(exitCode, 9);

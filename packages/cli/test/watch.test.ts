@@ -14,7 +14,7 @@ const expired = {
 } as const;
 
 describe('watch', () => {
-  it('prints one JSON object a line, data as JSON has it', async () => {
+  it('prints one JSON object per line, with the data as JSON', async () => {
     const io = new FakeIo();
     io.watchEvents = async function* () {
       yield created;
@@ -64,7 +64,7 @@ describe('watch', () => {
     });
   }
 
-  it('goes on behind an event, and says where the next watch may', async () => {
+  it('resumes after an event, and prints where the next watch can resume', async () => {
     const io = new FakeIo();
     io.watchEvents = async function* () {
       yield expired;
@@ -74,7 +74,7 @@ describe('watch', () => {
     assert.match(stderr, /--from 9\.1/);
   });
 
-  it('ends when nobody reads any more', async () => {
+  it('ends when its reader closes the pipe', async () => {
     const io = new FakeIo();
     io.gone = true;
     io.watchEvents = async function* () {

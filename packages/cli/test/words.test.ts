@@ -20,7 +20,7 @@ describe('command-line arguments', () => {
     'increment',
     'regenerate',
   ]) {
-    it(`${command} with an id like an option: refused with the way to write it, and written so it is an id`, async () => {
+    it(`${command} refuses an ID that looks like an option, and accepts it in the suggested form`, async () => {
       for (const id of ['-V5nanoid', '-h5nanoid', '-q5nanoid', '-V', '--5nanoid']) {
         const io = new FakeIo();
         const { exitCode, stdout, stderr } = await io.run([
@@ -34,7 +34,7 @@ describe('command-line arguments', () => {
     });
   }
 
-  it('delete a -V5nanoid: nothing is deleted without a word', async () => {
+  it('delete a -V5nanoid deletes nothing silently', async () => {
     const io = new FakeIo();
     assert.equal((await io.run('delete a -V5nanoid')).exitCode, 2);
     io.respond = () => ({ deleted: 2 });
@@ -42,12 +42,12 @@ describe('command-line arguments', () => {
     assert.deepEqual(io.requests[0]?.request, { type: 'delete', ids: ['a', '-V5nanoid'] });
   });
 
-  it('an option before its command: told where it belongs', async () => {
+  it('say where an option belongs if it precedes its command', async () => {
     const { stderr } = await new FakeIo().run('--node a:1 get s1');
     assert.match(stderr, /unknown option '--node'\n {2}hint: options follow their command/);
   });
 
-  it('an id in Latin-1: refused, since two of them would be one session', async () => {
+  it('refuse an ID in Latin-1, because two of them could name one session', async () => {
     const io = new FakeIo();
     const commandLine = Buffer.from('node\0holdfast.js\0store\0m\xfcller\x001\0', 'latin1');
     io.commandLine = () => commandLine;
@@ -59,7 +59,7 @@ describe('command-line arguments', () => {
     assert.equal((await io.run(['get', 'm\ufffdller'])).exitCode, 2);
   });
 
-  it('an id with a replacement character that was typed: taken', async () => {
+  it('accept an ID with a typed replacement character', async () => {
     const io = new FakeIo();
     io.commandLine = () => Buffer.from('node\0holdfast.js\0touch\0a\ufffdb\0');
     assert.equal((await io.run(['touch', 'a\ufffdb'])).exitCode, 0);
@@ -108,7 +108,7 @@ describe('command-line arguments', () => {
     ['key', /^Usage: holdfast key /],
     ['key foo', /unknown command 'foo'\n {2}hint: see holdfast key --help/],
   ] as const) {
-    it(`"${line}": refused before anything is asked, with the next step`, async () => {
+    it(`"${line}": refused before any request, with the next step`, async () => {
       const io = new FakeIo();
       const { exitCode, stderr } = await io.run(line);
       assert.deepEqual([exitCode, io.connections.length, io.started.length], [2, 0, 0]);
@@ -116,7 +116,7 @@ describe('command-line arguments', () => {
     });
   }
 
-  it('a pipe that gives nothing: says what is awaited', async () => {
+  it('say what they are waiting for if a pipe stays silent', async () => {
     const io = new FakeIo();
     io.stdinText = '1';
     io.stdinEnds = until('the notice is printed', async () => io.errors !== '', 50_000).then(() => {});
@@ -160,7 +160,7 @@ describe('command-line arguments', () => {
       });
     }
 
-    it('a byte-order mark: passed over', async () => {
+    it('skip a byte order mark', async () => {
       const file = join(directory, 'marked.json');
       writeFileSync(file, '\ufeff{"a":1}');
       const io = new FakeIo();

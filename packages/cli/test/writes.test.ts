@@ -19,7 +19,7 @@ async function sent(line: string | readonly string[], response: unknown = metada
 }
 
 describe('store', () => {
-  it('sends lifetime and limit of the user', async () => {
+  it('sends the lifetime and the user limit', async () => {
     const io = new FakeIo();
     await io.run('store s1 1 --lifetime 12h --user ann --user-limit 3 --drop-oldest');
     const { request } = io.requests[0] ?? {};
@@ -88,7 +88,7 @@ describe('patch and save', () => {
     it(`refuses ${line}`, async () => assert.equal((await sent(line)).exitCode, 2));
   }
 
-  it('save tells conflicts, and that it was dropped', async () => {
+  it('save reports conflicts and a dropped save', async () => {
     const line = [
       'save',
       's1',
@@ -161,8 +161,8 @@ describe('increment, regenerate, take', () => {
   });
 });
 
-describe('delete of many', () => {
-  it('goes by user or by prefix, and tells its progress beside the result', async () => {
+describe('bulk deletion', () => {
+  it('works by user or prefix, and reports its progress separately from the result', async () => {
     const io = new FakeIo();
     io.deletionSteps = [1_000, 1_500];
     const { stdout, stderr } = await io.run('delete --prefix web: --json');

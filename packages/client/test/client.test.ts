@@ -32,7 +32,7 @@ describe('a client', () => {
     assert.equal(new Set(node.got.slice(1).map(({ frame }) => frame)).size, 1);
   });
 
-  it('speaks every operation', async () => {
+  it('supports every operation', async () => {
     const node = await startNode();
     const client = clientOf([node]);
     const options = { ttlMs: 5, user: 'u', tags: ['t'], ifRevision: 3, keepTtl: true };
@@ -67,7 +67,7 @@ describe('a client', () => {
     assert.deepEqual(await client.members(), []);
   });
 
-  it('answers undefined for a session that is not there, and NOT_FOUND when asked for the raw outcome', async () => {
+  it('returns undefined for a missing session, and NOT_FOUND when asked for the raw outcome', async () => {
     const node = await startNode();
     node.decide = () => ({ code: 'NOT_FOUND', id: 'x' });
     const client = clientOf([node]);
@@ -90,7 +90,7 @@ describe('a client', () => {
     assert.throws(() => new Client({ nodes: [] }), withCode('VALIDATION'));
   });
 
-  it('numbers writes from 1, and tells the lowest it waits for', async () => {
+  it('numbers writes from 1, and sends the lowest unanswered number', async () => {
     const node = await startNode();
     const client = clientOf([node]);
     await client.store('a', 1);
@@ -208,7 +208,7 @@ describe('a client', () => {
     );
   });
 
-  it('ends a request early when its signal says so', async () => {
+  it('ends a request early when its signal aborts', async () => {
     const node = await startNode();
     const client = clientOf([node]);
     await client.count();
@@ -223,7 +223,7 @@ describe('a client', () => {
     await assert.rejects(client.get('a', { signal }), /enough/);
   });
 
-  it('listens once to a signal that many requests have, and not once they are answered', async () => {
+  it('adds one listener to a signal that many requests share, and removes it once they are answered', async () => {
     const node = await startNode();
     const client = clientOf([node]);
     const controller = new AbortController();
@@ -239,7 +239,7 @@ describe('a client', () => {
     assert.equal(getEventListeners(signal, 'abort').length, 0);
   });
 
-  it('fails what is open when it is closed, and everything after', async () => {
+  it('fails pending and later requests when it is closed', async () => {
     const node = await startNode();
     node.decide = () => 'silence';
     const client = clientOf([node]);

@@ -6,7 +6,7 @@ import { clientOf, closeAll, startNode } from './fake-node.ts';
 describe('the time of the cluster', () => {
   afterEach(closeAll);
 
-  it('goes on from what was told, and moves only as far as that cannot be right', () => {
+  it('advances from the reported time, and is corrected only as far as necessary', () => {
     let steadyMs = 5;
     const time = new ClusterTime(() => steadyMs);
     assert.equal(time.nowMs(), undefined);
@@ -31,7 +31,7 @@ describe('the time of the cluster', () => {
     assert.ok(passedMs >= 0 && passedMs < 60_000, `${passedMs}`);
   });
 
-  it('is put right by answers, if the node that was met first had not heard of it yet', async () => {
+  it('is corrected by replies if the first node did not know it yet', async () => {
     const node = await startNode();
     const client = clientOf([node]);
     const lastAccessedAt = node.logTimeMs - 3_600_000;

@@ -44,12 +44,12 @@ describe('retries on another node', () => {
     assert.deepEqual([...new Set(told)], ['OUTCOME_UNKNOWN']);
   });
 
-  it('a write whose leader was killed, and that was decided on by the cluster, ends as that says', async () => {
+  it('a write whose leader was killed ends with the result that the cluster decided', async () => {
     assert.equal(await afterCrash({ answer: metadata }, 5_000), 'stored');
     assert.equal(await afterCrash({ code: 'CONFLICT', id: 'a', currentRevision: 3 }, 5_000), 'CONFLICT');
   });
 
-  it('writes go on after the first node told a time that is ahead of the cluster', async () => {
+  it('writes continue after the first node reported a time ahead of the cluster', async () => {
     const node = await startNode();
     const clusterMs = node.logTimeMs;
     node.logTimeMs += 3_600_000;
@@ -66,7 +66,7 @@ describe('retries on another node', () => {
     assert.equal(node.hellos.length, 2);
   });
 
-  it('a request to a node that does not speak to clients yet is asked again until it does', async () => {
+  it('a request is retried until its node serves clients', async () => {
     const host = await createHost({ listen: '127.0.0.1:0' });
     const response = clientOf([host.address ?? '']).get('a');
     await new Promise((resolve) => setTimeout(resolve, 200));

@@ -17,7 +17,7 @@ async function nowhere(): Promise<string> {
   return host.address ?? assert.fail();
 }
 
-describe('fail-over', () => {
+describe('failover', () => {
   afterEach(closeAll);
 
   it('passes over nodes that are down at once', async () => {
@@ -127,7 +127,7 @@ describe('fail-over', () => {
     assert.deepEqual([one.sequences, two.sequences], [[1], [1]]);
   });
 
-  it('dials the only node anew when its connection is dead, however short the deadlines', async () => {
+  it('redials the only node when its connection is dead, however short the deadlines', async () => {
     const node = await startNode();
     const client = clientOf([node]);
     await client.get('a');
@@ -139,7 +139,7 @@ describe('fail-over', () => {
     assert.equal(node.hellos.length, 2);
   });
 
-  it('tries again until the deadline: overload passes', async () => {
+  it('retries until the deadline, because overload is temporary', async () => {
     const node = await startNode();
     let refusals = 3;
     node.decide = () => (refusals-- > 0 ? { code: 'OVERLOADED', problem: 'full' } : { answer: metadata });
@@ -183,7 +183,7 @@ describe('fail-over', () => {
 describe('at the deadline', () => {
   afterEach(closeAll);
 
-  it('a request that was never sent says that no node was there', async () => {
+  it('a request that was never sent says that no node was reachable', async () => {
     const client = clientOf([await nowhere()], { timeoutMs: 150 });
     await assert.rejects(client.store('a', 1), withCode('UNREACHABLE'));
     await assert.rejects(client.get('a'), withCode('UNREACHABLE'));
@@ -240,7 +240,7 @@ describe('at the deadline', () => {
     });
   }
 
-  it('a read is timed out, or says what was in its way', async () => {
+  it('a read times out, or reports the cause of its delay', async () => {
     const node = await startNode();
     node.decide = () => 'silence';
     const client = clientOf([node]);
@@ -294,7 +294,7 @@ describe('the handshake', () => {
     await host.close();
   });
 
-  it('is worth nothing when somebody passes it on between a client and a node', async () => {
+  it('fails if a third party relays it between a client and a node', async () => {
     const node = await startNode();
     node.token = token;
     const dialler = createDialler();
@@ -322,7 +322,7 @@ describe('the handshake', () => {
     assert.equal(node.got.length, 0);
   });
 
-  it('goes on to a node that takes its token, while the cluster changes from one to another', async () => {
+  it('moves to a node that accepts its token during a rotation', async () => {
     const [changed, other] = [await startNode(), await startNode()];
     changed.token = Buffer.from('the next one');
     other.token = token;
@@ -332,7 +332,7 @@ describe('the handshake', () => {
     assert.deepEqual([changed.got.length, other.got.length], [0, 2]);
   });
 
-  it('tells what the node refused it for', async () => {
+  it("reports the node's reason for a refusal", async () => {
     const node = await startNode();
     node.refusal = { code: 'NOT_AUTHORISED', problem: 'no', hint: '' };
     await assert.rejects(clientOf([node]).get('a'), withCode('NOT_AUTHORISED'));

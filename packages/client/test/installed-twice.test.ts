@@ -12,7 +12,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 describe('two installed copies of the client', function () {
   this.timeout(60_000);
 
-  it('know the errors of each other', () => {
+  it("recognize each other's errors", () => {
     class RequestErrorOfOther extends Error {
       override readonly name = 'RequestError';
       readonly code = 'TIMEOUT';

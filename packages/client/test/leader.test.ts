@@ -71,7 +71,7 @@ describe('writes to the leader', () => {
     assert.equal(leader.hellos.length, 0);
   });
 
-  it('are not for a client that does not want them', async () => {
+  it('are not used if the client disables them', async () => {
     const plain = clientOf([follower], { leaderWrites: false });
     for (let i = 0; i < 5; i += 1) await plain.store('a', i);
     assert.equal(leader.hellos.length, 0);
@@ -88,7 +88,7 @@ describe('writes to the leader', () => {
     assert.equal(follower.sequences.at(-1), sequence);
   });
 
-  it('follow the leader as nodes tell of it', async () => {
+  it('follow the leader that the nodes report', async () => {
     await writeUntil(leader);
     leader.sendLeader(follower.address);
     follower.sendLeader(follower.address);

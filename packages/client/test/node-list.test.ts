@@ -16,7 +16,7 @@ describe('the order of nodes', () => {
     assert.deepEqual(nodes.ranked, ['b:1', '127.0.0.1:1', 'a:1', 'c:1']);
   });
 
-  it('is drawn by lot when spreading, with healthy nodes on loopback first', () => {
+  it('is random when spreading, with healthy nodes on loopback first', () => {
     const nodes = new NodeList(['127.0.0.1:1', '[::1]:2', 'a:1', 'b:1'], descending());
     nodes.addMembers(['c:1']);
     assert.deepEqual(nodes.ranked, ['[::1]:2', '127.0.0.1:1', 'b:1', 'a:1', 'c:1']);

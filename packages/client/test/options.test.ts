@@ -14,7 +14,7 @@ describe('client options', () => {
     [['[::1]:7401'], ['[::1]:7401']],
     [['/ip4/127.0.0.1/tcp/7400'], ['/ip4/127.0.0.1/tcp/7400']],
   ] as const) {
-    it(`nodes: ${JSON.stringify(nodes)} is taken as it is meant`, () => {
+    it(`nodes: ${JSON.stringify(nodes)} is parsed as intended`, () => {
       assert.deepEqual(settingsOf({ nodes }).nodes.ranked, addresses);
     });
   }
@@ -40,7 +40,7 @@ describe('client options', () => {
     [{ nodes: 'a', token: ' \n' }, /^the token is empty$/, /access token or the root secret/],
     [{ nodes: 'a', token: 5 }, /^the token must be a string or a Uint8Array$/, /access token or the root secret/],
   ] as const) {
-    it(`new Client(${JSON.stringify(options)}) is refused at once, and told what would be right`, () => {
+    it(`new Client(${JSON.stringify(options)}) is refused at once, with a hint`, () => {
       assert.throws(
         () => new Client(options as unknown as ClientOptions),
         (error) => {

@@ -7,7 +7,7 @@ import { race } from '../src/race.ts';
 const LISTENERS_MAX = 10;
 
 describe('a race between many silent addresses', () => {
-  it('stops them all when one answers, and has too many listeners on no signal', async () => {
+  it("stops them all when one answers, and exceeds no signal's listener limit", async () => {
     const clock: ClientClock = {
       monotonicMs: () => 0,
       after: (_delayMs, run) => {

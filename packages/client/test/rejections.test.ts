@@ -31,7 +31,7 @@ describe('unhandled rejections', () => {
     for (const give of giveBack) give();
   });
 
-  it('nodes are killed and restarted under a client at work, and no rejection is without an owner', async () => {
+  it('do not occur while nodes are killed and restarted under a busy client', async () => {
     const servers = [await startNode(), await startNode()];
     for (const server of servers) {
       const { decide } = server;

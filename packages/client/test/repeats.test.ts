@@ -55,7 +55,7 @@ describe('a repeated write', () => {
     assert.deepEqual(lastWire(), [3, 2], 'the cluster keeps the answer');
   });
 
-  it('is never made a new one by a cluster that forgot the client', async () => {
+  it('never becomes a new write when the cluster has forgotten the client', async () => {
     const id = await unanswered('b');
     node.decide = () => ({ code: 'CLIENT_EXPIRED' });
     const failure = await client.store('b', 1, { requestId: id }).then(() => undefined, whatFailed);

@@ -8,7 +8,7 @@ describe('data that an application stores', () => {
   /** What no client makes, and other programs may have stored. */
   const noValue = Uint8Array.of(0xc1, 7);
 
-  it('a session that cannot be read: taken as its bytes, and no list fails for it', async () => {
+  it('is returned as bytes if it cannot be decoded, and fails no list', async () => {
     const node = await startNode();
     const unreadable = { id: 's0', data: noValue, metadata };
     const items = [unreadable, { id: 's1', data: encodeValue({ n: 1 }), metadata }];
@@ -20,7 +20,7 @@ describe('data that an application stores', () => {
     assert.deepEqual(listed, [[...noValue], { n: 1 }]);
   });
 
-  it('a value that would come back as another: refused by every method, with the name of the field, and not sent', async () => {
+  it("is refused by every method, with the field's name, if it would not round-trip", async () => {
     const node = await startNode();
     const client = clientOf([node]);
     const bad = { prices: new Float64Array(100) };

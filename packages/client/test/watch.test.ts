@@ -71,7 +71,7 @@ describe('a watch', () => {
   });
   afterEach(closeAll);
 
-  it('tells what happens after it began, in order, page after page', async () => {
+  it('delivers the events since it began, in order and across pages', async () => {
     const client = clientOf([node]);
     store.add('before');
     const watch = client.watch({ prefix: 'p', user: 'u', touches: true });
@@ -91,7 +91,7 @@ describe('a watch', () => {
     assert.deepEqual(queries[0]?.filter, { prefix: 'p', user: 'u', touches: true });
   });
 
-  it('tells the last data of what is gone', async () => {
+  it('delivers the last data of a removed session', async () => {
     const event: SessionEvent = { ...created('a', 11), type: 'expire', data: encodeValue({ cart: [1] }) };
     store.events.push(event);
     const watch = clientOf([node]).watch<{ cart: number[] }>({ fromRevision: 11 });
@@ -100,7 +100,7 @@ describe('a watch', () => {
     assert.deepEqual(value, { ...expected, data: { cart: [1] } });
   });
 
-  it('goes on through another node, from where it was', async () => {
+  it('resumes from its position through another node', async () => {
     const other = await startNode();
     store.serve(other);
     const watch = clientOf([node, other]).watch();
@@ -117,7 +117,7 @@ describe('a watch', () => {
     );
   });
 
-  it('goes on behind any event, also one that shares its revision, through whichever node', async () => {
+  it('resumes after any event through any node, even within one revision', async () => {
     const other = await startNode();
     store.serve(other);
     store.add('before');
@@ -142,7 +142,7 @@ describe('a watch', () => {
     }
   });
 
-  it('has a position that moves on while nothing passes its conditions', async () => {
+  it('advances its position while no event matches its filter', async () => {
     const watch = clientOf([node]).watch({ id: 'nobody' });
     assert.equal(watch.position, undefined);
     await watch.begin();
@@ -168,7 +168,7 @@ describe('a watch', () => {
     assert.equal(node.got.length, 0);
   });
 
-  it('waits out what passes, and tells of it', async () => {
+  it('waits out temporary failures, and reports them', async () => {
     const told: string[] = [];
     const watch = clientOf([node]).watch({ onInterruption: ({ code }) => told.push(code) });
     await watch.begin();
@@ -183,7 +183,7 @@ describe('a watch', () => {
     assert.ok(told.every((code) => code === 'TIMEOUT'));
   });
 
-  it('fails when events were dropped before it came', async () => {
+  it('fails when events were dropped before it read them', async () => {
     store.add('a', 'b');
     store.compacted = 12;
     const watch = clientOf([node]).watch({ fromRevision: 11 });
@@ -228,7 +228,7 @@ describe('a watch', () => {
   });
 });
 
-describe('a touch that may be left out', () => {
+describe('a touch that may be skipped', () => {
   afterEach(closeAll);
 
   for (const isDue of [false, true]) {
@@ -248,7 +248,7 @@ describe('a touch that may be left out', () => {
     });
   }
 
-  it('tells truthfully that there is no session', async () => {
+  it('correctly reports a missing session', async () => {
     const node = await startNode();
     node.decide = () => ({ code: 'NOT_FOUND', id: 'a' });
     assert.equal(await clientOf([node]).touch('a', { skipBelow: 0.01 }), undefined);

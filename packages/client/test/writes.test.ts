@@ -6,7 +6,7 @@ import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 describe('writes of a client', () => {
   afterEach(closeAll);
 
-  it('that were only ever refused are new ones of the new client, when the cluster forgot the one before', async () => {
+  it('that were only refused are resent under a new client ID once the cluster has forgotten the old one', async () => {
     const node = await startNode();
     const client = clientOf([node]);
     let isForgotten = false;
@@ -43,7 +43,7 @@ describe('writes of a client', () => {
     assert.deepEqual(await clientOf([node]).store('s', 1, labels), metadata);
   });
 
-  it('say what they mean', async () => {
+  it('send the intended commands', async () => {
     const node = await startNode();
     const client = clientOf([node]);
     const saved: Answers['save'] = { metadata: null, conflicts: 0 };
@@ -92,7 +92,7 @@ describe('writes of a client', () => {
     );
   });
 
-  it('of a session that is not there answer undefined', async () => {
+  it('return undefined for a missing session', async () => {
     const node = await startNode();
     node.decide = () => ({ code: 'NOT_FOUND', id: 's' });
     const client = clientOf([node]);
@@ -135,7 +135,7 @@ describe('writes of a client', () => {
   });
 });
 
-describe('deletion of many', () => {
+describe('bulk deletion', () => {
   const unsupported = { code: 'NOT_SUPPORTED', problem: 'the cluster runs version 3' } as const;
   afterEach(closeAll);
 
@@ -169,7 +169,7 @@ describe('deletion of many', () => {
     return { node, revisions };
   }
 
-  it('goes through all pages, meets again what changed, and tells its progress', async () => {
+  it('covers all pages, revisits changed sessions, and reports its progress', async () => {
     const { node, revisions } = await sessions(25, 10, [3, 14]);
     const progress: number[] = [];
     const onProgress = (deleted: number) => progress.push(deleted);
@@ -178,7 +178,7 @@ describe('deletion of many', () => {
     assert.deepEqual(progress, [9, 19, 24, 25]);
   });
 
-  it('names again what a command did not come to', async () => {
+  it('resends the sessions that a command did not reach', async () => {
     const { node, revisions } = await sessions(25, 10, [3], 4);
     const progress: number[] = [];
     const onProgress = (deleted: number) => progress.push(deleted);
@@ -206,7 +206,7 @@ describe('deletion of many', () => {
     assert.deepEqual(there, []);
   });
 
-  it('of ids goes on with those that a command did not come to', async () => {
+  it('by ID continues with those that a command did not reach', async () => {
     const node = await startNode();
     const named: (readonly string[])[] = [];
     node.decide = ({ request }) => {
@@ -234,7 +234,7 @@ describe('deletion of many', () => {
     await assert.rejects(client.delete(['a']), { code: 'NO_SPACE' });
   });
 
-  it('of a user takes one command, or as many as there are sessions for', async () => {
+  it('by user takes one command, or as many as the sessions need', async () => {
     const { node } = await sessions(3, 10, []);
     const client = clientOf([node]);
     assert.equal(await client.deleteByUser('u'), 5);
@@ -242,7 +242,7 @@ describe('deletion of many', () => {
     assert.equal(node.got.filter(({ request }) => request.type === 'list').length, 1);
   });
 
-  it('of nothing is nothing', async () => {
+  it('does nothing if there is nothing to delete', async () => {
     const { node } = await sessions(0, 10, []);
     assert.equal(await clientOf([node]).deleteMatching({ tag: 't' }), 0);
     assert.equal(node.got.length, 1);

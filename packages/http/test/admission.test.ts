@@ -24,11 +24,11 @@ async function statusFor(
   }
 }
 
-describe('who asks the HTTP port for sessions', () => {
+describe('a caller of the HTTP API', () => {
   const right = { authorization: 'Bearer secret' };
   const wrong = { authorization: 'Bearer secrets' };
 
-  it('on the machine of the node needs no token, but for the right one when it gives one', async () => {
+  it("on the node's host needs no token, but one that it sends must be valid", async () => {
     for (const near of ['127.0.0.1', '127.1.2.3', '::1', '::ffff:127.0.0.1']) {
       assert.equal(await statusFor(near, {}, { isEncrypted: false }), 200);
       assert.equal(await statusFor(near, wrong, { isEncrypted: false }), 401);

@@ -57,7 +57,7 @@ describe('the cluster over HTTP', () => {
     assert.equal((await send('/v1/cluster')).status, 503);
   });
 
-  it('is a stream of documents, made once for all who listen', async () => {
+  it('is a stream of documents, built once for all subscribers', async () => {
     const streams = await Promise.all([follow(2), follow(2), follow(2)]);
     // Each sees the cluster at once, and then together with the others.
     assert.equal(polls, 4);

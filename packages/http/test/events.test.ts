@@ -44,7 +44,7 @@ describe('events over HTTP', () => {
     return value ?? assert.fail('the stream has ended');
   }
 
-  it('come in order, and go on behind the last one that was told', async () => {
+  it('arrive in order, and resume after the last one delivered', async () => {
     const first = events('/v1/events?user=ann');
     // A resume cursor is sent even before the first event.
     const begun = await take(first);
@@ -66,7 +66,7 @@ describe('events over HTTP', () => {
     }
   });
 
-  it('come as a JSON object a line to those who ask for that', async () => {
+  it('arrive as one JSON object per line on request', async () => {
     // The response begins at once, although there are no events.
     const lines = parts(await open('/v1/events?id=e3', { accept: 'application/x-ndjson' }), '\n');
     await http.send('PUT /v1/sessions/e3', {});
@@ -74,7 +74,7 @@ describe('events over HTTP', () => {
     await lines.return(undefined);
   });
 
-  it('that are gone, or never were, are refused with a status', async () => {
+  it('that were discarded or never existed are refused with an error status', async () => {
     for (const [query, status] of [
       ['from=x', 400],
       ['fromRevision=0', 400],

@@ -7,7 +7,7 @@ import { HttpListener } from '../src/http-listener.ts';
 import { send } from './http-node.ts';
 import { startingNode } from './starting-node.ts';
 
-describe('the HTTP port', () => {
+describe('the HTTP listener', () => {
   let listener: HttpListener | undefined;
 
   before(async () => {
@@ -19,7 +19,7 @@ describe('the HTTP port', () => {
   const get = (path: string, headers: Record<string, string> = {}) =>
     send(listener?.address ?? '', `GET ${path}`, undefined, headers);
 
-  it('lives, and is not ready, while the node starts', async () => {
+  it('is live but not ready while the node starts', async () => {
     const [live, ready] = [await get('/livez'), await get('/readyz')];
     assert.deepEqual([live.status, live.bytes.toString()], [200, 'ok\n']);
     assert.deepEqual([ready.status, ready.bytes.toString()], [503, 'this node is starting\n']);
@@ -37,7 +37,7 @@ describe('the HTTP port', () => {
     assert.deepEqual(statuses, [200, 200, 503, 503, 400]);
   });
 
-  it('refuses pages of others, by their origin and by a name that they have bound to our address', async () => {
+  it('refuses cross-origin requests and DNS rebinding', async () => {
     for (const headers of [
       { origin: 'https://shop.example' },
       { origin: 'null' },
@@ -49,7 +49,7 @@ describe('the HTTP port', () => {
     }
   });
 
-  it('is asked under its address, its own names, and from its own pages', async () => {
+  it('accepts requests to its address and its own names, and from its own pages', async () => {
     const address = listener?.address ?? '';
     for (const headers of [
       { host: 'localhost:1' },
@@ -64,11 +64,11 @@ describe('the HTTP port', () => {
     }
   });
 
-  it('says what there is instead of what is not there', async () => {
+  it('names the alternatives to an unknown route', async () => {
     assert.match((await get('/nothing')).json.error.hint, /openapi/);
   });
 
-  it('answers what is no HTTP with an error, and goes on', async () => {
+  it('answers invalid HTTP with an error, and keeps serving', async () => {
     for (const [sent, status] of [
       ['\x16\x03\x01', 400],
       [`GET /${'a'.repeat(120_000)} HTTP/1.1\r\n\r\n`, 431],
@@ -87,7 +87,7 @@ describe('the HTTP port', () => {
     assert.equal((await get('/livez')).status, 200);
   });
 
-  it('keeps a connection, also when it refuses what comes with a body', async () => {
+  it('keeps a connection open after refusing a request with a body', async () => {
     const { port: number, hostname: host } = new URL(`http://${listener?.address}`);
     const socket = createConnection({ port: Number(number), host });
     const statuses: (string | undefined)[] = [];
@@ -117,7 +117,7 @@ describe('the HTTP port', () => {
     }
   });
 
-  it('warns of a port that is taken if nobody asked for it, and else refuses', async () => {
+  it('warns if the default port is in use, and fails if a requested one is', async () => {
     const listen = listener?.address ?? '';
     const warnings: string[] = [];
     const told = { ...startingNode, report: (_: string, message: string) => void warnings.push(message) };

@@ -121,14 +121,14 @@ describe('Better Auth over three nodes', () => {
       return `http://127.0.0.1:${(server.address() as AddressInfo).port}/api/auth`;
     }
 
-    it('GET for a path of 600 characters: answered, and counted', async () => {
+    it('answers and counts a GET for a path of 600 characters', async () => {
       const url = `${await serve('long:', 10_000)}/${'a'.repeat(600)}`;
       const statuses: number[] = [];
       for (let i = 0; i < 3; i += 1) statuses.push((await fetch(url)).status);
       assert.deepEqual(statuses, [404, 404, 429]);
     });
 
-    it('requests while the cluster is away: answered, attempts are limited, and the user is known afterwards', async () => {
+    it('answers requests and limits attempts during an outage, and knows the user afterwards', async () => {
       const [patient, hasty] = [await serve('away:', 10_000), await serve('away:', 150)];
       const body = JSON.stringify({ email: 'eve@example.com', password: 'correct horse', name: 'Eve' });
       const headers = { 'content-type': 'application/json', origin: 'http://127.0.0.1:3000' };
@@ -145,7 +145,7 @@ describe('Better Auth over three nodes', () => {
       assert.equal((await send(patient, '192.0.2.2')).user?.email, 'eve@example.com');
     });
 
-    it('set and increment with 0 seconds left: gone', async () => {
+    it('keeps no key after a set or increment with 0 seconds left', async () => {
       const storage = secondaryStorage({ client: nodes.client, prefix: 'over:' });
       await storage.set('token', 'old profile', 60);
       await storage.set('token', 'new profile', 0);
@@ -159,7 +159,7 @@ describe('Better Auth over three nodes', () => {
 describe('the rate limit of Better Auth', () => {
   const nodes = useVirtualNodes();
 
-  it('counts every addition, for as long as the first one said', async () => {
+  it('counts every increment, within the window that the first one set', async () => {
     const storage = secondaryStorage(nodes.options);
     const sums = await Promise.all(Array.from({ length: 20 }, () => storage.increment('limit', 60)));
     assert.deepEqual(

@@ -5,7 +5,7 @@ import { useVirtualNodes } from '../../../../test-kit/src/stores/virtual-nodes.t
 import { HoldfastStore } from '../src/index.ts';
 import { code, dataAt, read } from './session-data.ts';
 
-describe('saves of one session at the same time', () => {
+describe('concurrent saves of one session', () => {
   const nodes = useVirtualNodes();
   const data = dataAt(nodes.nowMs);
   const open = storesOf(HoldfastStore, nodes);
@@ -64,7 +64,7 @@ describe('saves of one session at the same time', () => {
     assert.deepEqual([x, y], ['B', 2]);
   });
 
-  it('knows what its own touches changed: the next save is no conflict with them, and sends what they did not', async () => {
+  it('tracks its own touches, so that the next save does not conflict with them and sends the other changes', async () => {
     const { store } = open({ conflict: 'reject' });
     await store.set('s', data({ n: 1 }));
     const mine = await read(store);
@@ -121,7 +121,7 @@ describe('saves of one session at the same time', () => {
     assert.deepEqual([x, y], [1, 1]);
   });
 
-  it('tells of a save that was dropped', async () => {
+  it('reports a save that was dropped', async () => {
     const { store } = open();
     const dropped: string[] = [];
     store.on('dropped', (id: string) => dropped.push(id));

@@ -15,7 +15,7 @@ describe('HoldfastStore', () => {
       });
       const storeOf = (prefix: string) => new HoldfastStore({ client, prefix }) as unknown as Store;
 
-      it('waits for the way there and back', async () => {
+      it('waits for the round trip', async () => {
         await client.status();
         const startMs = performance.now();
         await client.store('far', 1);

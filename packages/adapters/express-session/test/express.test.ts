@@ -55,7 +55,7 @@ describe('an Express application', () => {
     return { browser: new Browser(await listen(createServer(app))), requests };
   }
 
-  it('keeps what requests at the same time change, and keeps a logout, where MemoryStore does neither', async () => {
+  it('keeps the changes of concurrent requests, and keeps a logout, where MemoryStore does neither', async () => {
     assert.deepEqual(await afterRaces(() => serve(new session.MemoryStore())), {
       changed: { user: 'ada', b: 1 },
       afterLogout: { user: 'bob', a: 1 },
@@ -94,7 +94,7 @@ describe('an Express application', () => {
     assert.deepEqual(seen, [{}, {}, { user: 'bob' }]);
   });
 
-  it('fails, goes on without sessions, or reads old ones while there is no majority', async () => {
+  it('fails, continues without sessions, or reads stale ones while there is no quorum', async () => {
     await using small = await LocalCluster.start();
     const [first] = small.addresses;
     const near = small.client([first ?? '']);
@@ -123,7 +123,7 @@ describe('an Express application', () => {
     for (const store of stores) store.close();
   });
 
-  it('is told when the cluster is back', async () => {
+  it('is notified when the cluster recovers', async () => {
     await using small = await LocalCluster.start();
     const near = small.client([small.addresses[0] ?? '']);
     const store = new HoldfastStore({ client: near, timeoutMs: 500, onUnavailable: 'no-session' });
@@ -138,7 +138,7 @@ describe('an Express application', () => {
     store.close();
   });
 
-  it('is told too when a node answers that is tried after silent ones for longer than a call may take', async () => {
+  it("is also notified if passing over silent nodes takes longer than a call's timeout", async () => {
     const silent = [createSilentServer(), createSilentServer()];
     const names: string[] = [];
     for (const server of silent) {

@@ -31,7 +31,7 @@ describe('the time to live of sessions in Express', () => {
     assert.equal(await ttlOf({ disableTTL: true }, 30_000), null);
   });
 
-  it('writes a session for a touch only when that does something', async () => {
+  it('writes for a touch only if it has an effect', async () => {
     const { store, metadata } = open();
     await store.set('s', data({ n: 1 }, 200_000));
     const first = await metadata();
@@ -77,7 +77,7 @@ describe('the time to live of sessions in Express', () => {
     assert.equal(await store.get('s'), null);
   });
 
-  it('gives a session of before its lifetime at the next save, or touch', async () => {
+  it('gives an existing session its lifetime at the next save or touch', async () => {
     for (const use of ['set', 'touch'] as const) {
       const { store, prefix, metadata } = open();
       const limited = new HoldfastStore({ ...nodes.options, prefix, lifetimeMs: 30_000 });
@@ -113,7 +113,7 @@ describe('the time to live of sessions in Express', () => {
     assert.ok(listedMs > 50_000 && listedMs < 70_000, `${listedMs} ms in the list`);
   });
 
-  it('tells a touched session that it lives longer, though the touch was too small to be sent', async () => {
+  it('reports the later expiry of a touched session, although the touch was too small to be sent', async () => {
     const { store, metadata } = open();
     await store.set('s', data({ n: 1 }, 3_600_000));
     const before = await read(store);

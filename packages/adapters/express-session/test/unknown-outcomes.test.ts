@@ -61,7 +61,7 @@ describe('a save whose outcome is not known', () => {
     return { fates, sent, store, read };
   };
 
-  it('is found out before the next: what was put back is put back, whether or not it had been applied', async () => {
+  it('is resolved before the next, so a reverted field is reverted whether or not the save was applied', async () => {
     for (const fate of ['answer-lost', 'request-lost', 'forgotten'] as const) {
       for (const conflict of ['merge', 'last-write', 'reject'] as const) {
         const { fates, store, read } = setUp({ conflict });
@@ -76,7 +76,7 @@ describe('a save whose outcome is not known', () => {
     }
   });
 
-  it('is no conflict with the saves of the same request after it', async () => {
+  it('does not conflict with later saves of the same request', async () => {
     const { fates, store, read } = setUp({ conflict: 'reject' });
     await store.set('s', data({ n: 0 }));
     const mine = await read();
@@ -86,7 +86,7 @@ describe('a save whose outcome is not known', () => {
     assert.equal((await read()).n, 2);
   });
 
-  it('stays unknown until the cluster tells', async () => {
+  it('stays unknown until the cluster answers', async () => {
     const { fates, sent, store, read } = setUp();
     await store.set('s', data({ n: 0 }));
     const mine = await read();
@@ -98,7 +98,7 @@ describe('a save whose outcome is not known', () => {
     assert.deepEqual(sent, ['store', 'save', 'save again', 'save again', 'save']);
   });
 
-  it('does not keep back what comes after one that was refused', async () => {
+  it('does not block later saves if it was refused', async () => {
     const { fates, store, read } = setUp({ conflict: 'reject' });
     await store.set('s', data({ n: 0, other: 0 }));
     const [mine, others] = [await read(), await read()];

@@ -64,7 +64,7 @@ describe('a Fastify application', () => {
     return { browser: new Browser(await listen(app.server)), requests };
   }
 
-  it('keeps what requests at the same time change, and keeps a logout, where MemoryStore loses a change', async () => {
+  it('keeps the changes of concurrent requests, and keeps a logout, where MemoryStore loses a change', async () => {
     assert.deepEqual(await afterRaces(() => serve(new MemoryStore())), {
       changed: { user: 'ada', b: 1 },
       afterLogout: {},
@@ -154,7 +154,7 @@ describe('a Fastify application', () => {
     assert.deepEqual((await browser.get('/')).body, {});
   });
 
-  it('keeps sessions whose cookies have no expiry for the time of the option', async () => {
+  it('keeps sessions whose cookies have no expiry for the TTL in the options', async () => {
     const { store, metadata } = open({ ttl: 7 });
     const { browser } = await serve(store, null);
     await browser.get('/login/ada');
@@ -169,7 +169,7 @@ describe('a Fastify application', () => {
     assert.equal(expiresAt, createdAt + 5_000);
   });
 
-  it('logs a user out everywhere, and is told of conflicts', async () => {
+  it('logs a user out everywhere, and reports conflicts', async () => {
     const { store } = open({ user: ({ user }) => user as string | undefined, conflict: 'reject' });
     const devices = await Promise.all([serve(store), serve(store)]);
     await Promise.all(devices.map(({ browser }) => browser.get('/login/ada')));
@@ -207,7 +207,7 @@ describe('a Fastify application', () => {
       }
     });
 
-    it('ends no process when a session is destroyed without await, and the cluster is away', async () => {
+    it('does not crash if a session is destroyed without await during an outage', async () => {
       const { client, lose } = clientUntilLost(nodes.client);
       const app = fastify();
       await app.register(fastifyCookie);
@@ -240,14 +240,14 @@ describe('a Fastify application', () => {
       return untakenDuring(() => app.inject('/'));
     }
 
-    it('ends no process when its first request destroys a session without await, and the cluster is away', async () => {
+    it('does not crash if its first request destroys a session without await during an outage', async () => {
       const plugin = unusedPlugin();
       const store = new HoldfastStore({ client: absentClient });
       assert.deepEqual(await untakenOfFirstRequest(plugin, store), []);
       store.close();
     });
 
-    it('leaves failures of other stores in the process to be heard', async () => {
+    it('does not suppress the failures of other stores in the process', async () => {
       const failure = new Error('the other store is away');
       const fail = (...args: unknown[]) => (args.at(-1) as (error: Error) => void)(failure);
       const store = new HoldfastStore({ client: absentClient });
@@ -258,7 +258,7 @@ describe('a Fastify application', () => {
       store.close();
     });
 
-    it('ends no process when a call fails whose promise nobody takes', async () => {
+    it('does not crash when an unawaited call fails', async () => {
       const store = new HoldfastStore({ client: absentClient });
       const session = { cookie: { originalMaxAge: null } } as never;
       const calls = [() => store.destroy('s'), () => store.set('s', session), () => store.get('s')];

@@ -5,7 +5,7 @@ import { headOf, idOf, isHashed } from '../src/long-keys.ts';
 describe('long keys', () => {
   const long = 'k'.repeat(legacyLimits.idBytesMax + 1);
 
-  it('have an id of their own that is short enough, begins as they do, and is always the same', () => {
+  it('get a distinct, stable ID that is short enough and starts like the key', () => {
     const names = [long, `${long}a`, `${'ä'.repeat(300)}`, `a${'€'.repeat(300)}`, `${'🎉'.repeat(200)}`, idOf(long)];
     const ids = names.map(idOf);
     assert.equal(new Set(ids).size, names.length);
@@ -18,13 +18,13 @@ describe('long keys', () => {
     assert.equal(idOf(long), `${'k'.repeat(452)}#holdfast-sha256=BfhaP8dnBpMlG45mmYH2zv36TVxqToj4X6WdUslUh_M`);
   });
 
-  it('are those only that cannot be an id', () => {
+  it('are only those that cannot be an ID', () => {
     for (const name of ['a', 'k'.repeat(legacyLimits.idBytesMax), 'ä'.repeat(256), 'a#holdfast-sha256=b']) {
       assert.equal(idOf(name), name);
     }
   });
 
-  it('with half of a surrogate pair have an id too, and not that of another', () => {
+  it('with an unpaired surrogate get a distinct ID too', () => {
     const [half, other] = ['🎉'.slice(0, 1), '🎊🎉'.slice(3)].map((text) => idOf(`cache:${text}`));
     assert.notEqual(half, other);
     assert.ok(half?.startsWith('cache:') && !/\p{Surrogate}/u.test(half));

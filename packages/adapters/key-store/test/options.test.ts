@@ -21,17 +21,17 @@ describe('key store options', () => {
     [{ nodes: '127.0.0.1:1', timeoutMs: Number.NaN }, /timeoutMs is NaN/],
     [{ nodes: '127.0.0.1:1', timeoutMs: '3s' }, /timeoutMs is "3s"/],
   ] as const) {
-    it(`options ${JSON.stringify(options)}: refused when the store is made, with ${named.source}`, () => {
+    it(`refuses ${JSON.stringify(options)} when the store is created, with ${named.source}`, () => {
       assert.throws(() => open(options), refused(named));
     });
   }
 
-  it('nodes as one text, one or several with commas between them: taken', async () => {
+  it('accepts nodes as a comma-separated string', async () => {
     await open({ nodes: '127.0.0.1:7400' }).close();
     await open({ nodes: '127.0.0.1:7400, 127.0.0.1:7401' }).close();
   });
 
-  it('a client of the first release, which knows neither persist nor the time of the cluster: taken', () => {
+  it('accepts a client of the first release, which lacks persist and the cluster time', () => {
     type FirstClient = Omit<Client, 'persist' | 'clusterNowMs'>;
     const client = { store: async () => metadata } as unknown as FirstClient;
     const metadata = { expiresAt: Date.now() + 60_000 } as SessionMetadata;
@@ -39,7 +39,7 @@ describe('key store options', () => {
     assert.ok(leftMs !== undefined && leftMs <= 60_000);
   });
 
-  it('a time to live of NaN or "5m": refused', () => {
+  it('refuses a time to live of NaN or "5m"', () => {
     assert.throws(() => ttlMsOf(Number.NaN, 1), refused(/the time to live is NaN/));
     assert.throws(() => ttlMsOf('5m', 1_000), refused(/the time to live is "5m"/));
     assert.deepEqual([ttlMsOf(1.5, 1_000), ttlMsOf(null, 1), ttlMsOf(0, 1)], [1_500, undefined, 0]);

@@ -35,7 +35,7 @@ describe('Keyv over three nodes', () => {
   describe('with unusual keys, clock skew and outages', () => {
     const long = 'ä'.repeat(300);
 
-    it('a key of 600 bytes: kept, told by the iterator, cleared with its namespace and no other', async () => {
+    it('stores and iterates a key of 600 bytes, and clears it only with its own namespace', async () => {
       const [one, two] = ['one', long].map((namespace) => {
         return new Keyv({ store: new Keyv5Holdfast({ client: nodes.client, prefix: 'long:' }), namespace });
       });
@@ -53,7 +53,7 @@ describe('Keyv over three nodes', () => {
       assert.equal(await one!.get(`${long}2`), 2);
     });
 
-    it('a clearing that is not awaited: what is set afterwards stays, and nothing of before is found', async () => {
+    it('keeps what is set after an unawaited clear, and finds nothing from before it', async () => {
       // As cache-manager does it with `nonBlocking`.
       const keyv = new Keyv({ store: new Keyv5Holdfast({ client: nodes.client, prefix: 'clear:' }) });
       await keyv.set('old', 1);
@@ -63,7 +63,7 @@ describe('Keyv over three nodes', () => {
       assert.equal(await keyv.get('new'), 2);
     });
 
-    it('a key cut in the middle of an emoji: kept, and told as it is', async () => {
+    it('stores and returns a key that is cut in the middle of an emoji', async () => {
       const keyv = new Keyv({ store: new Keyv5Holdfast({ client: nodes.client, prefix: 'cut:' }) });
       const key = 'search 🎉'.slice(0, 8);
       assert.equal(await keyv.set(key, 1), true);
@@ -71,7 +71,7 @@ describe('Keyv over three nodes', () => {
       assert.equal(await keyv.get(key), 1);
     });
 
-    it('a machine whose clock is hours ahead: reads what others keep, and deletes none of it', async () => {
+    it('reads the values of others and deletes none if its clock is hours ahead', async () => {
       const options = { client: nodes.client, prefix: 'clocks:' };
       const [five, six] = [
         new Keyv({ store: new Keyv5Holdfast(options), namespace: '5' }),
@@ -88,7 +88,7 @@ describe('Keyv over three nodes', () => {
       assert.deepEqual([await five.get('k'), await six.get('k')], [5, 6]);
     });
 
-    it('get while the cluster is away: Keyv 5 and 6 tell of it with `error`, and find the value afterwards', async () => {
+    it('emits `error` for a get during an outage in Keyv 5 and 6, and finds the value afterwards', async () => {
       const options = { client: nodes.client, prefix: 'away:' };
       await new Keyv({ store: new Keyv5Holdfast(options) }).set('k', 5);
       await new Keyv6({ store: new Keyv6Holdfast(options) }).set('k', 6);

@@ -31,7 +31,7 @@ describe('the expiry of sessions in a Koa application', () => {
     });
   }
 
-  it('moves the expiry with rolling sessions, and keeps it from koa-session being wrong about it', async () => {
+  it('extends rolling sessions, and gives koa-session the correct expiry', async () => {
     const { store, metadata } = open({ touchAfterMs: 0 });
     const browser = serve(store, { rolling: true, maxAge: 1_500 });
     await browser.get('/login/ada');

@@ -47,21 +47,21 @@ describe('a Koa application', () => {
     return { browser: new Browser(await listen(createServer(app.callback()))), requests };
   }
 
-  it('keeps what requests at the same time change', async () => {
+  it('keeps the changes of concurrent requests', async () => {
     const { browser, requests } = await serve(open().store);
     await browser.get('/login/ada');
     await changeAtOnce(browser, requests);
     assert.deepEqual((await browser.get('/')).body, { user: 'ada', a: 1, b: 1 });
   });
 
-  it('keeps a logout, whatever a request that still runs saves', async () => {
+  it('keeps a logout, whatever a request in flight saves', async () => {
     const { browser, requests } = await serve(open().store);
     await browser.get('/login/bob');
     await changeDuringLogout(browser, requests);
     assert.deepEqual((await browser.get('/')).body, {});
   });
 
-  it('gives sessions of the browser’s lifetime the time of the option', async () => {
+  it('gives browser sessions the TTL in the options', async () => {
     const { store, metadata } = open({ ttlMs: 9_000 });
     const { browser } = await serve(store, { maxAge: 'session' });
     await browser.get('/login/ada');
@@ -87,7 +87,7 @@ describe('a Koa application', () => {
       }
     });
 
-    it('ends no process when a session is saved without await, and the cluster is away', async () => {
+    it('does not crash if a session is saved without await during an outage', async () => {
       const { client, lose } = clientUntilLost(nodes.client);
       const store = new HoldfastStore({ client, prefix: 'careless:' });
       const app = new Koa();
@@ -110,14 +110,14 @@ describe('a Koa application', () => {
     });
 
     for (const loader of ['import', 'require']) {
-      it(`ends no process at its very first save, with koa-session loaded by ${loader}`, async () => {
+      it(`does not crash at its very first save, with koa-session loaded by ${loader}`, async () => {
         const program = join(import.meta.dirname, 'first-save.ts');
         const { stdout } = await promisify(execFile)(process.execPath, [...process.execArgv, program, loader]);
         assert.equal(stdout, 'served');
       });
     }
 
-    it('leaves failures of other stores in the process to be heard', async () => {
+    it('does not suppress the failures of other stores in the process', async () => {
       const { browser } = await serve(open().store);
       await browser.get('/login/ada');
       const failure = new Error('the other store is away');
@@ -134,7 +134,7 @@ describe('a Koa application', () => {
       assert.deepEqual(await untakenDuring(() => fetch(origin)), [failure]);
     });
 
-    it('ends no process when a call fails whose promise nobody takes', async () => {
+    it('does not crash when an unawaited call fails', async () => {
       const store = new HoldfastStore({ client: absentClient });
       const calls = [() => store.destroy('s'), () => store.set('s', {}), () => store.get('s')];
       const { untaken, codes } = await untakenOf([...calls, () => store.destroyByUser('ada')]);

@@ -49,7 +49,7 @@ describe('the conformance suite', () => {
     await assert.rejects(Promise.all(runs), /logged a user out/);
   });
 
-  it('finds a store that answers errors', async () => {
+  it('finds a store that returns errors', async () => {
     const store = memoryStore();
     store.get = (_id, callback) => callback(new Error('no'));
     const [first] = conformanceCases.filter(({ name }) => name.startsWith('answers nothing'));

@@ -18,14 +18,14 @@ describe('unstorage over three nodes', () => {
     assert.equal(client.ids.size, 0);
   });
 
-  it('gives out the client that it was given, as what it is', () => {
+  it('exposes the client that it was given', () => {
     const given: Client = nodes.client;
     const client: Client | undefined = holdfastDriver({ client: given }).getInstance?.();
     assert.equal(client, given);
   });
 
   describe('with unusual keys, values and clocks', () => {
-    it('given by name with nodes, as Nitro does it: works, and closes its own client', async () => {
+    it('works when loaded by name with nodes, as in Nitro, and closes its own client', async () => {
       // Nitro imports the default export of the package that is named, and calls it with the options.
       const { default: driver } = await import('../src/index.ts');
       const storage = createStorage({ driver: driver({ nodes: nodes.cluster.addresses, prefix: 'nitro:' }) });
@@ -36,7 +36,7 @@ describe('unstorage over three nodes', () => {
       assert.equal((await nodes.client.get('nitro:a'))?.data, '{"b":1}');
     });
 
-    it('a key of 600 characters: kept, listed as it is, and cleared', async () => {
+    it('stores, lists and clears a key of 600 characters', async () => {
       const driver = holdfastDriver({ client: nodes.client, prefix: 'long:' });
       const storage = createStorage({ driver });
       const folder = 'f'.repeat(600);
@@ -52,7 +52,7 @@ describe('unstorage over three nodes', () => {
       assert.deepEqual(await storage.getKeys(), ['short']);
     });
 
-    it('setItemRaw with a Float64Array: its bytes come back, and no others', async () => {
+    it('returns exactly the bytes of a Float64Array from setItemRaw', async () => {
       const driver = holdfastDriver({ client: nodes.client, prefix: 'raw:' });
       const numbers = Float64Array.of(1, 2, 3).subarray(1);
       await driver.setItemRaw?.('a', numbers, {});
@@ -60,7 +60,7 @@ describe('unstorage over three nodes', () => {
       assert.deepEqual([bytes.length, bytes.readDoubleLE(0), bytes.readDoubleLE(8)], [16, 2, 3]);
     });
 
-    it('getMeta on a machine whose clock is hours off: tells the seconds that are left', async () => {
+    it('reports the remaining seconds in getMeta although the local clock is hours off', async () => {
       const driver = holdfastDriver({ client: nodes.client, prefix: 'clock:' });
       await driver.setItem?.('k', 'v', { ttl: 600 });
       const { now } = Date;

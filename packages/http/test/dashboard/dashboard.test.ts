@@ -39,7 +39,7 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
   const open = (address = '') => page.goto(`${port.origin}/${address}`);
   const heading = (name: string) => page.getByRole('heading', { level: 1, name }).waitFor();
 
-  it('shows what others typed as text, wherever it stands', async () => {
+  it('shows user input as text everywhere', async () => {
     const finding = { code: 'node-down', level: 'bad', text: markup, command: markup } as const;
     port.overview = overviewOf({
       toldBy: markup,
@@ -231,7 +231,7 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     await page.getByText('"big" is not a size').waitFor();
   });
 
-  it('tells that the node starts, and then the cluster', async () => {
+  it('shows that the node is starting, and then shows the cluster', async () => {
     port.overview = new RequestError({ code: 'NOT_READY', problem: 'this node reads its log' });
     await open();
     await heading('This node is starting');
@@ -240,7 +240,7 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     await heading('Healthy');
   });
 
-  it('has nothing that axe finds fault with, on any page and in both themes', async () => {
+  it('has no axe violations on any page in either theme', async () => {
     const finding = { code: 'node-down', level: 'warning', text: 'n3 is down', command: 'holdfast status' } as const;
     const verdict = { level: 'warning', title: 'Works, but a node is down', findings: [finding] } as const;
     port.overview = overviewOf({
