@@ -26,7 +26,7 @@ describe('the manual of the HTTP API', () => {
     assert.deepEqual(Object.fromEntries(told), Object.fromEntries(Object.entries(known).map(([c, s]) => [c, `${s}`])));
   });
 
-  it('has requests that curl can send as they stand there, one after the other', async function () {
+  it('has curl requests that work as written, in order', async function () {
     if (!areThere) skip(this, 'requires curl and openssl');
     const script = blocks.filter((block) => /^curl /m.test(block)).join('');
     assert.ok(script.split('curl ').length > 6);

@@ -30,7 +30,7 @@ describe('the description of the API', function () {
     }
   });
 
-  it('makes a client that does every operation, with answers as described', async () => {
+  it('generates a client that performs every operation, with the described responses', async () => {
     await using scratch = await temporaryDirectory();
     const { files } = await generateApi({ spec: document, output: false, silent: true, httpClientType: 'fetch' });
     const path = join(scratch.path, 'client.mts');

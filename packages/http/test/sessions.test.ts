@@ -5,7 +5,7 @@ import { useHttpNode } from './http-node.ts';
 describe('sessions over HTTP', () => {
   const http = useHttpNode();
 
-  it('are stored with all that a store takes, and read as the command line prints them', async () => {
+  it('are stored with every option, and read as the command line prints them', async () => {
     const stored = await http.send(
       'PUT /v1/sessions/s1?ttlMs=60000&lifetimeMs=90000&user=ann&tag=web&tag=beta',
       '{"cart":["book"]}',
@@ -47,7 +47,7 @@ describe('sessions over HTTP', () => {
     assert.equal((await http.send('GET /v1/sessions/-?id=%ff')).status, 400);
   });
 
-  it('hold bytes as they are', async () => {
+  it('keep raw bytes unchanged', async () => {
     const bytes = Buffer.from([0, 255, 13, 10]);
     const type = 'application/octet-stream';
     await http.send('PUT /v1/sessions/bytes', bytes, { 'content-type': type });
@@ -75,7 +75,7 @@ describe('sessions over HTTP', () => {
     assert.equal((await http.send('GET /v1/sessions/wrong')).json.error.code, 'NOT_FOUND');
   });
 
-  it('are told to be too large, and the connection is not torn', async () => {
+  it('are refused as too large without breaking the connection', async () => {
     const { status, json } = await http.send('PUT /v1/sessions/large', 'x'.repeat(25 * 1_048_576));
     assert.deepEqual([status, json.error.code], [413, 'TOO_LARGE']);
   });
@@ -101,7 +101,7 @@ describe('sessions over HTTP', () => {
     assert.deepEqual((await http.send(`DELETE ${path}`)).json, { deleted: 0 });
   });
 
-  it('have every operation that changes one of them', async () => {
+  it('support every write to a single session', async () => {
     const path = '/v1/sessions/one';
     const { revision } = (await http.send(`PUT ${path}?ttlMs=60000`, { a: 1, b: 2 })).json.metadata;
     assert.equal((await http.send(`POST ${path}/touch`, { ttlMs: 30_000 })).json.metadata.ttlMs, 30_000);
@@ -158,7 +158,7 @@ describe('sessions over HTTP', () => {
     assert.match((await http.send('POST /v1/txn', { than: [] })).json.error.message, /"than"/);
   });
 
-  it('are written once, however often a request comes under its id', async () => {
+  it('are written once, however often a request ID is repeated', async () => {
     await http.send('PUT /v1/sessions/counter', { n: 0 });
     const own = `${'0c'.repeat(16)}:${Date.now()}`;
     const count = (requestId: string) =>
@@ -172,7 +172,7 @@ describe('sessions over HTTP', () => {
     assert.equal((await http.send('GET /v1/sessions/counter?requestId=x')).status, 400);
   });
 
-  it('have errors for what is asked wrongly', async () => {
+  it('return errors for invalid requests', async () => {
     for (const [what, body, message] of [
       ['PUT /v1/sessions/s?ttl=30m', {}, /"ttl"/],
       ['PUT /v1/sessions/s?ttlMs=30m', {}, /ttlMs/],

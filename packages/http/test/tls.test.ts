@@ -15,7 +15,7 @@ import { startingNode } from './starting-node.ts';
 
 const name = 'n1.shop.example';
 
-describe('the HTTP port with a certificate', () => {
+describe('the HTTP listener with a certificate', () => {
   const directory = useTemporaryDirectory('test', async () => {
     await listener?.close();
     listener = undefined;
@@ -67,7 +67,7 @@ describe('the HTTP port with a certificate', () => {
     return response.statusCode;
   }
 
-  it('serves under the names of the certificate, and to whoever comes through a proxy only with the token', async () => {
+  it('serves the names in the certificate, and requires the token from callers behind a proxy', async () => {
     const ca = await write(ownCertificate(name));
     await open();
     assert.equal(await send(ca), 200);
@@ -80,7 +80,7 @@ describe('the HTTP port with a certificate', () => {
     assert.equal(await send(ca, '/v1/openapi.json', { authorization: 'Bearer another' }), 401);
   });
 
-  it('takes a certificate that was renewed on disk, and keeps the old one while the new one is of no use', async () => {
+  it('reloads a renewed certificate, and keeps the old one while the new one is invalid', async () => {
     const old = await write(ownCertificate(name));
     await open();
     const { cert } = ownCertificate(name);
@@ -99,7 +99,7 @@ describe('the HTTP port with a certificate', () => {
     assert.equal(warnings.length, 1);
   });
 
-  it('closes though somebody is connected who never speaks TLS', async () => {
+  it('closes although a connected client never starts TLS', async () => {
     await write(ownCertificate(name));
     await open();
     const silent = connect(Number(listener?.address.split(':')[1]), '127.0.0.1');

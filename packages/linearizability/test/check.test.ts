@@ -108,7 +108,7 @@ describe('checkHistory', () => {
     assert.match(result.explanation, /\(2\) cannot come next: it replaces "old", which \(3\) has yet to observe/);
   });
 
-  it('finds a write of one key whose revision is not above what was seen of another', () => {
+  it('finds a write whose revision is not above one already observed for another key', () => {
     const result = checkHistory(
       history([
         { ...call(0, 1, 'a'), op: 'store', value: 'x', output: { ok: true, rev: 5 } },
@@ -130,7 +130,7 @@ describe('checkHistory', () => {
     assert.match(result.explanation, /two values have the revision 5/);
   });
 
-  it('lets the writes of one transaction share a revision, and what was read of them, but no other', () => {
+  it('lets only the writes of one transaction, and reads of them, share a revision', () => {
     const side = (key: string, value: string, transaction: string) =>
       ({ ...call(0, 9, key), op: 'cas', value, transaction, output: { ok: true, rev: 5 } }) as const;
     const start = (key: string): Operation => ({ ...call(-9, -8, key), op: 'store', value: '0', output: { ok: true } });
@@ -144,7 +144,7 @@ describe('checkHistory', () => {
     assert.match(two.explanation, /two values have the revision 5/);
   });
 
-  it('finds a deletion that took another value than was there, or one that was taken already', () => {
+  it('finds a deletion that returned a wrong value, or one that was already taken', () => {
     const stores: Operation[] = ['old', 'new'].map((value, i) => {
       return { ...call(2 * i, 2 * i + 1), op: 'store', value, output: { ok: true, rev: i + 1 } };
     });
@@ -172,7 +172,7 @@ describe('checkHistory', () => {
     assert.equal(checkHistory(history([], { finals: finals.slice(0, 2) })).ok, true);
   });
 
-  it('takes operations that touch in one instant as concurrent', () => {
+  it('treats operations that meet at one instant as concurrent', () => {
     const [first, second, read] = staleRead.operations as [Operation, Operation, Operation];
     assert.equal(checkHistory(history([first, second, { ...read, callNs: 3.001 }])).ok, false);
     assert.equal(checkHistory(history([first, second, { ...read, callNs: 3 }])).ok, true);

@@ -78,8 +78,8 @@ function agrees(history: History): void {
   assert.equal(result.ok, expected, result.verdict === 'violation' ? result.explanation : 'a violation was missed');
 }
 
-describe('the verdict is that of trying every order', () => {
-  it('for anything that could be written down', () => {
+describe('the verdict matches an exhaustive search', () => {
+  it('for arbitrary histories', () => {
     fc.assert(fc.property(histories, agrees), { numRuns: RUNS });
   });
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { boundsMs, Durations } from '../src/durations.ts';
 
 describe('durations', () => {
-  it('tell quantiles within the bucket in which the exact ones lie', () => {
+  it('report each quantile within the bucket of its exact value', () => {
     const durations = new Durations();
     const times = Array.from({ length: 1_000 }, (_, i) => 0.05 * 1.015 ** i);
     for (const tookMs of times.toSorted(() => 1)) durations.add(tookMs);
@@ -14,7 +14,7 @@ describe('durations', () => {
     }
   });
 
-  it('count a time that is a bound below it, and one above all bounds last', () => {
+  it('count a value on a bound in the lower bucket, and one above all bounds in the last', () => {
     const durations = new Durations();
     for (const tookMs of [0, 0.1, 0.11, 1_000_000]) durations.add(tookMs);
     assert.deepEqual(durations.counts.slice(0, 2), [2, 1]);
@@ -24,7 +24,7 @@ describe('durations', () => {
     assert.equal(durations.quantile(1), boundsMs.at(-1));
   });
 
-  it('forget in their quantiles what is a minute old, and nothing in their counts', () => {
+  it('drop values from their quantiles after a minute, but never from their counts', () => {
     const durations = new Durations();
     assert.equal(durations.quantile(0.5), null);
     durations.add(3);

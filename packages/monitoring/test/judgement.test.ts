@@ -15,7 +15,7 @@ describe('the health verdict', () => {
     assert.match(verdictOf({ atMs, sessionBytes: 0, leader: 'n1', nodes: [node('n1')] }).title, /single node/);
   });
 
-  it('a node is down: which, where, for how long, and that no other may be lost', () => {
+  it('names a node that is down, with its address and downtime, and warns that no other may fail', () => {
     const { level, title, findings } = verdictOf(clusterOf([{}, {}, down(41_000)]));
     assert.equal(level, 'warning');
     assert.equal(title, 'Available, but one more failure loses the quorum');
@@ -32,7 +32,7 @@ describe('the health verdict', () => {
     assert.match(verdictOf(clusterOf([{}, {}, {}, {}, down(7_200_000)])).title, /a node is down/);
   });
 
-  it('a node that is drained, until it is stopped or its time is over', () => {
+  it('reports a drained node until it stops or the drain expires', () => {
     const drained = { drainedUntilMs: atMs + 540_000 };
     const [finding] = verdictOf(clusterOf([{}, drained])).findings;
     assert.match(finding?.text ?? '', /^n2 is drained for another 9 min/);
@@ -45,14 +45,14 @@ describe('the health verdict', () => {
     assert.deepEqual(codesOf({}, down(1_000)), []);
   });
 
-  it('no majority is told before all else, with who must be started', () => {
+  it('reports a lost quorum first, with the nodes to start', () => {
     const { level, findings } = verdictOf(clusterOf([{}, down(9_000), down(1_000)], null));
     assert.equal(level, 'bad');
     assert.equal(findings[0]?.code, 'no-majority');
     assert.match(findings[0]?.text ?? '', /1 of 3 voters .* needs 2. Bring back n2 \(n2:7400\) and n3 \(n3:7400\)/);
   });
 
-  it('an election is no lost majority', () => {
+  it('does not mistake an election for a lost quorum', () => {
     assert.equal(verdictOf(clusterOf([], null)).findings[0]?.code, 'no-leader');
   });
 
@@ -63,7 +63,7 @@ describe('the health verdict', () => {
     assert.match(findings[0]?.text ?? '', /Free space on n1 and n2/);
   });
 
-  it('a learner that waits for somebody to say whether it stands in for the one of its name', () => {
+  it('reports a learner that waits for a decision on replacing the member of the same name', () => {
     const { findings } = verdictOf(
       clusterOf([{}, {}, down(90_000), { name: 'n3', address: 'new:7400', role: 'learner' }]),
     );
@@ -86,7 +86,7 @@ describe('the health verdict', () => {
     assert.deepEqual(codesOf({ ...none, startedAtMs: atMs - 60_000 }), []);
   });
 
-  it('a wrong clock is that of the node which differs, not of all others', () => {
+  it('blames the one clock that differs, not all the others', () => {
     // As the node with the wrong clock sees it.
     const { findings } = verdictOf(clusterOf([{}, { clockOffsetMs: 5_000 }, { clockOffsetMs: 5_010 }]));
     assert.deepEqual(
@@ -138,7 +138,7 @@ describe('the health verdict', () => {
     assert.deepEqual(codesOf({ version: '0.1.0' }), ['versions-differ']);
   });
 
-  it('a node that has no state yet sends people elsewhere', () => {
+  it('refers to other nodes while this one has no state', () => {
     const { level, title } = verdictOf({ atMs, sessionBytes: 0, leader: null, nodes: [] });
     assert.deepEqual([level, title], ['bad', 'This node is starting']);
   });

@@ -40,13 +40,13 @@ describe('the meters of a node', () => {
     assert.deepEqual(requests.done, { reads: 2, writes: 1 });
   });
 
-  it('tell of every operation that clients have before anybody asks for it, and of none that is the own', () => {
+  it('list every client operation before its first use, and no internal one', () => {
     const operations = meters.requests.counts().map(({ operation }) => String(operation));
     assert.ok(operations.includes('get') && operations.includes('txn') && operations.includes('status'));
     assert.ok(!operations.includes('expire'));
   });
 
-  it('split the time of a write into parts that make the whole', () => {
+  it('split the time of a write into parts that add up to the total', () => {
     const { writeParts } = meters;
     writeParts.roundTripMs = 0.5;
     writeParts.add(10, 12, 17, 18);
@@ -61,7 +61,7 @@ describe('the meters of a node', () => {
     assert.equal(disk.sumMs, 4.5);
   });
 
-  it('show a sync that hangs while it does, and count it once it is done', () => {
+  it('show a hung fsync while it lasts, and count it when it ends', () => {
     const { logSyncs } = meters;
     logSyncs.start();
     nowMs = 700;

@@ -5,7 +5,7 @@ import { Administration } from '../src/membership/administration.ts';
 
 const conf: ConfState = { voters: [1, 2, 3], votersOutgoing: [], learners: [4], learnersNext: [], autoLeave: false };
 
-describe('what operators change', () => {
+describe('administrative requests', () => {
   let lead: number;
   let outcome: TransferOutcome;
   let transferredTo: number[];
@@ -56,7 +56,7 @@ describe('what operators change', () => {
     });
   });
 
-  it('lets the voter with the longest log lead that can be reached, or the one that is named', async () => {
+  it('transfer leadership to the named voter, or else to the reachable one with the longest log', async () => {
     assert.deepEqual(await administration.run({ type: 'step-down', to: null }), { leader: 'n3' });
     reachable = [2];
     assert.deepEqual(await administration.run({ type: 'step-down', to: null }), { leader: 'n2' });
@@ -64,27 +64,27 @@ describe('what operators change', () => {
     assert.deepEqual(transferredTo, [3, 2, 3]);
   });
 
-  it('tells a node that it is about to be stopped, itself or another one', async () => {
+  it('mark this node or another one as drained', async () => {
     assert.deepEqual(await administration.drain({ type: 'drain', nodeId: 1, forMs: 600_000 }), { node: 'n1' });
     assert.deepEqual(await administration.drain({ type: 'drain', nodeId: 3, forMs: 0 }), { node: 'n3' });
     assert.deepEqual([drainedMs, requested], [[600_000], [3]]);
     assert.deepEqual(happened, ['n1 is drained for 10m in preparation for shutdown', 'n3 is accepting requests again']);
   });
 
-  it('does nothing when the one that is named leads already, here or elsewhere', async () => {
+  it('do nothing if the named node already leads', async () => {
     assert.deepEqual(await administration.run({ type: 'step-down', to: 1 }), { leader: 'n1' });
     lead = 2;
     assert.deepEqual(await administration.run({ type: 'step-down', to: 2 }), { leader: 'n2' });
     assert.deepEqual(transferredTo, []);
   });
 
-  it('is for the leader alone, so that a client goes on to it', async () => {
+  it('are served only by the leader, so that a client moves to it', async () => {
     lead = 2;
     await assert.rejects(administration.run({ type: 'step-down', to: null }), { code: 'NOT_READY' });
     await assert.rejects(administration.run({ type: 'step-down', to: 3 }), { code: 'NOT_READY' });
   });
 
-  it('is refused when nobody else can lead, and for a learner', async () => {
+  it('refuse a transfer to a learner, or if no other node can lead', async () => {
     reachable = [];
     await assert.rejects(administration.run({ type: 'step-down', to: null }), { code: 'VALIDATION' });
     await assert.rejects(administration.run({ type: 'step-down', to: 4 }), {
@@ -93,7 +93,7 @@ describe('what operators change', () => {
     });
   });
 
-  it('tells who leads when the other one did not take over', async () => {
+  it('name the leader if the target did not take over', async () => {
     outcome = 'timeout';
     await assert.rejects(administration.run({ type: 'step-down', to: 3 }), {
       code: 'NO_QUORUM',

@@ -4,7 +4,7 @@ import { BootstrapWorld, type Faults } from './bootstrap-world.ts';
 const seeds = 400;
 const faults: Faults = { lost: 0.2, restarts: 8, emptied: 0, sparesMajorities: true };
 
-describe('nodes that are started alike', () => {
+describe('nodes that start with the same options', () => {
   /** Each seed is another order of events. The world itself refuses two clusters at once, at any moment. */
   function* worlds(nodes: number, expect: number, faults: Faults): Generator<[seed: number, BootstrapWorld]> {
     for (let seed = 1; seed <= seeds; seed += 1) yield [seed, new BootstrapWorld(seed, nodes, expect, faults)];

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { DataDirectory } from '@holdfast/storage';
 import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
 
-describe('a node that is to found a cluster with others', () => {
+describe('a node that is to bootstrap a cluster with others', () => {
   const { directory, start, stop } = useRealNodes({ listen: '127.0.0.1:0' });
 
   it('resumes from its data, even if --join lists a node of another cluster', async () => {
@@ -29,7 +29,7 @@ describe('a node that is to found a cluster with others', () => {
     await assert.rejects(start('a', {}), /a belongs to an unfinished cluster bootstrap with n2 \(n2:7400\)/);
   });
 
-  it('waits without end, until it is stopped', async () => {
+  it('waits indefinitely, until it is stopped', async () => {
     const abort = new AbortController();
     const starting = start('a', { join: ['127.0.0.1:1', '127.0.0.1:2'], expect: 2, signal: abort.signal });
     setTimeout(() => abort.abort(), 100);

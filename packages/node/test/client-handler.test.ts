@@ -81,7 +81,7 @@ describe('client handler', () => {
     assert.match(handler.proxies.join(), /^0\.5\.0 \S+ \?$/);
   });
 
-  it('gives a new client the log time of its welcome as birth, and an older one its own', async () => {
+  it('gives a new client the log time of its welcome as creation time, and keeps that of an older one', async () => {
     serve();
     const fresh = await connect();
     await fresh.send(store(1));
@@ -295,7 +295,7 @@ describe('client handler', () => {
       assert.equal(client.isClosed, true);
     });
 
-    it('asks clients of the same machine for nothing, but tells one with a wrong token', async () => {
+    it('requires no token from local clients, but refuses a wrong one', async () => {
       serve({ token });
       const client = await connect();
       assert.equal(client.welcome?.tokenRequired, false);
@@ -325,7 +325,7 @@ describe('client handler', () => {
     assert.equal(confused.refused?.code, 'VALIDATION');
   });
 
-  it('takes long frames only from clients that it has let in', async () => {
+  it('accepts large frames only from authenticated clients', async () => {
     serve();
     const host = await createHost({ listen: '127.0.0.1:0' });
     new ClientListener(host).open((channel) => handler.accept(channel));
@@ -348,7 +348,7 @@ describe('client handler', () => {
     }
   });
 
-  it('refuses more than a thousand clients, and tells all when the node stops', async () => {
+  it('refuses more than a thousand clients, and notifies all when the node stops', async () => {
     serve();
     const first = await connect();
     for (let i = 1; i < 1_000; i++) await dial();

@@ -23,7 +23,7 @@ function node(nodeId: number, { role = 'follower', atMs = 0, behind = 0, metrics
   };
 }
 
-describe('what is remembered of a cluster', () => {
+describe('the history of a cluster', () => {
   let clock: ManualClock;
   let memory: ClusterHistory;
 
@@ -40,7 +40,7 @@ describe('what is remembered of a cluster', () => {
     }
   }
 
-  it('keeps a sample of every five seconds for ten minutes, with a gap where the process stood still', async () => {
+  it('keeps one sample per five seconds for ten minutes, with a gap where the process was paused', async () => {
     const rates = { readsPerSecond: 30, writesPerSecond: 4 };
     const nodes = [node(1, { metrics: rates }), node(2, { metrics: rates }), node(3)];
     await pollFor(10, () => nodes);

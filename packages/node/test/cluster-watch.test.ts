@@ -5,7 +5,7 @@ import type { SeenNode } from '../src/status/cluster-view.ts';
 import { ClusterWatch } from '../src/status/cluster-watch.ts';
 
 describe('a member that is gone', () => {
-  it('is told as replaced when another one has its name, and else as removed', () => {
+  it('is reported as replaced if another member has its name, and otherwise as removed', () => {
     const clock = new ManualClock(0);
     const told: string[] = [];
     let nodes = ['n1', 'n2', 'n3', 'n3'].map(

@@ -64,7 +64,7 @@ describe('an embedded client', () => {
     assert.equal(await client.deleteMatching({ prefix: 'large-' }), 20);
   });
 
-  it('watches: what is created, changed, touched, deleted and expired, with the last data', async () => {
+  it('watches creations, updates, touches, deletions and expiries, with the last data', async () => {
     await using client = node.client();
     const watch = client.watch<{ n: number }>({ prefix: 'w', touches: true });
     await watch.begin();
@@ -89,7 +89,7 @@ describe('an embedded client', () => {
     ]);
   });
 
-  it('leaves out touches that hardly move the expiry, and tells the truth about the access', async () => {
+  it('skips touches that hardly move the expiry, and reports the access correctly', async () => {
     await using client = node.client();
     const stored = await client.store('t', 1, { ttlMs: 600_000 });
     const { revision } = (await client.touch('t', { skipBelow: 0.01 })) ?? assert.fail();
@@ -130,7 +130,7 @@ describe('a channel within the process', () => {
   const remote = { peerId: 'p', address: 'a:1', loopback: true };
   const turn = () => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
 
-  it('keeps frames until there is a taker, in order, and holds them back while paused', async () => {
+  it('keeps frames until there is a listener, in order, and holds them back while paused', async () => {
     const [near, far] = localChannel(remote);
     near.send(Uint8Array.of(1), Uint8Array.of(2));
     near.send(Uint8Array.of(3));

@@ -33,7 +33,7 @@ describe('a node whose engine fails', () => {
       },
     });
 
-  it('to find records that a scan of it finds says so before it answers, and builds it again', async () => {
+  it('to look up records that a scan finds reports that before it answers, and rebuilds the engine', async () => {
     const ids = Array.from({ length: 100 }, (_, i) => `s${i}`);
     const first = await start('disk');
     await Promise.all(ids.map((id) => first.client().store(id, 1)));
@@ -55,7 +55,7 @@ describe('a node whose engine fails', () => {
     await node.stop();
   });
 
-  it('while it runs, and has lost data, says so, builds the engine again, and answers with what was stored', async () => {
+  it('at runtime and loses data reports that, rebuilds the engine, and returns what was stored', async () => {
     const value = 'x'.repeat(5_000);
     const first = await start();
     await first.client().store('s', value);

@@ -106,7 +106,7 @@ describe('a node whose engine is damaged or full', () => {
     assert.equal(await Promise.race([node.failed, settled().then(() => 'not failed')]), 'not failed');
   });
 
-  it('ends at the fourth damage within ten minutes', async () => {
+  it('exits at the fourth corruption within ten minutes', async () => {
     const starts = new Starts();
     const node = await starts.begin();
     for (let count = 0; count < 3; count += 1) {
@@ -153,7 +153,7 @@ describe('a node whose engine is damaged or full', () => {
     assert.deepEqual(starts.events, ['start 1', 'stop 1']);
   });
 
-  it('starts again however often when the damages lie far apart', async () => {
+  it('restarts any number of times if the corruptions are far apart', async () => {
     const starts = new Starts();
     await starts.begin();
     for (let count = 0; count < 9; count += 1) {

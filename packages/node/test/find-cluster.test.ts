@@ -120,7 +120,7 @@ describe('an empty node that searches for its cluster', () => {
     ]);
   });
 
-  it('does not take a partner for gone whose name leads to another node, as one does that has just moved', async () => {
+  it('does not consider a peer gone if its name resolves to another node, as after a move', async () => {
     const initialMember = (name: string, nodeId: number) => {
       const own = { peerId: `key-${name}`, nonce: `nonce-${name}`, name, address: `${name}:1` };
       return { ...own, nodeId, machineVersion: 1 };
@@ -147,7 +147,7 @@ describe('an empty node that searches for its cluster', () => {
     assert.deepEqual([a.result, a.requested, a.promised], [joinReply, [['old:1'], ['old:1']], []]);
   });
 
-  it('does not meet one that has another token, and says so', async () => {
+  it('refuses a node with another token, and says so', async () => {
     const names = ['a:1', 'b:1'];
     const [a, b] = [new Starter('a', names), new Starter('b', names, 'other')];
     await clock.pass(10_000);
@@ -155,7 +155,7 @@ describe('an empty node that searches for its cluster', () => {
     assert.match(a.told.join('\n'), /unreachable: b:1 \(.*uses a different token.*\); copy the same token file/);
   });
 
-  it('ends with an error for what no waiting puts right', async () => {
+  it('fails with an error if waiting cannot help', async () => {
     const names = ['a:1', 'b:1'];
     new Starter('a', names, 'secret', { name: 'same' });
     const b = new Starter('b', names, 'secret', { name: 'same' });
@@ -166,7 +166,7 @@ describe('an empty node that searches for its cluster', () => {
     assert.match(String(c.failure), /all:1 resolves to more than one node/);
   });
 
-  it('is refused when so many can never meet, or two halves could found a cluster each', () => {
+  it('is refused if the expected number is unreachable, or two halves could each bootstrap a cluster', () => {
     assert.throws(() => checkExpect(3, ['a:1', 'b:1', 'a:1']), /--expect is 3, but --join lists only 2/);
     assert.throws(() => checkExpect(2, ['a:1', 'b:1', 'c:1', 'd:1']), /--expect 2 is not a majority of 4 nodes/);
     checkExpect(3, ['a:1', 'b:1', 'c:1', 'd:1']);

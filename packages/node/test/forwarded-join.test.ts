@@ -17,7 +17,7 @@ async function refusalAfter(failure: Failure): Promise<Failure> {
 }
 
 describe('a join through a follower', () => {
-  it('goes on to the next address if that follower has been removed', async () => {
+  it('tries the next address if that follower has been removed', async () => {
     const failure = await refusalAfter({ code: 'NOT_AUTHORISED', problem: 'peer-1 is not a known member', hint: '' });
     assert.ok(isRetryable(failure), failure.code);
   });

@@ -6,7 +6,7 @@ import { useLocalCluster } from '../../../test-kit/src/local-cluster.ts';
 describe('a client that fills the window for its responses', () => {
   const nodes = useLocalCluster();
 
-  it('ends 300 of the largest transactions that were begun at once', async function () {
+  it('completes 300 concurrent transactions of the largest size', async function () {
     this.timeout(120_000);
     const { client } = nodes;
     const ids = (k: number) => Array.from({ length: limits.txnOperationsMax }, (_, i) => `t${k}-${i}`);
@@ -19,7 +19,7 @@ describe('a client that fills the window for its responses', () => {
     assert.equal(await client.count({ prefix: 't' }), 300 * limits.txnOperationsMax);
   });
 
-  it('goes on after a write that was given up', async () => {
+  it('continues after an abandoned write', async () => {
     const client = nodes.cluster.client();
     await client.store('warm', 1);
     const giving = new AbortController();

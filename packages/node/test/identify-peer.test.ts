@@ -6,7 +6,7 @@ import { PeerQueries } from '../src/rpc/peer-query.ts';
 import { silentLog as log } from './silent-log.ts';
 import { TestNetwork } from './test-network.ts';
 
-describe('who answers at an address', () => {
+describe('the identity of the node at an address', () => {
   const clock = new ManualClock();
   const network = new TestNetwork(clock);
   const host = network.host('asker', 'here:1', { loopback: false });
@@ -21,7 +21,7 @@ describe('who answers at an address', () => {
     new PeerQueries({ host: there, clock, clusterId, directory: new MemberDirectory(), log }).start();
   }
 
-  it('is told as it is, or undefined', async () => {
+  it('is reported, or undefined', async () => {
     node('friend', 'friend:1', 'mine');
     assert.deepEqual(await sendRequest('friend:1'), { peerId: 'friend', clusterId: 'mine' });
     network.host('silent', 'silent:1').handle('/holdfast/peer/2', () => {});
@@ -31,7 +31,7 @@ describe('who answers at an address', () => {
     }
   });
 
-  it('a node of another cluster on another machine tells which, without a token', async () => {
+  it('names the cluster of a remote node of another cluster, without a token', async () => {
     node('stranger', 'stranger:1', 'theirs');
     assert.deepEqual(await sendRequest('stranger:1'), { peerId: 'stranger', clusterId: 'theirs' });
   });

@@ -99,7 +99,7 @@ describe('joining', () => {
     world = new World();
   });
 
-  it('brings what the joiner must know, for the peer id that its connection proved', async () => {
+  it('returns what the joiner needs, for the authenticated peer ID of its connection', async () => {
     world.member();
     assert.deepEqual(await world.join(), reply);
     assert.deepEqual(world.requests, [
@@ -177,7 +177,7 @@ describe('joining', () => {
     assert.equal(requested, 4);
   });
 
-  it('ends with the last failure when it is given up', async () => {
+  it('ends with the last failure when it is cancelled', async () => {
     world.member({ allocate: () => Promise.reject(new RequestError({ code: 'NOT_READY', problem: 'starting' })) });
     const abort = new AbortController();
     world.clock.after(5_000, () => abort.abort());
@@ -218,7 +218,7 @@ describe('joining', () => {
     await assert.rejects(world.join({ addresses: ['127.0.0.1:7402'] }), /this node's own address/);
   });
 
-  it('a node that waits for a majority asks again and again: the member tells each reason once', async () => {
+  it('logs each reason once while a joiner keeps retrying for a quorum', async () => {
     let problem = 'no leader';
     world.member({ allocate: () => Promise.reject(new RequestError({ code: 'NO_QUORUM', problem })) });
     const abort = new AbortController();
@@ -230,7 +230,7 @@ describe('joining', () => {
     assert.deepEqual(world.log, ['warn a join failed: no leader', 'warn a join failed: no majority']);
   });
 
-  it('a name that stands for all nodes, this one first, leads to the others', async () => {
+  it('reaches the other nodes through a name that resolves to this one first', async () => {
     world.member();
     const resolveAddress = async () => ['127.0.0.1:7402', '127.0.0.1:1', '127.0.0.1:7401'];
     assert.deepEqual(await world.join({ addresses: ['all:7400'], resolveAddress }), reply);

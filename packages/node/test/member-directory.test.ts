@@ -18,7 +18,7 @@ describe('member directory', () => {
     assert.equal(directory.configurationIndex, 10);
   });
 
-  it('keeps a member it was told of until its own state has reached that configuration', () => {
+  it('keeps a member it has heard of until its own state has reached that configuration', () => {
     const directory = new MemberDirectory();
     directory.replace([member(1)], [], 5);
     assert.equal(directory.addProvisional(member(4), 20), true);
@@ -28,7 +28,7 @@ describe('member directory', () => {
     assert.equal(directory.get(4), undefined);
   });
 
-  it('does not take an older word than its own, a removed id, or a known id of another peer', () => {
+  it('ignores outdated information, a removed ID, and a known ID with another peer', () => {
     const directory = new MemberDirectory();
     directory.replace([member(1)], [9], 30);
     assert.equal(directory.addProvisional(member(2), 29), false);
@@ -57,13 +57,13 @@ describe('member directory', () => {
     assert.equal(directory.get(1)?.address, '10.0.0.8:7400');
   });
 
-  it('lets the newest id speak for a peer that came back under a new one', () => {
+  it('uses the newest ID of a peer that has rejoined', () => {
     const directory = new MemberDirectory();
     directory.replace([member(1, 'same'), member(7, 'same')], [], 1);
     assert.equal(directory.byPeerId('same')?.nodeId, 7);
   });
 
-  it('tells its listeners of every change until they leave', () => {
+  it('notifies its listeners of every change until they unsubscribe', () => {
     const directory = new MemberDirectory();
     let changes = 0;
     const leave = directory.subscribe(() => {

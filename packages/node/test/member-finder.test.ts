@@ -55,7 +55,7 @@ describe('members that moved', () => {
     await cluster.serve(start(5, 15, 14));
   });
 
-  it('a node at the address of one that is down, and nodes of another cluster there, keep nobody from the others', async () => {
+  it('are found although another node, even of another cluster, has the address of one that is down', async () => {
     cluster = await new ScriptedCluster().grow(3);
     for (const machine of cluster.machines.slice(1)) machine.kill();
     await cluster.serve(start(3, 2));

@@ -143,7 +143,7 @@ describe('node descriptors', () => {
     );
   });
 
-  it('are forgotten with the member, and tell where it moved', async () => {
+  it('are forgotten with the member, and report where it moved', async () => {
     node.start();
     say('peer-2', descriptor(2, { address: '10.0.0.2:7400' }), 1);
     assert.equal(directory.get(2)?.address, '10.0.0.2:7400');
@@ -152,7 +152,7 @@ describe('node descriptors', () => {
     assert.equal(of(2)?.descriptor, undefined);
   });
 
-  it('answer noise with a typed error only', () => {
+  it('reject random bytes with a typed error only', () => {
     const whole = encodeDescriptor(descriptor(2), 1);
     assert.deepEqual(decodeDescriptor(whole).descriptor, descriptor(2));
     fc.assert(

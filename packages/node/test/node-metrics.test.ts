@@ -43,7 +43,7 @@ describe('the metrics of a node', () => {
     assert.deepEqual([http, appliedIndex, startedAtMs], ['10.0.0.1:8400', 90, null]);
   });
 
-  it('noise is refused by name', () => {
+  it('reject random bytes with a named error', () => {
     for (const bytes of [Uint8Array.of(1, 2), encodeArray([2]), new Uint8Array(5_000)]) {
       assert.throws(() => decodeMetrics(bytes), RequestError);
     }

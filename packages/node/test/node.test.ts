@@ -30,7 +30,7 @@ describe('a node', () => {
 
   const anyPort = { listen: '127.0.0.1:0' };
 
-  it('whose port is taken says only that, not also that its default port for HTTP is', async () => {
+  it('whose port is in use reports only that, and not its default HTTP port too', async () => {
     const http = { isOptional: true };
     const first = await start('one', { ...anyPort, http: { ...http, listen: '127.0.0.1:0' } });
     const second = { listen: first.address, http: { ...http, listen: first.http ?? '' } };
@@ -72,7 +72,7 @@ describe('a node', () => {
     assert.equal((await start('one')).clusterId, clusterId);
   });
 
-  it('that listens on all addresses of its machine tells the one at which others reach it, also for HTTP', async () => {
+  it('that listens on all interfaces reports its advertised address, also for HTTP', async () => {
     const http = { listen: '0.0.0.0:0' };
     const node = await start('one', { listen: '0.0.0.0:0', advertise: '127.0.0.2:7400', token, http });
     assert.equal(node.advertised, '127.0.0.2:7400');
@@ -101,7 +101,7 @@ describe('a node', () => {
   });
 
   describe('with the name of a member', () => {
-    it('is refused by the leader and by others while that member runs, but under its own key is let in', async () => {
+    it('is refused by the leader and by others while that member runs, but is admitted with its own key', async () => {
       const first = await start('one', { ...anyPort, name: 'n1' });
       const second = await start('two', { ...anyPort, name: 'n2', join: [first.address] });
       for (const [name, member] of [

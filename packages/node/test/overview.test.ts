@@ -28,7 +28,7 @@ describe('the overview of a cluster', () => {
     }
   });
 
-  it('tells the death of the leader once, in the log and in the overview', async () => {
+  it('reports the loss of the leader once, in the log and in the overview', async () => {
     cluster.node(1).machine.kill();
     await cluster.run(10_000);
     const { log } = cluster.node(2);
@@ -48,7 +48,7 @@ describe('the overview of a cluster', () => {
     assert.equal(seenBy('m3').verdict.level, 'good');
   });
 
-  it('counts what this process asks for clients of another protocol, as it counts requests of clients', async () => {
+  it('counts requests of other protocols like those of native clients', async () => {
     const {
       requests,
       environment: { meters },
@@ -60,7 +60,7 @@ describe('the overview of a cluster', () => {
     assert.deepEqual([codes, meters.requests.reads.count], [['NOT_FOUND'], 1]);
   });
 
-  it('has no request among its rates that failed for want of a majority', async () => {
+  it('omits requests that failed without a quorum from its rates', async () => {
     for (const number of [1, 3]) cluster.node(number).machine.kill();
     const {
       requests,
@@ -124,7 +124,7 @@ describe('the overview of a cluster', () => {
     assert.deepEqual(codes(), []);
   });
 
-  it('is told without a majority too, and by a node that starts', async () => {
+  it('is available without a quorum, and during startup', async () => {
     for (const number of [1, 2, 3]) cluster.node(number).machine.kill();
     await cluster.boot(cluster.node(3));
     await cluster.run(5_000);

@@ -57,7 +57,7 @@ describe('peer connections', () => {
     assert.deepEqual(two.received[1]?.messages[0]?.entries, entries);
   });
 
-  it('drops what no lane can take, and tells which peer is unreachable', async () => {
+  it('drops what no lane can take, and reports which peer is unreachable', async () => {
     const one = world.start(1, [1, 2]);
     one.connections.send([
       message({ type: 'MsgHeartbeat', from: 1, to: 2 }),
@@ -91,7 +91,7 @@ describe('peer connections', () => {
     assert.equal(two.received.length, 30, 'the control lane is not behind the full one');
   });
 
-  it('sees the death of a peer at once, and tells it once', async () => {
+  it('detects a dead peer at once, and reports it once', async () => {
     const [one] = await pair();
     world.network.kill('peer-2');
     await settled();
@@ -112,7 +112,7 @@ describe('peer connections', () => {
     assert.deepEqual(one.events, ['up 2', 'down 2', 'down 2']);
   });
 
-  it('finds a peer again that comes back, without waiting for its own pauses', async () => {
+  it('reconnects to a returning peer without waiting for its backoff', async () => {
     const [one, two] = await pair();
     world.network.kill('peer-2');
     two.connections.close();
@@ -170,7 +170,7 @@ describe('peer connections', () => {
     assert.equal(two.connections.isUp(1), false);
   });
 
-  it('tells of a lost incoming lane even while the others live', async () => {
+  it('reports a lost incoming lane even while the others work', async () => {
     const [one, two] = await pair();
     two.directory.replace([member(2)], [], 2);
     await settled();
@@ -271,7 +271,7 @@ describe('peer connections', () => {
         .match(/welcome|[A-Z_]{5,}/)?.[0];
     }
 
-    it('a peer that is not admitted for what it says of itself, in both directions and before any message', async () => {
+    it('a peer whose stated identity is not admitted, in both directions and before any message', async () => {
       const claims: object[] = [];
       const one = world.start(1, [1, 2], {
         admit: (nodeId, { bootCounter, incarnation, term, lastIndex }) => {
@@ -291,7 +291,7 @@ describe('peer connections', () => {
       assert.deepEqual([one.received, two.received], [[], []]);
     });
 
-    it('nobody who is a member', async () => {
+    it('no member', async () => {
       assert.equal(await responseTo('peer-2', {}), 'welcome');
     });
     for (const [who, peerId, said, refusal] of [
@@ -308,7 +308,7 @@ describe('peer connections', () => {
       });
     }
 
-    it('the same peer for the same reason with one line of the log, however often it comes', async () => {
+    it('a peer repeatedly for the same reason with only one log line', async () => {
       const told: unknown[] = [];
       let refusal: 'ROLLED_BACK' | 'STALE_BOOT' | undefined = 'ROLLED_BACK';
       world.start(1, [1, 2], {
@@ -333,7 +333,7 @@ describe('peer connections', () => {
       assert.deepEqual(told, [['refused a peer', 'peer-2', 'STALE_BOOT']], 'it was let in between');
     });
 
-    it('nobody when it is closed meanwhile: the channel ends without a word', async () => {
+    it('nobody once it is closed, and ends the channel silently', async () => {
       let confirmed: (isMember: boolean) => void = () => {};
       const told: string[] = [];
       const one = world.start(1, [1], {

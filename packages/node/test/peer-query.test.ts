@@ -23,14 +23,14 @@ describe('peer query', () => {
     return { directory, queries };
   }
 
-  it('answers with what the handler of the kind says', async () => {
+  it('returns the result of the handler for its kind', async () => {
     const one = node(1, [1, 2]);
     const two = node(2, [1, 2]);
     two.queries.handle('hashes-at', async ({ index }, from) => ({ shardHashes: [`${from}`, `${index}`] }));
     assert.deepEqual(await one.queries.query(2, { kind: 'hashes-at', index: 9 }), { shardHashes: ['1', '9'] });
   });
 
-  it('forwards a join and brings back the reply whole', async () => {
+  it('forwards a join and returns the complete reply', async () => {
     const one = node(1, [1, 2]);
     const two = node(2, [1, 2]);
     const reply = {
@@ -57,7 +57,7 @@ describe('peer query', () => {
     await assert.rejects(one.queries.query(2, { kind: 'hashes-at', index: 1 }), { code: 'NOT_READY' });
   });
 
-  it('times out while the far node thinks', async () => {
+  it('times out while the remote node is still working', async () => {
     const one = node(1, [1, 2]);
     const two = node(2, [1, 2]);
     two.queries.handle('hashes-at', () => new Promise(() => {}));
@@ -77,7 +77,7 @@ describe('peer query', () => {
     await Promise.all([requested, clock.pass(4_000)]);
   });
 
-  it('fails at once when nobody is there, and in time when nothing answers', async () => {
+  it('fails at once when nothing listens, and in time when nothing answers', async () => {
     const one = node(1, [1, 2]);
     await assert.rejects(one.queries.query(2, { kind: 'hashes-at', index: 1 }), { code: 'UNREACHABLE' });
     node(2, [1, 2]);

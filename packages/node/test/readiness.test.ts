@@ -3,7 +3,7 @@ import type { Failure, Verdict } from '@holdfast/protocol';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { Readiness } from '../src/requests/readiness.ts';
 
-describe('whether requests should be sent to a node', () => {
+describe("a node's readiness", () => {
   let clock: ManualClock;
   let commits: number;
   let commit: () => Promise<void>;
@@ -39,7 +39,7 @@ describe('whether requests should be sent to a node', () => {
     });
   });
 
-  it('asked many times within a second it writes once', async () => {
+  it('takes one write for all probes within a second', async () => {
     assert.deepEqual(await Promise.all([readiness.problem(), readiness.problem()]), [undefined, undefined]);
     await clock.pass(900);
     await readiness.problem();
@@ -49,12 +49,12 @@ describe('whether requests should be sent to a node', () => {
     assert.equal(commits, 2);
   });
 
-  it('says no when nothing is committed, in the words of the judgement', async () => {
+  it('fails with the text of the health verdict if nothing is committed', async () => {
     commit = () => Promise.reject(new Error('no answer'));
     assert.equal(await readiness.problem(), 'No leader');
   });
 
-  it('does not wait for the next write to say what is known already', async () => {
+  it('reports a known result without waiting for the next write', async () => {
     assert.equal(await readiness.problem(), undefined);
     const finding = { code: 'no-majority', level: 'bad', text: '', command: null } as const;
     verdict = { level: 'bad', title: 'No majority', findings: [finding] };
@@ -77,7 +77,7 @@ describe('whether requests should be sent to a node', () => {
     assert.match((await readiness.problem('read')) ?? '', /drained/);
   });
 
-  it('a drained node says no until it is taken back or forgotten', async () => {
+  it('fails on a drained node until the drain is cancelled or expires', async () => {
     readiness.drain(60_000);
     assert.match((await readiness.problem()) ?? '', /drained/);
     readiness.drain(0);
@@ -87,7 +87,7 @@ describe('whether requests should be sent to a node', () => {
     assert.equal(await readiness.problem(), undefined);
   });
 
-  it('where all nodes are drained none says no for that', async () => {
+  it('does not fail for a drain if all nodes are drained', async () => {
     readiness.drain(60_000);
     hasOthers = false;
     assert.equal(await readiness.problem(), undefined);

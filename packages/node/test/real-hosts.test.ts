@@ -20,7 +20,7 @@ import { silentLog as log } from './silent-log.ts';
 
 const conf = { voters: [1], votersOutgoing: [], learners: [2], learnersNext: [], autoLeave: false };
 
-describe('the network half over real hosts', () => {
+describe('the network layer over real hosts', () => {
   const hosts: Host[] = [];
   const connections: PeerConnections[] = [];
   afterEach(async () => {

@@ -43,7 +43,7 @@ describe('a node that has lost its log while there is no quorum', () => {
     assert.equal(lost.log.filter((line) => line.includes('data aside')).length, 1, lost.log.join());
   });
 
-  it('goes on as before when somebody has brought the log back meanwhile', async () => {
+  it('resumes normally if the log has been restored meanwhile', async () => {
     const { disk } = lost.machine;
     const log = [...intact.files].filter(([path]) => path.startsWith('/data/log'));
     disk.restore({ directories: intact.directories, files: new Map([...disk.copy().files, ...log]) });

@@ -156,7 +156,7 @@ describe('a node whose data is lost', function () {
     assert.ok(!(await filesOf('n2')).includes('replacement.json'));
   });
 
-  it('comes back when its disk went back in time, without being told to', async () => {
+  it('rejoins by itself after its disk was rolled back', async () => {
     await startThree();
     const before = await kept('n2');
     await stop('n2');
@@ -173,7 +173,7 @@ describe('a node whose data is lost', function () {
     await assertReplaced('n2', before, ['log', 'engine', 'node.json']);
   });
 
-  it('builds its engine again from the log when only that is damaged, whoever else there is', async () => {
+  it('rebuilds its engine from the log if only the engine is damaged, with or without peers', async () => {
     await start('n1');
     await stop('n1');
     const engine = join(directory, 'n1', 'engine');

@@ -57,7 +57,7 @@ describe('a node that starts', () => {
     assert.equal(clock.pending, 0);
   });
 
-  it('asks soon again where it was refused at once, and after 16 s at most', async () => {
+  it('retries soon after an immediate refusal, and after at most 16 s', async () => {
     let takesMs = Number.POSITIVE_INFINITY;
     const waiting = start(() => takesMs);
     await clock.pass(60_000);
@@ -95,7 +95,7 @@ describe('a node that starts', () => {
     assert.equal(promoted.isServing, true);
   });
 
-  it('is given up at any moment, and then asks no more', async () => {
+  it('can be cancelled at any moment, and then stops retrying', async () => {
     const given = start(() => Number.POSITIVE_INFINITY);
     await clock.pass(2_000);
     stop.abort();
@@ -133,7 +133,7 @@ describe('a node that starts', () => {
     assert.ok(outcome.ok, JSON.stringify(outcome));
   });
 
-  it('misses no majority while it commits, and only waits for its vote', async () => {
+  it('reports no lost quorum while it commits and only awaits its promotion', async () => {
     const clock = new ManualClock(0);
     let told = 0;
     const onLong = () => {

@@ -32,7 +32,7 @@ describe('the rule for a slow node', () => {
     assert.equal(causeOf({}, waiting, [1, 12, 0]), 'network');
   });
 
-  it('needs a wait that is long, and four times that of the others, or half of that to go on', () => {
+  it('needs a wait that is long, and four times that of the others, or half of that to remain slow', () => {
     assert.equal(causeOf({ diskMs: 15 }, healthy, healthy), undefined);
     assert.equal(causeOf({ diskMs: 15, wasSlow: true }, healthy, healthy), 'disk');
     assert.equal(causeOf({ diskMs: 700 }, slowDisk, slowDisk), undefined);

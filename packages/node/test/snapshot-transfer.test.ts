@@ -12,7 +12,7 @@ import { CHUNK_BYTES, meta, taken, World } from './snapshot-world.ts';
 const protocol = '/holdfast/snapshot/2';
 
 describe('snapshots between members', () => {
-  it('carries a state and what it is of', async () => {
+  it('carries a state and its metadata', async () => {
     const world = new World();
     world.serve(1);
     const state = await world.requester(2).fetch([1]);
@@ -37,7 +37,7 @@ describe('snapshots between members', () => {
     assert.equal(from, 1, 'nobody is at 4, and 3 does not know node 2');
   });
 
-  it('says what the last one said when nobody serves', async () => {
+  it("reports the last member's error if none serves", async () => {
     const world = new World();
     world.serve(1);
     await assert.rejects(world.requester(2).fetch([1], 101), {
@@ -64,7 +64,7 @@ describe('snapshots between members', () => {
     assert.equal(await world.run(all), 100);
   });
 
-  it('goes on from where a stream broke: at 60 of 100 chunks, nothing is read or sent again', async () => {
+  it('resumes a stream that broke at chunk 60 of 100, without reading or sending anything again', async () => {
     const world = new World();
     world.count = 100;
     world.serve(1);
@@ -83,7 +83,7 @@ describe('snapshots between members', () => {
     assert.equal(world.released, 1);
   });
 
-  it('goes on over many breaks and silences', async () => {
+  it('resumes after many disconnects and stalls', async () => {
     const world = new World();
     world.count = 60;
     world.serve(1);
@@ -100,7 +100,7 @@ describe('snapshots between members', () => {
     assert.equal(world.produced, 60);
   });
 
-  it('gives up when the member does not come back, and lets go of the view there', async () => {
+  it('gives up if the member does not return, which releases its view', async () => {
     const world = new World();
     world.serve(1);
     const { fetch } = world.requester(2);
@@ -119,7 +119,7 @@ describe('snapshots between members', () => {
     assert.equal(world.released, 1);
   });
 
-  it('fails when the view fails, and frees the way for the next', async () => {
+  it('fails when the view fails, and does not block the next transfer', async () => {
     const world = new World();
     world.serve(1);
     world.beforeChunk = async (number) => {
@@ -132,7 +132,7 @@ describe('snapshots between members', () => {
     assert.equal(await world.run(fetch([1]).then(taken)), 40);
   });
 
-  it('can be given up', async () => {
+  it('can be cancelled', async () => {
     const world = new World();
     world.count = 100;
     world.serve(1);
@@ -146,7 +146,7 @@ describe('snapshots between members', () => {
     assert.equal(world.released, 1);
   });
 
-  it('lets go of its views when it is closed', async () => {
+  it('releases its views when it is closed', async () => {
     const world = new World();
     world.count = 100;
     const server = world.serve(1);
@@ -167,7 +167,7 @@ describe('snapshots between members', () => {
     await outcome;
   });
 
-  it('keeps to its rate, over all whom it serves', async () => {
+  it('applies its rate limit across all receivers', async () => {
     const world = new World();
     world.count = 32;
     world.serve(1, { bytesPerSecond: 1_048_576 });
@@ -216,7 +216,7 @@ describe('snapshots between members', () => {
     assert.equal(world.produced, 35 + 40);
   });
 
-  it('is looked for in vain for half a minute, and not at all without other members', async () => {
+  it('is searched for half a minute before failing, and not at all without other members', async () => {
     const world = new World();
     const { lost } = world.requester(2);
     const beganMs = world.clock.monotonicMs();
@@ -229,7 +229,7 @@ describe('snapshots between members', () => {
     assert.ok(world.clock.monotonicMs() - beganMs >= 30_000);
   });
 
-  it('is refused to those who are no members, or of another cluster', async () => {
+  it('is refused to nonmembers and to other clusters', async () => {
     const world = new World();
     world.serve(1, { members: [1, 3] });
     await assert.rejects(world.requester(2).fetch([1]), { code: 'NOT_A_MEMBER' });
@@ -238,7 +238,7 @@ describe('snapshots between members', () => {
     await assert.rejects(other.requester(2).fetch([1]), { code: 'REFUSED', message: /but reached cluster other/ });
   });
 
-  it('is refused in the name of another member, also to go on with its transfer', async () => {
+  it('is refused in the name of another member, also to resume its transfer', async () => {
     const world = new World();
     world.count = 100;
     world.serve(1);

@@ -11,7 +11,7 @@ function failureOf(failure: StorageFailure) {
   return error.failure;
 }
 
-describe('what a node that cannot start says', () => {
+describe('the error of a node that cannot start', () => {
   for (const [failure, code] of [
     [{ code: 'LOG_MISSING', directory }, 'CORRUPT'],
     [{ code: 'LOG_DAMAGED', file: 'f', offset: 7, problem: 'it is torn' }, 'CORRUPT'],
@@ -21,7 +21,7 @@ describe('what a node that cannot start says', () => {
     [{ code: 'DIRECTORY_LOCKED', directory, holder: undefined }, 'VALIDATION'],
     [{ code: 'NEWER_VERSION', file: 'f', what: 'format', version: 2, versionMax: 1 }, 'UPGRADE_REQUIRED'],
   ] satisfies [StorageFailure, FailureCode][]) {
-    it(`tells ${failure.code} as ${code}, and the next step once`, () => {
+    it(`reports ${failure.code} as ${code}, with the hint once`, () => {
       const told = failureOf(failure);
       assert.equal(told.code, code);
       assert.notEqual(hintFor(told), '');
@@ -29,7 +29,7 @@ describe('what a node that cannot start says', () => {
     });
   }
 
-  it('keeps the next step of a failed disk, for which there is no hint of its own', () => {
+  it('keeps the hint for a failed disk, although its code has no hint field', () => {
     const told = failureOf({ code: 'IO', file: 'f', operation: 'write', errno: 'EIO' });
     const problem = 'write failed with EIO: f; check the path, its permissions and the disk';
     assert.deepEqual(told, { code: 'INTERNAL', problem });

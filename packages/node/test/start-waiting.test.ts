@@ -4,7 +4,7 @@ import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { MajorityWatch } from '../src/membership/majority-watch.ts';
 
 describe('a start that takes long', () => {
-  it('tells every ten seconds how much of the log is left, and of a majority only while none is there', async () => {
+  it('logs the remaining replay every ten seconds, and mentions the quorum only while it is missing', async () => {
     const clock = new ManualClock();
     const raft = { lead: NONE, commitIndex: 30_000 };
     const told: string[] = [];

@@ -9,13 +9,13 @@ const accesses = ['a', 'straße', '🙂'.repeat(100), 'abcd'].map((id, i) => ({
 }));
 
 describe('rows of accesses', () => {
-  it('tell what was put in, whole and in parts', () => {
+  it('return what was added, whole and in parts', () => {
     const rows = AccessRows.read(AccessRows.of(accesses).bytes, accesses.length);
     const first = rows.part(0, 3);
     assert.deepEqual([[...first], [...rows.part(first.end, 3)]], [accesses.slice(0, 3), accesses.slice(3)]);
   });
 
-  it('are refused with a byte of an id that is no UTF-8, wherever it stands', () => {
+  it('are refused with invalid UTF-8 anywhere in an ID', () => {
     for (let i = 0; i < 7; i += 1) {
       const rows = AccessRows.of([{ id: 'session', createdRevision: 1, count: 1, lastAccessedAt: 1 }]);
       rows.bytes[rows.idFrom(0) + i] = 0xff;
@@ -23,7 +23,7 @@ describe('rows of accesses', () => {
     }
   });
 
-  it('are refused with a number that is not whole, and when there are more or fewer than told', () => {
+  it('are refused with a non-integer, or with a wrong row count', () => {
     const rows = AccessRows.of(accesses);
     assert.throws(() => AccessRows.read(rows.bytes, 3), /goes on behind its end/);
     assert.throws(() => AccessRows.read(rows.bytes, 5), /ends too early/);

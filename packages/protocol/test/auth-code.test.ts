@@ -4,7 +4,7 @@ import { computeAuthCode, verifyAuthCode } from '../src/index.ts';
 const token = Uint8Array.of(1, 2, 3);
 
 describe('auth codes', () => {
-  it('are good for the same token and parts only', () => {
+  it('are valid for the same token and parts only', () => {
     const given = computeAuthCode(token, 'client', 'peer', Uint8Array.of(9));
     assert.equal(given.length, 32);
     assert.equal(verifyAuthCode(token, given, 'client', 'peer', Uint8Array.of(9)), true);
@@ -14,7 +14,7 @@ describe('auth codes', () => {
     assert.equal(verifyAuthCode(token, new Uint8Array(0), 'client', 'peer', Uint8Array.of(9)), false);
   });
 
-  it('tell where one part ends and the next begins', () => {
+  it('depend on the boundaries between parts', () => {
     assert.notDeepEqual(computeAuthCode(token, 'ab', 'c'), computeAuthCode(token, 'a', 'bc'));
     assert.notDeepEqual(computeAuthCode(token, 'ab'), computeAuthCode(token, 'ab', ''));
   });

@@ -20,7 +20,7 @@ const header: fc.Arbitrary<BatchHeader> = fc.record(
 const plainHeader = { originNode: 3, originIncarnation: 2 ** 50, batchNumber: 9, timeMs: 0 };
 
 describe('batches', () => {
-  it('give commands back as they were, in the bytes that were foretold', () => {
+  it('round-trip commands, in the predicted number of bytes', () => {
     fc.assert(
       fc.property(header, fc.array(batchCommand), (before, commands) => {
         const payload = encodeBatch(before, commands);
@@ -41,7 +41,7 @@ describe('batches', () => {
     );
   });
 
-  it('take the time in place, also within a larger buffer', () => {
+  it('are timestamped in place, also within a larger buffer', () => {
     const around = new Uint8Array(1_000).fill(0xee);
     const payload = encodeBatch(plainHeader, []);
     around.set(payload, 100);
@@ -52,7 +52,7 @@ describe('batches', () => {
     assert.equal(around[100 + payload.length], 0xee);
   });
 
-  it('of a format, machine version or flag to come ask for an upgrade', () => {
+  it('with a future format, machine version or flag require an upgrade', () => {
     const command = { identity: undefined, operationCode: 1, body: new Uint8Array(0) };
     for (const at of [0, 1, 2, BATCH_HEAD_BYTES]) {
       const payload = encodeBatch(plainHeader, [command]);
@@ -61,7 +61,7 @@ describe('batches', () => {
     }
   });
 
-  it('that are cut short or too long are damage', () => {
+  it('that are truncated or too long count as corrupt', () => {
     const identity = { clientId: new Uint8Array(16), createdMs: 1, sequence: 1, lowestUnanswered: 1 };
     const payload = encodeBatch(plainHeader, [{ identity, operationCode: 1, body: Uint8Array.of(1, 2) }]);
     for (let length = 0; length < payload.length; length++) {

@@ -35,7 +35,7 @@ const someMetadata: SessionMetadata = {
 };
 
 describe('bodies', () => {
-  it('give every command back as it was', () => {
+  it('round-trip every command', () => {
     fc.assert(
       fc.property(command, (before) => {
         const after = decodeCommandBody(operationCodes[before.type], encodeCommandBody(before));
@@ -44,7 +44,7 @@ describe('bodies', () => {
     );
   });
 
-  it('give every query back as it was', () => {
+  it('round-trip every query', () => {
     fc.assert(
       fc.property(query, (before) => {
         assert.deepEqual(decodeQuery(operationCodes[before.type], encodeQuery(before)), plain(before));
@@ -52,7 +52,7 @@ describe('bodies', () => {
     );
   });
 
-  it('give session answers back as they were', () => {
+  it('round-trip responses with sessions', () => {
     fc.assert(
       fc.property(metadata, fc.uint8Array(), fc.string(), (response, data, id) => {
         assert.deepEqual(decodeResponse('store', encodeResponse('store', response)), plain(response));
@@ -221,12 +221,12 @@ describe('bodies', () => {
     { code: 'WRONG_CLUSTER', expected: 'a', actual: 'b' },
   ];
   for (const failure of failures) {
-    it(`give the failure ${JSON.stringify(failure)} back as it was`, () => {
+    it(`round-trip the failure ${JSON.stringify(failure)}`, () => {
       assert.deepEqual(decodeFailure(encodeFailure(failure)), failure);
     });
   }
 
-  it('turn a failure of an unknown code into INTERNAL that repeats what was said', () => {
+  it('turn a failure of an unknown code into INTERNAL with the original message', () => {
     const failure = decodeFailure(encodeArray(['FROM_THE_FUTURE', 'the moon is full', 3]));
     assert.deepEqual(failure, { code: 'INTERNAL', problem: 'FROM_THE_FUTURE: the moon is full, 3' });
   });

@@ -198,7 +198,7 @@ describe('limits of commands', () => {
 });
 
 describe('limits of queries', () => {
-  it('allow every sound query', () => {
+  it('allow every valid query', () => {
     checkQuery({ type: 'list', filter: { prefix: '', shard: 0 }, limit: 10_000, cursor: null });
     fc.assert(fc.property(query, (any) => checkQuery(any)));
   });

@@ -44,7 +44,7 @@ function check(value: unknown, bytes: string, encode: () => Uint8Array, decode: 
   assert.deepEqual(plain(decode(Buffer.from(bytes, 'hex'))), plain(value));
 }
 
-describe('the bytes of the first release are those of this one', () => {
+describe('the encoding matches that of the first release', () => {
   it('for every command', () => {
     for (const [code, command, bytes] of encoded.commands) {
       check(

@@ -44,7 +44,7 @@ const reply: fc.Arbitrary<WireReply> = fc.oneof(
 const joined = (parts: readonly Uint8Array[]) => new Uint8Array(Buffer.concat(parts));
 
 describe('request and reply frames', () => {
-  it('give requests back as they were', () => {
+  it('round-trip requests', () => {
     fc.assert(
       fc.property(fc.array(request), (requests) => {
         assert.deepEqual(decodeRequestFrame(joined(encodeRequestFrame(requests))), requests);
@@ -52,7 +52,7 @@ describe('request and reply frames', () => {
     );
   });
 
-  it('give replies back as they were', () => {
+  it('round-trip replies', () => {
     fc.assert(
       fc.property(fc.array(reply), (replies) => {
         assert.deepEqual(decodeReplyFrame(joined(encodeReplyFrame(replies))), replies);
@@ -86,7 +86,7 @@ describe('request and reply frames', () => {
     assert.equal(decodeRequestFrame(frame)[0]?.body.buffer, frame.buffer);
   });
 
-  it('have the sizes that callers count with', () => {
+  it('have the sizes that callers expect', () => {
     const requests = [
       { number: 1, operationCode: 1, timeoutMs: 5, sequence: 1, lowestUnanswered: 1, body: new Uint8Array(3) },
     ];

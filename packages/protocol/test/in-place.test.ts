@@ -17,8 +17,8 @@ function outcomeOf({ decode }: Pick<Codec<unknown>, 'decode'>, bytes: Uint8Array
   }
 }
 
-describe('what is read and written in place', () => {
-  it('is the UTF-8 of Node.js', () => {
+describe('in-place encoding', () => {
+  it('matches the UTF-8 of Node.js', () => {
     fc.assert(
       fc.property(ids, (id) => {
         const bytes = Buffer.alloc(2 + Buffer.byteLength(id), '|');
@@ -37,7 +37,7 @@ describe('what is read and written in place', () => {
     assert.equal(replayedId(anyTouch), id.slice(1));
   });
 
-  it('is of gets and touches what msgpack makes of them, also of broken ones', () => {
+  it('matches MessagePack for gets and touches, including malformed ones', () => {
     const settings = fc.oneof(fc.boolean(), fc.constant(null), fc.integer({ min: 0, max: 2 ** 33 }));
     fc.assert(
       fc.property(ids, settings, fc.nat(), fc.nat(255), (id, setting, at, byte) => {

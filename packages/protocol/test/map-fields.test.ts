@@ -58,7 +58,7 @@ describe('fields of data', () => {
     );
   });
 
-  it('may be more than fit in any one form of a head', () => {
+  it('may outgrow each size of map header', () => {
     for (const count of [0, 15, 16, 65_535, 65_536]) {
       const changes = new Map(Array.from({ length: count }, (_, i) => [`f${i}`, Uint8Array.of(1)]));
       const data = spliceFields(Uint8Array.of(0x80), new Map(), changes);
@@ -67,7 +67,7 @@ describe('fields of data', () => {
     }
   });
 
-  it('never make anything but a value or a refusal of any bytes', () => {
+  it('yield a value or a refusal for any bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {

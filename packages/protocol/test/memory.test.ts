@@ -34,7 +34,7 @@ describe('bytes that leave the process', () => {
     metadata,
   });
 
-  it('hold none of its memory: every one is written', () => {
+  it('contain no uninitialized memory', () => {
     fc.assert(
       fc.property(command, query, session, plainJson, (write, read, response, value) => {
         const encode = () => {

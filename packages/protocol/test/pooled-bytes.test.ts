@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { pooledBytes, pooledCopy } from '../src/bytes/pooled-bytes.ts';
 
-describe('passing bytes', () => {
-  it('never overlap, also after somebody has asked for a size that is none', () => {
+describe('pooled bytes', () => {
+  it('never overlap, even after a request for an invalid size', () => {
     const before = pooledCopy(Uint8Array.of(1));
     for (const sizeBytes of [Number.NaN, -1, 0.5]) assert.throws(() => pooledBytes(sizeBytes), RangeError);
     assert.deepEqual(

@@ -140,9 +140,9 @@ const decoders: readonly (readonly [string, (bytes: Uint8Array) => unknown, Uint
   ],
 ];
 
-describe('bytes from outside', () => {
+describe('untrusted bytes', () => {
   for (const [name, decode, sound] of decoders) {
-    it(`the decoder of a ${name} takes sound bytes, and answers all others with a typed error`, () => {
+    it(`the decoder of a ${name} accepts valid bytes, and rejects all others with a typed error`, () => {
       assert.doesNotThrow(() => decode(sound));
       const attempt = (bytes: Uint8Array) => {
         try {

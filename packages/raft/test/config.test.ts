@@ -13,7 +13,7 @@ function config(options: Partial<RaftConfig> = {}): RaftConfig {
 }
 
 describe('configuration', () => {
-  it('is strict unless it says otherwise: pre-vote, check-quorum, step-down, reads by round', () => {
+  it('is strict unless configured otherwise: pre-vote, check-quorum, step-down, reads by round', () => {
     const checked = checkConfig(config());
     const { preVote, checkQuorum, stepDownOnRemoval, readPolicy, disableProposalForwarding } = checked;
     assert.deepEqual([preVote, checkQuorum, stepDownOnRemoval], [true, true, true]);
@@ -22,7 +22,7 @@ describe('configuration', () => {
     assert.equal(checked.applied, 0);
   });
 
-  it('bounds everything unless it says otherwise', () => {
+  it('bounds everything unless configured otherwise', () => {
     const checked = checkConfig(config());
     const mib = 1_048_576;
     assert.deepEqual(
@@ -49,13 +49,13 @@ describe('configuration', () => {
     });
   }
 
-  it('may have the shortest times there are', () => {
+  it('accepts the shortest possible timeouts', () => {
     new RawNode(config({ electionTicks: 2, inflightMessagesMax: 1 }));
   });
 });
 
 describe('stored state at the start', () => {
-  it('is gone on from: term, vote, commit index and configuration', () => {
+  it('is resumed: term, vote, commit index and configuration', () => {
     const log = new MemoryLog({ index: 5, term: 2, conf: CONF });
     log.append([{ term: 2, index: 6, type: 'EntryNormal', data: new Uint8Array(1) }]);
     log.setHardState({ term: 4, vote: 3, commit: 6 });
@@ -89,7 +89,7 @@ describe('stored state at the start', () => {
     assert.throws(() => new RawNode(config({ log })), /commit index 9 is beyond the last entry 5/);
   });
 
-  it('is refused with a configuration that cannot be', () => {
+  it('is refused with an impossible configuration', () => {
     for (const [wrong, message] of [
       [{ learners: [3] }, /3 is both a voter and a learner/],
       [{ votersOutgoing: [4], learners: [4] }, /4 is both a voter and a learner/],
@@ -104,7 +104,7 @@ describe('stored state at the start', () => {
 });
 
 describe('incoming messages', () => {
-  it('of kinds that only this node sends itself are not taken from others', () => {
+  it('of local types are not accepted from peers', () => {
     const raw = new RawNode(config());
     const before = raw.save();
     for (const type of [

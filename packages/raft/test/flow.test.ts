@@ -92,7 +92,7 @@ describe('replication window', () => {
     assert.deepEqual([progress?.state, progress?.match, progress?.next], ['StateReplicate', 4, 5]);
   });
 
-  it('sends nothing while a snapshot is on its way, and goes on after it', () => {
+  it('sends nothing while a snapshot is in flight, and resumes afterwards', () => {
     const cluster = snapshotInFlight();
     const { raw } = cluster.node(1);
     const progress = () => raw.status().progress.get(3);
@@ -151,7 +151,7 @@ describe('uncommitted bytes', () => {
     assert.equal(raw.propose(new Uint8Array(0)).ok, true);
   });
 
-  it('are refused to a follower by the leader, without a word, and to a node without leader at once', () => {
+  it("cause a silent drop of a follower's proposal, while a node without a leader refuses at once", () => {
     const cluster = led({ uncommittedBytesMax: 1 });
     cluster.isDelivered = ({ type }) => type !== 'MsgApp';
     assert.equal(cluster.node(1).raw.propose(new Uint8Array(1)).ok, true);

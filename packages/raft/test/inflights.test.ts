@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { Inflights } from '../src/inflights.ts';
 
-describe('appends on their way', () => {
-  it('are as many, and full when, the definition says', () => {
+describe('appends in flight', () => {
+  it('match the definition in their count and in when they are full', () => {
     const moves = fc.array(
       fc.oneof(
         fc.record({ add: fc.integer({ min: 1, max: 3 }), sizeBytes: fc.nat(9) }),

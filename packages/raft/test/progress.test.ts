@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { bytes, Cluster, entriesOfTerms, PRODUCT, snapshotInFlight } from './cluster.ts';
 
 describe('peer that is unreachable', () => {
-  it('is probed: what was on its way is likely lost', () => {
+  it('is probed, because messages in flight are probably lost', () => {
     const cluster = new Cluster();
     const { raw } = cluster.elect(1);
     for (const text of ['a', 'b', 'c']) raw.propose(bytes(text));
@@ -25,7 +25,7 @@ describe('peer that is unreachable', () => {
 describe('peer that is sent a snapshot', () => {
   const progress = (cluster: Cluster) => cluster.node(1).raw.status().progress.get(3);
 
-  it('goes on as soon as it acknowledges anything that meets the log, by whatever way it got there', () => {
+  it('resumes as soon as it acknowledges an index within the log, however it got there', () => {
     for (const [index, state] of [
       [2, 'StateSnapshot'],
       [3, 'StateSnapshot'],
@@ -46,7 +46,7 @@ describe('peer that is sent a snapshot', () => {
     assert.equal(progress(cluster)?.state, 'StateSnapshot');
   });
 
-  it('goes on behind the snapshot when that was delivered, and before it when not', () => {
+  it('resumes after the snapshot if that was delivered, and otherwise before it', () => {
     for (const [isDelivered, next] of [
       [true, 6],
       [false, 1],
@@ -63,7 +63,7 @@ describe('peer that is sent a snapshot', () => {
     }
   });
 
-  it('gets none while it is silent, or while there is none at hand', () => {
+  it('gets none while it is silent, or while none is available', () => {
     const cluster = new Cluster(PRODUCT);
     cluster.isolate(3);
     const { raw, log } = cluster.elect(1);
@@ -115,7 +115,7 @@ describe('peer that is sent a snapshot', () => {
 });
 
 describe('peer that changes between voter and learner', () => {
-  it('is known as well as before', () => {
+  it('keeps its progress', () => {
     const cluster = snapshotInFlight();
     const { raw } = cluster.node(1);
     const knowledge = (id: number) => {
@@ -140,8 +140,8 @@ describe('peer that changes between voter and learner', () => {
   });
 });
 
-describe('peer that is heard', () => {
-  it('counts as such also right after a check of the quorum, and no more two checks after its last word', () => {
+describe('peer that is active', () => {
+  it('still counts as active right after a quorum check, but not two checks after its last message', () => {
     const cluster = new Cluster({ ...PRODUCT, electionTicks: 10, heartbeatTicks: 2 });
     const { raw } = cluster.elect(1);
     const isHeard = () => raw.status().progress.get(2)?.isHeard;

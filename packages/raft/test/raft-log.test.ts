@@ -45,7 +45,7 @@ describe('log of stable and unstable entries', () => {
     }
   });
 
-  it('is read over the border between the two, within the size that is allowed and at least one entry', () => {
+  it('is read across their boundary, within the size limit but at least one entry', () => {
     const log = newLog();
     const size = entrySizeBytes(entry(6, 2));
     const indexes = (low: number, high: number, sizeBytesMax: number) => {
@@ -145,7 +145,7 @@ describe('log of stable and unstable entries', () => {
     assert.throws(() => log.appliedTo(9, 0), /applied index 9 is out of range \[7, 8\]/);
   });
 
-  it('pauses applying at the size that is allowed, and goes on below it', () => {
+  it('pauses applying at the size limit, and resumes below it', () => {
     const view = new MemoryLog({ index: 5, term: 1, conf: CONF });
     const all = [entry(6, 1), entry(7, 1), entry(8, 1), entry(9, 1)];
     view.append(all);
@@ -167,7 +167,7 @@ describe('log of stable and unstable entries', () => {
     assert.deepEqual(take(), [9]);
   });
 
-  it('begins anew with a snapshot, and hands out nothing until that is installed', () => {
+  it('restarts from a snapshot, and hands out nothing until that is installed', () => {
     const log = newLog();
     log.commitTo(8);
     const snapshot = { index: 20, term: 6, conf: CONF };
@@ -276,7 +276,7 @@ describe('sizes', () => {
     assert.deepEqual([entriesSizeBytes([]), payloadsSizeBytes([])], [0, 0]);
   });
 
-  it('limit a list to its longest beginning, but at least one entry', () => {
+  it('limit a list to its longest prefix, but at least one entry', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(30), { minLength: 1, maxLength: 8 }), fc.nat(200), (lengths, sizeBytesMax) => {
         const entries = lengths.map((length, position) => entry(position + 1, 1, 'x'.repeat(length)));

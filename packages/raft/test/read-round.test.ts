@@ -63,7 +63,7 @@ describe('a read round', () => {
     assert.deepEqual(contacted(leaderOf(5, [2, 4]), 2), [3, 5]);
   });
 
-  it('is answered by others after the next beat when those are silent', () => {
+  it('is answered by others after the next heartbeat when those are silent', () => {
     const cluster = leaderOf(3);
     cluster.isDelivered = ({ from, to }) => from !== 2 && to !== 2;
     assert.deepEqual(contacted(cluster, 2), [2]);

@@ -87,7 +87,7 @@ class Schedule {
 
 describe('a saved node', () => {
   for (const readPolicy of ['readIndex', 'lease'] as const) {
-    it(`goes on as the node itself does, whatever happens, with ${readPolicy} reads`, () => {
+    it(`behaves like the original, whatever happens, with ${readPolicy} reads`, () => {
       fc.assert(
         fc.property(moves, (list) => {
           const [plain, reloading] = [new Schedule(readPolicy), new Schedule(readPolicy)];
@@ -103,7 +103,7 @@ describe('a saved node', () => {
     });
   }
 
-  it('shares nothing with the node that can change', () => {
+  it('shares no mutable state with the original', () => {
     const cluster = new Cluster(PRODUCT);
     const { raw } = cluster.elect(1);
     raw.propose(bytes('a'));
@@ -131,7 +131,7 @@ describe('a saved node', () => {
     assert.notDeepEqual(afterVotesOf(2, 3), afterVotesOf(2, 4));
   });
 
-  it('holds nothing of how far its peers were known to be when it led', () => {
+  it('keeps no peer progress from an earlier leadership', () => {
     const deposed = (acknowledged: number) => {
       const cluster = new Cluster({ random: () => 0 });
       const { raw } = cluster.elect(1);
@@ -149,7 +149,7 @@ describe('a saved node', () => {
     assert.deepEqual(knew.saved, knewLess.saved);
   });
 
-  it('waits on for the response to a write that is already done', () => {
+  it('still waits for the response to a write that is already done', () => {
     const cluster = new Cluster(PRODUCT);
     const { raw, log } = cluster.elect(1);
     raw.propose(bytes('a'));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { bytes, Cluster, PRODUCT } from './cluster.ts';
 
 describe('stepping down on request', () => {
-  it('makes a leader a follower of nobody in the same term, which others then replace', () => {
+  it('makes a leader a leaderless follower in the same term, which others then replace', () => {
     const cluster = new Cluster({ ...PRODUCT });
     cluster.elect(1);
     const { raw } = cluster.node(1);

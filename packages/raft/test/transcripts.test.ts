@@ -84,7 +84,7 @@ describe('transcript commands', () => {
     return { line: 1, command, args, input: '', expected: '', outputRange: { from: 0, to: 0 } };
   };
 
-  it('are all there', () => {
+  it('are all implemented', () => {
     const missing = FORMAT.filter((command) => COMMANDS[command] === undefined);
     assert.deepEqual(missing, []);
     // Changes only what the interpreter itself shows.
@@ -102,7 +102,7 @@ describe('transcript commands', () => {
     );
   });
 
-  it('that are not known, or have arguments that are not known, fail and are never passed over', () => {
+  it('fail if they or their arguments are unknown, and are never skipped', () => {
     const interpret = newInteraction();
     assert.throws(() => interpret(directive('no-such-command')), /unknown command: no-such-command/);
     assert.throws(() => interpret(directive('add-nodes', { key: '1', values: [] }, { key: 'no-such', values: ['1'] })));

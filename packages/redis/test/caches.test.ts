@@ -14,7 +14,7 @@ describe('a database that is a cache', () => {
   const cache = server.connect({ db: 1 });
   const sessions = server.connect();
 
-  it('loses what was used longest ago, beyond its size; sessions stay', async () => {
+  it('evicts the least recently used keys beyond its size, and no sessions', async () => {
     const value = 'x'.repeat(1_000);
     await cache.mset(...Array.from({ length: 50 }, (_, i) => [`old:${i}`, value]).flat());
     await sessions.mset(...Array.from({ length: 150 }, (_, i) => [`sess:${i}`, value]).flat());
@@ -44,7 +44,7 @@ describe('a database that is a cache', () => {
     assert.deepEqual(replies?.[0], [null, 200]);
   });
 
-  it('loses what nobody has used for its time, unless that has an expiry of its own', async () => {
+  it('evicts idle keys after its TTL, unless they have their own expiry', async () => {
     const timed = new Redis(server.port, server.host, { db: 2 });
     await timed.set('unused', '1');
     await timed.set('own', '1', 'EX', 100);

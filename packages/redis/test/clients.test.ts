@@ -6,7 +6,7 @@ import { createClient } from 'redis';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 
 /** Unmodified clients, which only have another address. */
-describe('clients of Redis', () => {
+describe('Redis clients', () => {
   const server = useRedisNode();
 
   describe('ioredis', () => {
@@ -17,14 +17,14 @@ describe('clients of Redis', () => {
     });
     after(() => redis.quit());
 
-    it('counts a hot key exactly, whoever else counts', async () => {
+    it('increments a hot key exactly beside other clients', async () => {
       const others = Array.from({ length: 4 }, () => new Redis(server.port, server.host, { db: 1 }));
       await Promise.all([redis, ...others].flatMap((client) => Array.from({ length: 100 }, () => client.incr('hits'))));
       assert.equal(await redis.get('hits'), '500');
       for (const other of others) other.disconnect();
     });
 
-    it('does a transaction as a whole, and none when a watched key has changed', async () => {
+    it('runs a transaction atomically, and not at all if a watched key has changed', async () => {
       const other = new Redis(server.port, server.host, { db: 1 });
       assert.deepEqual(await redis.multi().set('a', '1').incr('a').get('a').exec(), [
         [null, 'OK'],
@@ -68,7 +68,7 @@ describe('clients of Redis', () => {
       assert.deepEqual(await redis.keys('scanned:*'), []);
     });
 
-    it('takes keys and values that are no text', async () => {
+    it('accepts binary keys and values', async () => {
       const bytes = Buffer.from([0xff, 0x00, 0x10, 0x80]);
       await redis.set(bytes, bytes);
       assert.deepEqual(await redis.getBuffer(bytes), bytes);

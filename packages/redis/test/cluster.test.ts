@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
 
-describe('clients of Redis at several nodes', () => {
+describe('Redis clients on several nodes', () => {
   const servers: RedisNode[] = [];
 
   before(async () => {
@@ -14,7 +14,7 @@ describe('clients of Redis at several nodes', () => {
     for (const server of servers) await server[Symbol.asyncDispose]();
   });
 
-  it('see each other at once, count together, and go on without the first node', async () => {
+  it("see each other's writes at once, share a counter, and continue without the first node", async () => {
     const [first, second, third] = servers.map(({ port, host }) => new Redis(port, host));
     assert.ok(first && second && third);
     await first.set('word', 'said');

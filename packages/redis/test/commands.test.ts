@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { Wire } from '../../../test-kit/src/wire.ts';
 
-describe('a command of Redis', () => {
+describe('a Redis command', () => {
   const server = useRedisNode();
   let wire: Wire;
 
@@ -34,7 +34,7 @@ describe('a command of Redis', () => {
     assert.equal(await say('EXISTS looked-at'), ':1');
   });
 
-  it('EXEC of many deletions does not pass over WATCH', async () => {
+  it('EXEC of many deletions does not bypass WATCH', async () => {
     const replies = await say('SET many:0 1', 'WATCH many:1', 'SET many:1 1', 'MULTI', `DEL ${many.join(' ')}`, 'EXEC');
     assert.match(replies, /\*-1$/);
   });
@@ -44,7 +44,7 @@ describe('a command of Redis', () => {
     assert.equal(await say('EXISTS many:0'), ':0');
   });
 
-  it('EXEC that is not done leaves the connection as it was, even with UNWATCH in it', async () => {
+  it('EXEC that is aborted leaves the connection as it was, even with UNWATCH in it', async () => {
     assert.match(await say('WATCH w', 'SET w 1', 'MULTI', 'UNWATCH', 'SELECT 5', 'CLIENT SETNAME n', 'EXEC'), /\*-1$/);
     assert.equal(await say('EXISTS w', 'CLIENT GETNAME'), ':1 $-1');
   });
@@ -75,7 +75,7 @@ describe('a command of Redis', () => {
     assert.match(await say(`MSET ${many.join(' v ')}`, 'EXISTS many:7'), /^-ERR wrong number of arguments.* :0$/);
   });
 
-  it('FLUSHDB and FLUSHALL delete nothing when given a word that they do not know', async () => {
+  it('FLUSHDB and FLUSHALL delete nothing when given an unknown option', async () => {
     assert.equal(
       await say('SET f 1', 'FLUSHDB 3', 'FLUSHALL help', 'EXISTS f'),
       '+OK -ERR syntax error -ERR syntax error :1',
@@ -90,7 +90,7 @@ describe('a command of Redis', () => {
     assert.deepEqual([user, tags, lifetimeMs], ['ann', ['t'], 500_000]);
   });
 
-  it('SET with PX makes a session that ends after just so many milliseconds', async () => {
+  it('SET with PX creates a session that expires after exactly that many milliseconds', async () => {
     await say('SET exact v PX 123457');
     const { createdAt = 0 } = (await server.node.client().get('exact'))?.metadata ?? {};
     assert.equal(await say('PEXPIRETIME exact'), `:${createdAt + 123_457}`);
@@ -126,12 +126,12 @@ describe('a command of Redis', () => {
     assert.equal(await wire.send('MULTI\r\nSADD to c\r\nEXEC\r\n', ':1\r\n'), '+OK\r\n+QUEUED\r\n*1\r\n:1\r\n');
   });
 
-  it('HINCRBYFLOAT refuses to add what is no finite number, whatever the field holds', async () => {
+  it('HINCRBYFLOAT refuses to add anything but a finite number, whatever the field holds', async () => {
     await wire.send('HSET hash field text\r\n', '\r\n');
     assert.equal(await wire.send('HINCRBYFLOAT hash field inf\r\n', '\r\n'), '-ERR value is NaN or Infinity\r\n');
   });
 
-  it('CONFIG SET takes what is so already, and nothing else', async () => {
+  it('CONFIG SET accepts only a value that is already in effect', async () => {
     assert.equal(await wire.send('CONFIG SET save "" maxmemory 0\r\n', '\r\n'), '+OK\r\n');
     assert.equal(await wire.send('CONFIG SET list-compress-depth 1 set-max-intset-entries 1\r\n', '\r\n'), '+OK\r\n');
     assert.match(await wire.send('CONFIG SET save "" maxmemory 1000\r\n', '\r\n'), /^-ERR CONFIG SET failed/);
@@ -146,7 +146,7 @@ describe('a command of Redis', () => {
     assert.equal(await other.rest(), '');
   });
 
-  it('CLIENT LIST tells both ends of a connection, by which it can be killed', async () => {
+  it('CLIENT LIST shows both ends of a connection, by which it can be killed', async () => {
     const laddr = `127.0.0.1:${server.port}`;
     assert.match(await wire.send('CLIENT LIST\r\nECHO end\r\n', 'end\r\n'), new RegExp(` laddr=${laddr} `));
     assert.equal(await wire.send(`CLIENT KILL LADDR ${laddr} SKIPME yes\r\n`, '\r\n'), ':0\r\n');

@@ -11,11 +11,11 @@ describe('the alerts', function () {
     if (!hasPromtool()) skip(this, 'requires promtool');
   });
 
-  it('are rules that Prometheus takes', () => {
+  it('are rules that Prometheus accepts', () => {
     assert.equal(promtool(['check', 'rules', rulesFile]), undefined);
   });
 
-  it('fire each for its cause, about the node that has it, and not before', async () => {
+  it('each fire for their cause and the affected node, and not earlier', async () => {
     const cluster = new WatchedCluster();
     let problem: string | null = null;
     const backupStatus = () => ({ timeMs: 0, runningMs: null, problem, warning: null });
@@ -44,7 +44,7 @@ describe('the alerts', function () {
     ]);
   });
 
-  it('tell at once that there is no majority, and then who is down', async () => {
+  it('report a lost quorum at once, and then the nodes that are down', async () => {
     const cluster = await new WatchedCluster().grow(3);
     await cluster.pass(1);
     for (const machine of cluster.machines.slice(0, 2)) machine.kill();

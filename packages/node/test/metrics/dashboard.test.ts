@@ -36,7 +36,7 @@ describe('the Grafana dashboard', () => {
     }
   });
 
-  it('asks for them in a way that Prometheus understands', function () {
+  it('uses valid Prometheus queries', function () {
     if (!hasPromtool()) skip(this, 'requires promtool');
     const rules = queries.map(({ expr }, i) => ({
       record: `query_${i}`,

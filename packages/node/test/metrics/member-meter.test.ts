@@ -3,7 +3,7 @@ import { Meters } from '@holdfast/monitoring';
 import { ManualClock } from '../../../../test-kit/src/manual-clock.ts';
 import { MemberMeter, type MemberMeterPorts } from '../../src/status/member-meter.ts';
 
-describe('how a member stands', () => {
+describe('the metrics of a member', () => {
   it('reports one peer per name, even while a replacement is waiting', () => {
     const clock = new ManualClock();
     const items = [

@@ -16,7 +16,7 @@ describe('/metrics', () => {
   });
   after(() => nodes.stop());
 
-  it('tells what clients did, and how the node stands', async () => {
+  it("reports client activity and the node's state", async () => {
     const page = await scrape(nodes.first.http);
     assert.equal(numberIn(page, 'holdfast_requests_total{operation="store",outcome="ok"}'), 1);
     assert.equal(numberIn(page, 'holdfast_requests_total{operation="get",outcome="NOT_FOUND"}'), 1);
@@ -28,7 +28,7 @@ describe('/metrics', () => {
     assert.ok(numberIn(page, 'holdfast_log_sync_duration_seconds_sum') > 0);
   });
 
-  it('is as Prometheus wants it', async function () {
+  it("follows Prometheus's conventions", async function () {
     if (!hasPromtool()) skip(this, 'requires promtool');
     assert.equal(promtool(['check', 'metrics'], await scrape(nodes.first.http)), undefined);
   });

@@ -53,7 +53,7 @@ describe('§5.3 log replication: what a leader sends', () => {
     assert.equal(cluster.node(2).raw.commitIndex, 3);
   });
 
-  it('tries again for ever with a follower that does not answer, by its heartbeats', () => {
+  it('retries a silent follower indefinitely, with each heartbeat', () => {
     const cluster = led();
     cluster.isolate(3);
     cluster.node(1).raw.propose(bytes('x'));
@@ -151,7 +151,7 @@ describe('§5.3 log replication: what a follower does', () => {
   });
 });
 
-describe('§5.3 log replication: finding where two logs part', () => {
+describe('§5.3 log replication: finding where two logs diverge', () => {
   // Terms from index 2 on; how many rejections the leader of the first log needs with a follower that has the second.
   for (const [leader, follower, rejections, why] of [
     [

@@ -67,7 +67,7 @@ describe('thesis §6.2 check-quorum', () => {
     }
   });
 
-  it('begins anew at every check: a response before it does not count for the next', () => {
+  it('restarts at every check: a response before it does not count for the next', () => {
     const cluster = led({ electionTicks: 10 });
     const { raw } = cluster.node(1);
     cluster.isolate(1);

@@ -185,7 +185,7 @@ describe('§5.4.2 commitment', () => {
     }
   });
 
-  it('is not moved by a response that is repeated, out of date, or of a node that is no member', () => {
+  it('is not at moved by a response that is repeated, out of date, or of a node that is no member', () => {
     const cluster = led({ voters: 5 });
     const { raw } = cluster.node(1);
     cluster.isDelivered = () => false;
@@ -199,7 +199,7 @@ describe('§5.4.2 commitment', () => {
     assert.equal(raw.commitIndex, 3);
   });
 
-  it('is not moved back by an append or heartbeat that tells of less', () => {
+  it('is not moved back by an append or heartbeat with a lower commit index', () => {
     const cluster = led();
     const { raw } = cluster.node(2);
     const { term } = raw;

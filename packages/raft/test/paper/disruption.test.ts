@@ -13,7 +13,7 @@ function pass(cluster: Cluster, ticks: number): void {
 }
 
 describe('thesis §4.2.3 disruptive servers: without pre-votes', () => {
-  it('a follower that times out is not heard by those who hear the leader', () => {
+  it('a follower that times out is ignored by nodes that hear the leader', () => {
     const cluster = led({ preVote: false });
     const { term } = cluster.node(1).raw;
     cluster.isDelivered = ({ from, to }) => from !== 1 || to !== 3;
@@ -28,7 +28,7 @@ describe('thesis §4.2.3 disruptive servers: without pre-votes', () => {
     ]);
   });
 
-  it('its higher term deposes the leader all the same, once it hears it: else it would be stuck for ever', () => {
+  it('its higher term still deposes the leader on contact, or it would be stuck forever', () => {
     const cluster = led({ preVote: false });
     const { term } = cluster.node(1).raw;
     cluster.isolate(3);
@@ -103,7 +103,7 @@ describe('thesis §9.6 pre-vote: with check-quorum', () => {
     assert.equal(cluster.node(3).log.lastIndex(), 3);
   });
 
-  it('two that may both win share the votes, and one of them wins the next term', () => {
+  it('two that may both win split the vote, and one of them wins the next term', () => {
     const cluster = led();
     const { term } = cluster.node(1).raw;
     cluster.isolate(1);
@@ -206,7 +206,7 @@ describe('partial connectivity', () => {
     assert.deepEqual([cluster.node(2).raw.isLeader, cluster.node(2).raw.term], [true, term]);
   });
 
-  it('a link that works in one direction only keeps nobody from being led', () => {
+  it('a one-way link leaves no node without a leader', () => {
     for (const [from, to] of [
       [1, 2],
       [2, 1],

@@ -133,7 +133,7 @@ describe('thesis §4.3 joint consensus', () => {
     }
   });
 
-  it('automatic: a single change takes the simple way', () => {
+  it('automatic: a single change needs no joint configuration', () => {
     const cluster = led({ learners: 1 });
     const { raw, log } = cluster.node(1);
     let wasJoint = false;

@@ -41,11 +41,11 @@ describe('thesis §6.4.1 lease reads', () => {
     assert.equal(servesLocally(leased()), true);
   });
 
-  it('cannot be had without check-quorum, on which they rest', () => {
+  it('require check-quorum', () => {
     assert.throws(() => leased({ checkQuorum: false }), RangeError);
   });
 
-  it('are answered with the commit index of the moment', () => {
+  it('are answered with the current commit index', () => {
     const cluster = leased();
     const { raw, reads } = cluster.node(1);
     raw.readIndex(1);
@@ -101,7 +101,7 @@ describe('thesis §6.4.1 lease reads', () => {
     assert.equal(servesLocally(cluster), false);
   });
 
-  it('stop while leadership is handed over, and go on when that is called off', () => {
+  it('stop during a leadership transfer, and resume if it is cancelled', () => {
     const cluster = leased();
     const { raw } = cluster.node(1);
     cluster.isolate(2);
@@ -137,7 +137,7 @@ describe('thesis §6.4.1 lease reads', () => {
     assert.equal(reads.length, before);
   });
 
-  it('make followers keep their leader in mind', () => {
+  it('make followers remember their leader', () => {
     const cluster = leased();
     cluster.node(2).raw.forgetLeader();
     assert.equal(cluster.node(2).raw.lead, 1);

@@ -4,7 +4,7 @@ import { jointVote, majorityVote } from '../../src/quorum.ts';
 import { Tracker } from '../../src/tracker.ts';
 import type { NodeId } from '../../src/types.ts';
 
-describe('thesis §4.1, §4.3 no two majorities without a node in common', () => {
+describe('thesis §4.1, §4.3 any two majorities overlap', () => {
   const IDS = [1, 2, 3, 4, 5] as const;
   const SUBSETS = Array.from({ length: 2 ** IDS.length }, (_, mask) => mask);
   const setOf = (mask: number): ReadonlySet<NodeId> => new Set(IDS.filter((_, bit) => (mask >> bit) & 1));
@@ -70,7 +70,7 @@ describe('thesis §4.1, §4.3 no two majorities without a node in common', () =>
     }
   });
 
-  it('so two changes at once never go the simple way', () => {
+  it('so two simultaneous changes always need a joint configuration', () => {
     const tracker = new Tracker({ messagesMax: 1, bytesMax: 1 });
     const conf = { voters: [1, 2, 3], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
     const { config, progress } = new ConfChanger(tracker, 1).restore(conf);

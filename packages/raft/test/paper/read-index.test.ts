@@ -81,7 +81,7 @@ describe('thesis §6.4 read index', () => {
     assert.equal(cluster.node(1).reads.length, 1);
   });
 
-  it('gives each read the commit index of its own moment', () => {
+  it('gives each read the commit index at its arrival', () => {
     const cluster = led();
     const { raw, reads } = cluster.node(1);
     raw.readIndex(1);
@@ -172,7 +172,7 @@ describe('thesis §6.4 read index', () => {
     assert.deepEqual(reads, []);
   });
 
-  it('goes on with the next ordinary heartbeat when its own were lost', () => {
+  it('continues with the next ordinary heartbeat when its own were lost', () => {
     const cluster = led();
     const { raw, reads } = cluster.node(1);
     raw.readIndex(1);
@@ -272,7 +272,7 @@ describe('thesis §6.4 read index', () => {
     assert.equal(reads.length, 4_096);
   });
 
-  it('is not answered alone by a leader that is no voter', () => {
+  it('is not at answered alone by a leader that is no voter', () => {
     const cluster = new Cluster({ ...PRODUCT, stepDownOnRemoval: false, voters: 2 });
     const former = cluster.elect(1);
     former.raw.proposeConfChange(singleChange('ConfChangeAddLearnerNode', 1));
@@ -287,7 +287,7 @@ describe('thesis §6.4 read index', () => {
     assert.deepEqual(former.reads, []);
   });
 
-  it('takes no response with the number of a round that was never begun', () => {
+  it('ignores a response for a round that never began', () => {
     const cluster = led();
     const { raw, reads } = cluster.node(1);
     raw.readIndex(1);

@@ -95,7 +95,7 @@ describe('§5.3 log replication: an append at a follower', () => {
     assert.equal(cluster.node(1).raw.commitIndex, 2);
   });
 
-  it('that was overtaken by commits and compaction is answered with how far the follower is', () => {
+  it("that was overtaken by commits and compaction is answered with the follower's position", () => {
     const cluster = follower([1, 1, 1]);
     append(cluster, 4, 1, [], 4);
     cluster.node(1).log.compact(4);

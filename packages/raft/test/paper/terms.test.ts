@@ -26,7 +26,7 @@ describe('§5.1 terms', () => {
     }
 
     for (const type of ['MsgVote', 'MsgVoteResp', 'MsgPreVoteResp', 'MsgAppResp', 'MsgHeartbeatResp'] as const) {
-      it(`an earlier one in ${type} is not heard by a ${role}`, () => {
+      it(`an earlier one in ${type} is ignored by a ${role}`, () => {
         const cluster = inRole(role);
         const { raw } = cluster.node(1);
         const before = raw.save();
@@ -84,7 +84,7 @@ describe('§5.1 terms', () => {
     assert.equal(cluster.node(3).raw.term, 3);
   });
 
-  it('the one of a refused pre-vote is entered: somebody is ahead', () => {
+  it('that of a refused pre-vote is adopted, because another node is ahead', () => {
     const cluster = inRole('StatePreCandidate');
     cluster.inject('MsgPreVoteResp', 1, { from: 2, term: 5, reject: true });
     assert.deepEqual([cluster.node(1).raw.state, cluster.node(1).raw.term], ['StateFollower', 5]);

@@ -61,7 +61,7 @@ describe('thesis §3.10 leadership transfer', () => {
     assert.equal(cluster.node(2).raw.isLeader, true);
   });
 
-  it('is called off by a transfer to the leader itself', () => {
+  it('is cancelled by a transfer to the leader itself', () => {
     const cluster = led();
     cluster.isolate(3);
     cluster.node(1).raw.transferLeader(3);
@@ -80,7 +80,7 @@ describe('thesis §3.10 leadership transfer', () => {
     }
   });
 
-  it('is given up when the target is removed', () => {
+  it('is aborted when the target is removed', () => {
     const cluster = led();
     cluster.node(1).raw.proposeConfChange(singleChange('ConfChangeRemoveNode', 3));
     cluster.isDelivered = ({ to }) => to !== 3;
@@ -134,7 +134,7 @@ describe('thesis §3.10 leadership transfer', () => {
     assert.deepEqual([raw.state, raw.status().leadTransferee], ['StateFollower', 0]);
   });
 
-  it('is given up when the target becomes a learner', () => {
+  it('is aborted when the target becomes a learner', () => {
     const cluster = led();
     cluster.node(1).raw.proposeConfChange(singleChange('ConfChangeAddLearnerNode', 3));
     cluster.isDelivered = ({ to }) => to !== 3;
@@ -204,7 +204,7 @@ describe('thesis §3.10 leadership transfer', () => {
     assert.equal(cluster.node(2).applied.length, 3);
   });
 
-  it('makes a removed node or a learner no leader, when it is asked to campaign all the same', () => {
+  it('does not elect a removed node or a learner that is asked to campaign', () => {
     const cluster = led({ learners: 1 });
     cluster.inject('MsgTimeoutNow', 4, { from: 1, term: 2 });
     assert.equal(cluster.node(4).raw.state, 'StateFollower');

@@ -56,7 +56,7 @@ describe('§5.4.1 election restriction: a vote', () => {
     assert.equal(cluster.messages[0]?.type, 'MsgVoteResp');
   });
 
-  it('makes who gives it wait for an election timeout from then on, and not who refuses it', () => {
+  it('resets the election timer of a node that grants it, but not of one that refuses', () => {
     for (const [candidate, state] of [
       [{}, 'StateFollower'],
       [{ index: 4 }, 'StateCandidate'],
