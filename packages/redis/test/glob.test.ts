@@ -3,7 +3,7 @@ import { literalStart, matches } from '../src/commands/glob.ts';
 import { Channels, type Subscriber } from '../src/messages/channels.ts';
 import { idOf, prefixesOf } from '../src/values/ids.ts';
 
-describe('patterns of keys', () => {
+describe('key patterns', () => {
   it('find a key exactly once, even if their literal start ends inside a character', () => {
     const texts = ['é', 'a€😀', '\ufeffé', '\x11\x11é'].map((text) => Buffer.from(text));
     for (const key of [...texts, Buffer.of(0xc3, 0xff), Buffer.of(0x61, 0xe2, 0x82)]) {
@@ -30,7 +30,7 @@ describe('patterns of keys', () => {
     });
   }
 
-  it('take no time with the square of their stars', () => {
+  it('do not take time quadratic in their stars', () => {
     assert.equal(matches(Buffer.from(`${'a*'.repeat(40)}b`), Buffer.alloc(2_000, 'a')), false);
   });
 
@@ -55,7 +55,7 @@ describe('patterns of keys', () => {
     assert.deepEqual(log, ['first received', 'costly closed', 'last received']);
   });
 
-  it('tell what every key begins with', () => {
+  it('report the prefix that all matching keys share', () => {
     assert.equal(String(literalStart(Buffer.from('se\\*ss:*x'))), 'se*ss:');
   });
 });

@@ -28,7 +28,7 @@ describe('long keys and large values', function () {
     assert.equal((await client.store('large', value)).sizeBytes, value.length + 5);
   });
 
-  it('are no new name for the session of a user, and the error names that limit', async () => {
+  it("are refused as the new name of a user's session, and the error names that limit", async () => {
     await using server = await startRedisNode();
     const redis = new Redis(server.port, server.host);
     using _ = { [Symbol.dispose]: () => redis.disconnect() };

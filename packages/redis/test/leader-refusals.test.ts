@@ -267,7 +267,7 @@ describe('the Redis executor', () => {
     assert.deepEqual(outcomes, ['OK 1', 'OK 1', 'OOM 0', 'OOM 0', 'OOM 0']);
   });
 
-  it('lets a stream be worked off, but not added to, while it or the cluster is full', async () => {
+  it('lets a stream be consumed, but not extended, while it or the cluster is full', async () => {
     const name = Buffer.from('n');
     const rows: StreamRow[] = [
       { type: 'head', lastId: 2n, maxDeletedId: 0n, entriesAdded: 2n, nextNumber: 2 },

@@ -13,7 +13,7 @@ import { Channels } from '../src/messages/channels.ts';
 import { KeyEvents } from '../src/messages/key-events.ts';
 import { Offsets } from '../src/messages/offsets.ts';
 
-describe('subscribers of the Redis port', () => {
+describe('subscribers of the Redis listener', () => {
   let here: RedisNode;
   let there: RedisNode;
   const clients: Redis[] = [];
@@ -64,7 +64,7 @@ describe('subscribers of the Redis port', () => {
     }
   });
 
-  it('hear of writes through another node, and of an expiry that nobody reads', async () => {
+  it('are notified of writes through another node, and of an expiry that nobody reads', async () => {
     const heard = await listen('__keyevent@3__:*', '__keyspace@3__:b');
     const writer = open(there, 3);
     await open(there).set('b', 'of another database');
@@ -81,7 +81,7 @@ describe('subscribers of the Redis port', () => {
     ]);
   });
 
-  it('hear what Spring Session asks for, and no more', async () => {
+  it('get exactly the events that Spring Session asks for', async () => {
     await open(here).config('SET', 'notify-keyspace-events', 'Egx');
     const heard = await listen('__key*', 'spring:session:event:0:created:*');
     const writer = open(there);
@@ -116,7 +116,7 @@ describe('subscribers of the Redis port', () => {
     assert.ok((await heard(500)).every((line, i) => line === `news ${texts[i]}`));
   });
 
-  it('get a message of a transaction only if that is done', async () => {
+  it('get a message of a transaction only if it commits', async () => {
     const heard = await listen('done');
     const client = open(here);
     await client.watch('guard');
@@ -171,7 +171,7 @@ describe('subscribers of the Redis port', () => {
 });
 
 describe('the offsets of publishers', () => {
-  it('forget the silent ones, and keep one that goes on publishing', () => {
+  it('forget the silent ones, and keep one that still publishes', () => {
     const offsets = new Offsets();
     for (let round = 1; round <= 5_000; round += 1) {
       for (const number of [2 * round - 1, 2 * round]) assert.ok(offsets.advance({ publisher: 'busy', number }));

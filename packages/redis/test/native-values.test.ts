@@ -23,7 +23,7 @@ describe('Redis commands on values of native clients', () => {
     rawValues.has(value) ? client.storeRaw(id, value as Uint8Array) : client.store(id, value);
   const dataOf = async (id: string): Promise<unknown> => (await client.get(id))?.data;
 
-  it('keep a number a number when they count', async () => {
+  it('keep a number numeric when they increment it', async () => {
     // The padding makes the second hash a tree.
     for (const padding of ['', 'x'.repeat(100_000)]) {
       await client.store('h', { n: 1, wide: 5n, text: '1', edge: Number.MAX_SAFE_INTEGER, padding });

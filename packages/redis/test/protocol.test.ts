@@ -12,7 +12,7 @@ import { Wire } from '../../../test-kit/src/wire.ts';
 import { makeCertificate } from '../../transport/src/certificate.ts';
 import { decodePrivateKey, generatePrivateKey } from '../../transport/src/identity.ts';
 
-describe('the protocol of Redis', () => {
+describe('the Redis protocol', () => {
   const server = useRedisNode();
   let wire: Wire;
 
@@ -46,13 +46,13 @@ describe('the protocol of Redis', () => {
     assert.match(await wire.send('CLUSTER NODES\r\n', '\r\n'), /^-ERR This instance has cluster support disabled/);
   });
 
-  it('refuses a value that is too long, and goes on', async () => {
+  it('refuses a value that is too long, and keeps the connection', async () => {
     const value = 'x'.repeat(9_000_000);
     const requests = `*3\r\n$3\r\nSET\r\n$4\r\nlong\r\n$${value.length}\r\n${value}\r\nPING\r\n`;
     assert.match(await wire.send(requests, '+PONG\r\n'), /^-ERR string exceeds maximum allowed size.*\r\n\+PONG\r\n$/);
   });
 
-  it('ends a connection whose bytes are no requests, and tells why', async () => {
+  it('closes a connection that sends malformed requests, and says why', async () => {
     assert.match(await wire.end('*1\r\nfoo\r\n'), /^-ERR Protocol error: expected '\$', got 'f'\r\n$/);
   });
 
@@ -77,7 +77,7 @@ describe('the protocol of Redis', () => {
   });
 });
 
-describe('access to the Redis port', () => {
+describe('access to the Redis listener', () => {
   const token = Buffer.from('a secret of the cluster');
 
   it('is open to local clients, unless a wrong password is given', async () => {
@@ -102,7 +102,7 @@ describe('access to the Redis port', () => {
     client.disconnect();
   });
 
-  it('takes a certificate that was renewed on disk', async () => {
+  it('reloads a certificate that was renewed on disk', async () => {
     await using scratch = await temporaryDirectory();
     const [certificateFile, keyFile] = [join(scratch.path, 'cert.pem'), join(scratch.path, 'key.pem')];
     const renew = async () => {

@@ -3,7 +3,7 @@ import { startRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 import { Wire } from '../../../test-kit/src/wire.ts';
 
-describe('request metrics of the Redis port', () => {
+describe('request metrics of the Redis listener', () => {
   it('count reads that are pipelined with a write as reads', async () => {
     await using server = await startRedisNode({ http: { listen: '127.0.0.1:0' } });
     await new Wire(server.port).end(`INCR n\r\n${'GET n\r\n'.repeat(20)}`);

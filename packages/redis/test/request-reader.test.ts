@@ -24,8 +24,8 @@ function read(...chunks: readonly (string | Buffer)[]): string[][] {
   return requests;
 }
 
-describe('requests of Redis', () => {
-  it('are the same however their bytes are cut', () => {
+describe('Redis requests', () => {
+  it('are the same however their bytes are split', () => {
     const request = fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 5 });
     fc.assert(
       fc.property(fc.array(request, { maxLength: 6 }), fc.array(fc.nat(400), { maxLength: 12 }), (requests, cuts) => {
@@ -38,7 +38,7 @@ describe('requests of Redis', () => {
     );
   });
 
-  it('may be lines, with words in quotes', () => {
+  it('may be inline, with quoted arguments', () => {
     assert.deepEqual(read('echo "\\X41\\x4A\\x4a"\n'), [['echo', 'X41JJ']]);
     assert.deepEqual(read("PING\r\nset key \"a b\\x41\\n\" 'it\\'s'\n\r\n"), [
       ['PING'],
@@ -47,7 +47,7 @@ describe('requests of Redis', () => {
     ]);
   });
 
-  it('may be lines with any byte that Redis does not take for a separator', () => {
+  it('may be inline, with any byte that Redis does not take for a separator', () => {
     for (let byte = 1; byte < 256; byte += 1) {
       const word = `a${String.fromCharCode(byte)}`;
       if (!/[ \t\r\n"']/.test(word)) assert.deepEqual(read(Buffer.from(`${word} b\r\n`, 'latin1')), [[word, 'b']]);
@@ -55,7 +55,7 @@ describe('requests of Redis', () => {
     assert.deepEqual(read(Buffer.from('\xa0 \v\f"a"\vb\r\n', 'latin1')), [['\xa0', 'a', 'b']]);
   });
 
-  it('that are too long are passed over, and what follows is served', () => {
+  it('that are too long are skipped, and what follows is served', () => {
     const reader = new RequestReader();
     reader.isTrusted = true;
     const part = Buffer.alloc(1_048_576, 'x');

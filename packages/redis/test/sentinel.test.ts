@@ -38,7 +38,7 @@ interface SentinelNode {
 }
 
 /** Unmodified clients that know the Sentinel ports of three nodes. The node that they use is stopped. */
-describe('clients of a Redis Sentinel go on with another node', () => {
+describe('Sentinel clients fail over to another node', () => {
   const nodes: SentinelNode[] = [];
   let io: Redis;
   let nodeRedis: ReturnType<typeof createSentinel>;
@@ -112,13 +112,13 @@ describe('clients of a Redis Sentinel go on with another node', () => {
     assert.equal((await pythonLines.next()).value, '1');
   });
 
-  it('and whoever takes the new master from +switch-master', async () => {
+  it('including those that follow +switch-master', async () => {
     const heard = await listener.rest();
     assert.ok(heard.includes(`mymaster 127.0.0.1 ${stoppedPort} 127.0.0.1 ${nodes[0]?.server.port}\r\n`), heard);
     assert.ok(heard.startsWith('*4\r\n$8\r\npmessage\r\n$9\r\n[-+]odown\r\n$6\r\n+odown\r\n'), heard);
   });
 
-  it('which the other sentinels tell too, since a node that is killed cannot', async () => {
+  it('which the other Sentinels announce, since a killed node cannot', async () => {
     // During the election either survivor may be the one in service, and further announcements may follow.
     const ports = nodes.map(({ server }) => server.port).join('|');
     const announcement = new RegExp(`mymaster 127.0.0.1 ${stoppedPort} 127.0.0.1 (${ports})\r\n`);

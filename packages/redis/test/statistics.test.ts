@@ -5,7 +5,7 @@ import { numberIn, scrape } from '../../../test-kit/src/scraped-nodes.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 import { Wire } from '../../../test-kit/src/wire.ts';
 
-describe('statistics of the Redis port', () => {
+describe('statistics of the Redis listener', () => {
   const server = useRedisNode({ http: { listen: '127.0.0.1:0' } });
   const metric = async (series: string): Promise<number> => numberIn(await scrape(server.node.http), series);
 

@@ -109,7 +109,7 @@ describe('the access counter', () => {
     ]);
   });
 
-  it('shows what is not in the records yet, and not what is', async () => {
+  it('reports only the reads that are not yet in the records', async () => {
     counter.count(session('s', 5), 10);
     await clock.pass(0);
     counter.count(session('s', 5), 20);
@@ -121,7 +121,7 @@ describe('the access counter', () => {
     assert.deepEqual(pending('s', 5), { count: 1, lastAccessedAt: 20 });
   });
 
-  it('counts nothing of an earlier session on a later one of the same id', () => {
+  it("does not count an earlier session's reads for a later one with the same ID", () => {
     counter.count(session('s', 5), 10);
     assert.equal(counter.pending(session('s', 6)).count, 0);
     counter.count(session('s', 6), 20);
@@ -136,7 +136,7 @@ describe('the access counter', () => {
     );
   });
 
-  it('sends 1,000 sessions a command, each under its own sequence, spread over the second', async () => {
+  it('sends 1,000 sessions per command, each under its own sequence, spread over the second', async () => {
     for (let i = 0; i < 2_500; i += 1) counter.count(session(`s${i}`, 1), 1);
     await clock.pass(0);
     for (let n = 0; n < 3; n += 1) {
@@ -153,7 +153,7 @@ describe('the access counter', () => {
     assert.equal(identities, 1);
   });
 
-  it('sends fewer sessions a command if they are large', async () => {
+  it('sends fewer sessions per command if they are large', async () => {
     for (let i = 0; i < 10; i++) counter.count(session(`s${i}`, 1, 2 * 1_048_576), 5);
     await clock.pass(0);
     for (let n = 0; n < 3; n++) {
@@ -180,7 +180,7 @@ describe('the access counter', () => {
     assert.deepEqual(errors, []);
   });
 
-  it('drops counts of unknown outcome, since they must not count twice, and goes on', async () => {
+  it('drops counts of unknown outcome, since they must not count twice, and continues', async () => {
     counter.count(session('s', 5), 1);
     await clock.pass(0);
     runs[0]?.fail(new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: '' }));
@@ -232,7 +232,7 @@ describe('the access counter', () => {
     assert.equal(clock.pending, 0);
   });
 
-  it('all nodes are stopped at once after a read: none waits ten seconds for a majority that is gone', async () => {
+  it('does not wait ten seconds for a lost quorum if all nodes stop right after a read', async () => {
     counter.count(session('s', 5), 1);
     let hasStopped = false;
     void counter.stop().then(() => {

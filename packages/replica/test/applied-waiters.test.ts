@@ -3,7 +3,7 @@ import { ManualClock, settled } from '../../../test-kit/src/manual-clock.ts';
 import { AppliedWaiters } from '../src/state/applied-waiters.ts';
 
 describe('waiting for an index to be applied', () => {
-  it('ends at once, when it is applied, or in time', async () => {
+  it('ends at once, when it is applied, or at its timeout', async () => {
     const clock = new ManualClock();
     let appliedIndex = 5;
     const waiters = new AppliedWaiters(clock, () => appliedIndex);

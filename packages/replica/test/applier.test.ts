@@ -72,7 +72,7 @@ describe('the applier', () => {
     });
   });
 
-  it('applies entries in order and tells each, then the whole', () => {
+  it('applies entries in order, and reports each entry and then the batch', () => {
     applier.enqueue([entry(2), entry(3)], () => done.push('done'));
     assert.deepEqual(done, ['applied 2', 'told 2', 'applied 3', 'told 3', 'done']);
   });
@@ -87,14 +87,14 @@ describe('the applier', () => {
     assert.deepEqual(done, ['applied 2', 'told 2', 'done']);
   });
 
-  it('takes a configuration change into the core before the state, before anything behind it', () => {
+  it('applies a configuration change to Raft first, then to the state, and before later entries', () => {
     const changes = [{ type: 'ConfChangeAddNode', nodeId: 2 }] as const;
     const data = encodeConfChange({ transition: 'auto', changes, context: new Uint8Array(0) });
     applier.enqueue([entry(2, 'EntryConfChangeV2', data), entry(3)], () => {});
     assert.deepEqual(done, ['raft takes 2', 'machine takes 1+2 at 2', 'told 1+2', 'applied 3', 'told 3']);
   });
 
-  it('goes on in a later turn after 4 ms, in order with what came meanwhile', () => {
+  it('yields after 4 ms, and continues in order with the entries that arrived meanwhile', () => {
     costMs = 3;
     applier.enqueue([entry(2), entry(3), entry(4)], () => done.push('first done'));
     applier.enqueue([entry(5)], () => done.push('second done'));
@@ -108,7 +108,7 @@ describe('the applier', () => {
     assert.equal(later.length, 0);
   });
 
-  it('tells when all is applied', async () => {
+  it('reports when all entries are applied', async () => {
     await applier.settled();
     costMs = 5;
     applier.enqueue([entry(2), entry(3)], () => {});

@@ -114,7 +114,7 @@ describe('a backup of a replica', () => {
     assert.deepEqual(codes.map(codeOf), ['VALIDATION', 'ok', 'ok', 'VALIDATION']);
   });
 
-  it('goes on where it ended, from any node, and comes to the same state', async () => {
+  it('continues incrementally from any node, and yields the same state', async () => {
     await start(3);
     await write(1, store('a', 1));
     const parts = [await take(2, null)];
@@ -133,7 +133,7 @@ describe('a backup of a replica', () => {
     await machine.close();
   });
 
-  it('that goes on is refused where that cannot be', async () => {
+  it('refuses an increment that is impossible', async () => {
     await start(1);
     const { begun } = await take(1, null);
     await write(1, store('a', 1));
@@ -143,14 +143,14 @@ describe('a backup of a replica', () => {
     assert.equal(await codeSince(1, begun), 'ok');
   });
 
-  it('finds the log gone that nobody held', async () => {
+  it('finds the log compacted if it was not retained', async () => {
     await start(3, SEGMENT, 64 * SEGMENT);
     const { begun } = await take(1, null);
     await fill(12 * SEGMENT);
     for (const nodeId of [1, 2, 3]) assert.equal(await codeSince(nodeId, begun), 'BACKUP_GAP');
   });
 
-  it('finds the log that was held, on a restarted node too, until it is released', async () => {
+  it('finds the log that was retained, on a restarted node too, until it is released', async () => {
     await start(2, SEGMENT, 64 * SEGMENT);
     const full = await take(1, null);
     await hold(full.begun.index);
@@ -166,7 +166,7 @@ describe('a backup of a replica', () => {
     assert.equal(await codeSince(1, full.begun), 'BACKUP_GAP');
   });
 
-  it('does not hold the log beyond its limit, and holds it anew after that', async () => {
+  it('does not retain the log beyond its limit, and retains it again afterwards', async () => {
     await start(1, SEGMENT, 8 * SEGMENT);
     const first = await take(1, null);
     await hold(first.begun.index);
@@ -180,7 +180,7 @@ describe('a backup of a replica', () => {
     assert.equal(await codeSince(1, second.begun), 'ok');
   });
 
-  it('holds the log for the newer of two backups where the older one takes too much', async () => {
+  it('retains the log for the newer of two backups if the older needs too much', async () => {
     await start(1, SEGMENT, 16 * SEGMENT);
     const forgotten = await take(1, null);
     await write(1, { type: 'backup-hold', chainId: 'forgotten', index: forgotten.begun.index });

@@ -3,7 +3,7 @@ import { checksum, type InitialMember, MemoryDisk, type NodeRecord } from '@hold
 import { createLog, openStorage } from '../src/state/storage-boot.ts';
 import type { StorageBootPorts } from '../src/state/storage-boot-ports.ts';
 
-describe('several nodes that begin a cluster together', () => {
+describe('several nodes that bootstrap a cluster together', () => {
   const initialMembers: InitialMember[] = [2, 3, 4].map((nodeId) => ({
     nodeId,
     peerId: `peer-${nodeId}`,
@@ -57,7 +57,7 @@ describe('several nodes that begin a cluster together', () => {
     assert.equal(hashes.size, 1);
   });
 
-  it('need nothing but their directory later, and may be cut off while they begin', async () => {
+  it('need nothing but their directory later, and may be interrupted during the bootstrap', async () => {
     const { ports, record } = setUp(3);
     await createLog(ports, record);
     await createLog(ports, record);

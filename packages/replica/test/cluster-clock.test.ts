@@ -68,7 +68,7 @@ describe('the cluster clock', () => {
     assert.equal(clock.nowMs(), 1_600_000);
   });
 
-  it('never goes back behind the last log time, and goes on from there though the wall clock is behind', () => {
+  it('never falls below the last log time, and advances from it although the wall clock is behind', () => {
     const clocks = new TwoClocks(1_000_000);
     const clock = leading(clocks, 5_000_000);
     assert.equal(clock.nowMs(), 5_000_000);
@@ -76,7 +76,7 @@ describe('the cluster clock', () => {
     assert.equal(clock.nowMs(), 5_000_900);
   });
 
-  it('goes on from an entry that is applied after the start, though the wall clock is behind', () => {
+  it('advances from an entry that is applied after the start, though the wall clock is behind', () => {
     const clocks = new TwoClocks(1_000_000);
     const clock = leading(clocks);
     clock.observeEntry(9_000_000);
@@ -123,7 +123,7 @@ describe('the cluster clock', () => {
     assert.equal(clock.nowMs(), 1_011_001);
   });
 
-  it('is not dragged back by frames of peers that were long on their way', () => {
+  it('is not set back by delayed frames from peers', () => {
     const clocks = new TwoClocks();
     const clock = leading(clocks, 0, [1, 2, 3]);
     for (let i = 0; i < 100; i += 1) {
@@ -135,7 +135,7 @@ describe('the cluster clock', () => {
     assert.ok(Math.abs(clock.nowMs() - clocks.wall) <= 1, `${clock.nowMs() - clocks.wall} ms off`);
   });
 
-  it('goes on through a pause or a sleep, whatever frames waited for its end say', () => {
+  it('advances through a pause or suspend, whatever the frames that queued meanwhile say', () => {
     const clocks = new TwoClocks();
     const clock = leading(clocks, 0, [1, 2, 3]);
     const heldMs = clocks.wall;
@@ -147,7 +147,7 @@ describe('the cluster clock', () => {
     assert.equal(clock.nowMs(), clocks.wall);
   });
 
-  it('follows the wall clock of a peer that was set back, within 10 s and what 10 % take', () => {
+  it('follows the wall clock of a peer that was set back, within 10 s plus the time to slew at 10%', () => {
     const clocks = new TwoClocks();
     const clock = leading(clocks, 0, [1, 2, 3]);
     for (let i = 0; i < 120; i += 1) {
@@ -216,7 +216,7 @@ describe('the cluster clock', () => {
     assert.equal(clock.nowMs(), 10_600_100, 'never behind an entry');
   });
 
-  it('takes back what it ran ahead of the leader, by up to 10 %', () => {
+  it('slews back by up to 10% if it is ahead of the leader', () => {
     const clocks = new TwoClocks();
     const clock = started(clocks, 0);
     clock.observeLeader(7_000_000, 1);
@@ -228,7 +228,7 @@ describe('the cluster clock', () => {
     assert.equal(clock.nowMs(), 7_010_100);
   });
 
-  it('counts the time that all were down by the wall clocks', () => {
+  it("measures the whole cluster's downtime by the wall clocks", () => {
     const clocks = new TwoClocks(1_000_000 + 3_600_000);
     const clock = started(clocks, 1_000_000);
     clock.observePeerWall(2, clocks.wall);

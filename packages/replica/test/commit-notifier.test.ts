@@ -7,7 +7,7 @@ const entry = { term: 1, index: 5, type: 'EntryNormal', data: new Uint8Array(1) 
 const note = (to: number, commit: number) => createMessage('MsgApp', to, { from: 1, commit });
 const append = (to: number, commit: number) => createMessage('MsgApp', to, { from: 1, commit, entries: [entry] });
 
-describe('news of a commit', () => {
+describe('a commit notification', () => {
   let clock: ManualClock;
   let sent: Message[];
   let notes: CommitNotifier;
@@ -57,7 +57,7 @@ describe('news of a commit', () => {
     );
   });
 
-  it('is not told any more once the node stops', async () => {
+  it('is not sent once the node stops', async () => {
     notes.filter([note(2, 4)]);
     notes.stop();
     await clock.pass(5);

@@ -22,7 +22,7 @@ describe('the first log of a node', () => {
       return { ports, open };
     }
 
-    it(`is kept by a start after one that was cut off before it noted that it is there (node ${nodeId})`, async () => {
+    it(`is kept after a start that was interrupted before it recorded the log (node ${nodeId})`, async () => {
       const { ports, open } = await begin();
       for (let start = 0; start < 3; start += 1) await createLog(ports, record);
       const log = await open();
@@ -30,7 +30,7 @@ describe('the first log of a node', () => {
       await log.close();
     });
 
-    it(`is never made anew once it was used (node ${nodeId})`, async () => {
+    it(`is never recreated once it was used (node ${nodeId})`, async () => {
       const { ports, open } = await begin();
       const log = await open();
       const hardState = { ...log.initialState().hardState, vote: nodeId };

@@ -79,7 +79,7 @@ describe('the space on the disk', () => {
     assert.equal(await stateWith(RESERVE_BYTES * 1.25), 'ok');
   });
 
-  it('counts what was taken in already and will yet be written', async () => {
+  it('accounts for accepted data that is not yet written', async () => {
     owedBytes = 500;
     assert.equal(await stateWith(RESERVE_BYTES + 400), 'low');
   });
@@ -92,7 +92,7 @@ describe('the space on the disk', () => {
     assert.equal(freeBytes(), RESERVE_BYTES * 1.25);
   });
 
-  it('is none when not even the ballast helps the log', async () => {
+  it('is exhausted if even releasing the ballast does not help the log', async () => {
     othersBytes += BALLAST_BYTES;
     noSpace = new StorageError({ code: 'NO_SPACE', file: 'spare-1', errno: 'ENOSPC' });
     assert.equal(await stateWith(-BALLAST_BYTES), 'full');

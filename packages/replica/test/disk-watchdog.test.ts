@@ -64,7 +64,7 @@ describe('the watchdog of the disk', () => {
     assert.deepEqual(events.slice(2), ['warn: leadership transfer timed out: stepping down', 'step down']);
   });
 
-  it('waits with a hand-over until somebody is heard', async () => {
+  it('delays a leadership transfer until a peer responds', async () => {
     const members = { 1: { match: 9 }, 2: { match: 9, isHeard: false } };
     const { watchdog, events, pass } = startWatchdog(members);
     watchdog.onAppend();
@@ -74,7 +74,7 @@ describe('the watchdog of the disk', () => {
     assert.deepEqual(events, [hung, 'transfer to 2']);
   });
 
-  it('lets the only voter go on leading: nobody else could', async () => {
+  it('lets the only voter keep leading', async () => {
     const { watchdog, events, pass } = startWatchdog({ 1: { match: 9 }, 2: { match: 9, isLearner: true } });
     watchdog.onAppend();
     await pass(5_000);
@@ -96,7 +96,7 @@ describe('the watchdog of the disk', () => {
     assert.equal(events.at(-1), 'info: the log disk is responding again');
   });
 
-  it('takes no time in which this process stood still for time the disk took', async () => {
+  it('does not count a pause of this process as disk latency', async () => {
     const { watchdog, clock, events } = startWatchdog(three);
     watchdog.onAppend();
     await clock.pass(10_000);

@@ -209,7 +209,7 @@ describe('the driver', () => {
     assert.deepEqual(sentOf(sent, 'MsgAppResp'), []);
   });
 
-  it('stops when the core meets what cannot be, such as a commit index beyond a log that was lost', async () => {
+  it('stops when the core reaches an impossible state, such as a commit index beyond a log that was lost', async () => {
     const { driver, fatal } = await startDriver(2, [1, 2, 3]);
     driver.onMessages(1, [message({ type: 'MsgHeartbeat', from: 1, to: 2, term: 2, commit: 99 })], times);
     await settled();
@@ -243,7 +243,7 @@ describe('the driver', () => {
     assert.deepEqual(fatal, []);
   });
 
-  it('tells proposals and reads of a leader once, and of none', async () => {
+  it('notifies proposals and reads once of a new leader, and of its loss', async () => {
     const { driver, events } = await startDriver(2, [1, 2, 3]);
     const beat = message({ type: 'MsgHeartbeat', from: 1, to: 2, term: 2 });
     driver.onMessages(1, [beat], times);

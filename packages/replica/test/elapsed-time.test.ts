@@ -100,7 +100,7 @@ describe('elapsed time', () => {
     });
   }
 
-  it('counts a pause of the process once, wherever it stood still', () => {
+  it('counts a pause of the process once, wherever it occurs', () => {
     const pause = (machine: SleepyMachine) => () => machine.pass(NIGHT_MS);
     for (const when of ['before', 'after'] as const) {
       const machine = new SleepyMachine();
@@ -116,7 +116,7 @@ describe('elapsed time', () => {
     }
   });
 
-  it('asks for the uptime, which is dear, about once a second', () => {
+  it('reads the uptime, which is expensive, about once a second', () => {
     const machine = new SleepyMachine();
     const elapsed = new ElapsedTime(machine);
     for (let i = 0; i < 10_000; i += 1) {

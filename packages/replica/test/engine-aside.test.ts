@@ -88,7 +88,7 @@ describe('a damaged engine', () => {
     assert.deepEqual(await readdir(root), ['engine']);
   });
 
-  it('is not used where building another was cut off, and neither is what was built', async () => {
+  it('is not used after an interrupted rebuild, and neither is the partial rebuild', async () => {
     await cp(engine, `${engine}.damaged`, { recursive: true });
     await rm(engine, { recursive: true });
     await mkdir(engine);
@@ -97,7 +97,7 @@ describe('a damaged engine', () => {
     assert.deepEqual(await readdir(root), ['engine']);
   });
 
-  it('is not what an engine is whose log has lost its end, or has another: that is refused, and the engine kept', async () => {
+  it('is not assumed if the log is truncated or foreign: the start is refused, and the engine kept', async () => {
     const entryOf = (index: number, term: number) =>
       ({ index, term, type: 'EntryNormal', data: new Uint8Array(0) }) as const;
     const append = ({ log }: Stored, index: number, term: number) =>
@@ -137,7 +137,7 @@ describe('a damaged engine', () => {
     await withStorage(async ({ machine }) => assert.equal(machine.appliedIndex, 3));
   });
 
-  it('and every one that is removed are told of', async () => {
+  it('is reported, as is every removal of one', async () => {
     const told: string[] = [];
     ports = { ...ports, report: (level, message) => told.push(`${level} ${message}`) };
     await damageTable();

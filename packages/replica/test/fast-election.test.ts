@@ -74,7 +74,7 @@ describe('the fast election', () => {
     });
   }
 
-  it('leaves votes 100 to 200 ms to be counted, then takes them for split', async () => {
+  it('waits 100 to 200 ms for votes, and then assumes a split vote', async () => {
     election.onPeerDown(1);
     await clock.pass(15);
     raft.state = 'StateCandidate';

@@ -58,7 +58,7 @@ describe('a disk that is nearly full', () => {
     assert.notEqual(cluster.needLeader(), before);
   });
 
-  it('goes on with a majority that has space, and not without', async () => {
+  it('keeps accepting writes only while a majority has space', async () => {
     await start(3);
     const [one, other] = cluster.followers;
     assert.ok(one !== undefined && other !== undefined);

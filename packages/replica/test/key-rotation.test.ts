@@ -107,7 +107,7 @@ describe('the rotation of keys', () => {
     assert.fail(`never ${phase}`);
   }
 
-  it('lets go of every file that an older key has encrypted', async () => {
+  it('removes every file that an older key has encrypted', async () => {
     (await append())();
     await keeper.checkpoint();
     assert.deepEqual(files.keyIds, [old.id]);
@@ -134,7 +134,7 @@ describe('the rotation of keys', () => {
     assert.deepEqual(log.keyIds, [old.id]);
   });
 
-  it('waits for entries that are not applied, longer and longer, and goes on once they are', async () => {
+  it('waits for unapplied entries with a backoff, and continues once they are applied', async () => {
     const apply = await append();
     await rotation.report(true);
     await until('checkpoint');
@@ -155,7 +155,7 @@ describe('the rotation of keys', () => {
     assert.ok(log.lastCheckpoint.index > before);
   });
 
-  it('lets go of what is kept for an incremental backup: that needs a full one then', async () => {
+  it('discards the log retained for incremental backups, so that the next must be full', async () => {
     Object.defineProperty(machine, 'heldIndices', { value: [bootstrap.index] });
     (await append())();
     await keeper.checkpoint();
@@ -164,7 +164,7 @@ describe('the rotation of keys', () => {
     assert.ok(log.firstIndex() > bootstrap.index + 1);
   });
 
-  it('ends with its node at once, without a word', async () => {
+  it('stops at once and silently with its node', async () => {
     await append();
     await rotation.report(true);
     await until('checkpoint');

@@ -6,7 +6,7 @@ import { store, TestClient } from './test-client.ts';
 
 const claim = { bootCounter: 9, incarnation: 9, term: 0, lastIndex: 0 };
 
-describe('what is known of a change of members', () => {
+describe('knowledge of a membership change', () => {
   let machine: { appliedIndex: LogIndex; conf: ConfState; removedMemberIds: readonly number[] };
   let notes: (() => void)[];
   let known: KnownChanges;
@@ -67,7 +67,7 @@ describe('what is known of a change of members', () => {
 });
 
 describe('a member that is removed', () => {
-  it('is let go only when a majority would not need it if the leader were lost', async () => {
+  it('is released only when a majority would not need it if the leader were lost', async () => {
     const cluster = await new ScriptedCluster({ seed: 11 }).grow(4);
     const leader = cluster.needLeader();
     const { nodeId, replica } = leader;
@@ -122,7 +122,7 @@ describe('a member that is removed', () => {
     await cluster.until(() => cluster.leader !== undefined, 'two of three voters elect a leader');
   });
 
-  it('stays out, though it was asked for twice and the second time comes late', async () => {
+  it('stays removed although a duplicate request to add it arrives late', async () => {
     const cluster = await new ScriptedCluster({ seed: 9 }).grow(3);
     const { replica } = cluster.needLeader();
     const [left] = cluster.followers;

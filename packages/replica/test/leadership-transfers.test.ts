@@ -39,13 +39,13 @@ describe('leadership transfers (Raft thesis §3.10)', () => {
     assert.equal(clock.pending, 0);
   });
 
-  it('are done before they begin when the target leads already', async () => {
+  it('complete at once if the target already leads', async () => {
     const { transfers, requested } = start(2);
     assert.equal(await transfers.transfer(2), 'done');
     assert.deepEqual(requested, []);
   });
 
-  it('are rejected without a leader, and for whom no majority could elect', async () => {
+  it('are rejected without a leader, and for a target that no majority could elect', async () => {
     const { requested, transfers } = start();
     assert.equal(await transfers.transfer(4), 'rejected');
     assert.equal(await transfers.transfer(9), 'rejected');
@@ -53,7 +53,7 @@ describe('leadership transfers (Raft thesis §3.10)', () => {
     assert.deepEqual(requested, []);
   });
 
-  it('are rejected when somebody else comes to lead, and when this node stops', async () => {
+  it('are rejected when another node becomes the leader, and when this node stops', async () => {
     const { transfers, leads } = start();
     const outcome = transfers.transfer(2);
     leads(1);
@@ -64,7 +64,7 @@ describe('leadership transfers (Raft thesis §3.10)', () => {
     assert.equal(await other, 'rejected');
   });
 
-  it('are given up after a second, or the time given; the leader goes on at once', async () => {
+  it('are aborted after a second or the given timeout, and the leader resumes at once', async () => {
     const { transfers, clock, requested } = start();
     const slow = transfers.transfer(2);
     const quick = transfers.transfer(3, 200);

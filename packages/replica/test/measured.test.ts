@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { TestClient } from './test-client.ts';
 
-describe('what a replica measures', () => {
+describe("a replica's metrics", () => {
   let cluster: ScriptedCluster;
   beforeEach(async () => {
     cluster = await new ScriptedCluster({ seed: 5 }).grow(3);
   });
 
-  it('are the parts of writes where it leads, and how it stands', async () => {
+  it('include its state, and the phases of writes while it leads', async () => {
     const leader = cluster.needLeader();
     const { writeParts } = leader.internals.environment.meters;
     const before = writeParts.disk.count;
@@ -24,7 +24,7 @@ describe('what a replica measures', () => {
     }
   });
 
-  it('are elections, and changes of leader', async () => {
+  it('include elections and leader changes', async () => {
     const former = cluster.needLeader();
     const before = cluster.followers.map(changesOf);
     former.machine.kill();

@@ -59,7 +59,7 @@ describe('membership', () => {
       await added;
     });
 
-    it('is nothing to do for one that is a member, in any part of a joint configuration', async () => {
+    it('needs no change for an existing member, in either half of a joint configuration', async () => {
       for (const part of ['voters', 'votersOutgoing', 'learners', 'learnersNext'] as const) {
         Object.assign(conf, { voters: [1], votersOutgoing: [], learners: [], learnersNext: [] });
         conf[part] = [2];
@@ -99,7 +99,7 @@ describe('membership', () => {
       begin();
     });
 
-    it('becomes a vote when it has caught up', async () => {
+    it('becomes that of a voter when it has caught up', async () => {
       progress.set(2, caughtUp);
       await clock.pass(100);
       assert.deepEqual(changes(), ['ConfChangeAddNode 2']);
@@ -138,7 +138,7 @@ describe('membership', () => {
       assert.deepEqual(proposed, []);
     });
 
-    it('comes one after the other', async () => {
+    it('is promoted one at a time', async () => {
       conf.learners = [2, 3];
       progress.set(2, caughtUp);
       progress.set(3, caughtUp);
@@ -203,7 +203,7 @@ describe('membership', () => {
       assert.deepEqual(changes(), ['ConfChangeRemoveNode 3']);
     });
 
-    it('is for an operator to say when it comes back under another peer id', async () => {
+    it("needs an operator's decision if it returns with another peer ID", async () => {
       peerIds[4] = 'peer-d';
       progress.set(4, caughtUp);
       await clock.pass(1_000);
@@ -213,7 +213,7 @@ describe('membership', () => {
       await takesEffect(replaced, { voters: [1, 2, 4], learners: [] }, 3);
     });
 
-    it('or to let both be, when it is another machine of that name', async () => {
+    it('can keep both members if it is another machine with that name', async () => {
       peerIds[4] = 'peer-d';
       progress.set(4, caughtUp);
       const promoted = membership.promote(4, 5_000);
@@ -221,7 +221,7 @@ describe('membership', () => {
       await takesEffect(promoted, { voters: [1, 2, 3, 4], learners: [] });
     });
 
-    it('goes on once it is proposed, though the new id falls behind meanwhile', async () => {
+    it('proceeds once it is proposed, though the new id falls behind meanwhile', async () => {
       peerIds[4] = 'peer-d';
       progress.set(4, caughtUp);
       const promoted = membership.promote(4, 5_000);
@@ -247,7 +247,7 @@ describe('membership', () => {
       conf.learners = [4];
     });
 
-    it('removes a voter, and tells when that took effect', async () => {
+    it('removes a voter, and reports when that took effect', async () => {
       const done = membership.remove(3, 5_000);
       await proposes('ConfChangeRemoveNode 3');
       await takesEffect(done, { voters: [1, 2] }, 3);
@@ -255,7 +255,7 @@ describe('membership', () => {
       assert.equal(proposed.length, 1);
     });
 
-    it('tells only when a majority knows durably', async () => {
+    it('reports success only once a majority has the change on disk', async () => {
       known.areMembersKnown = false;
       let isDone = false;
       const done = membership.remove(3, 5_000).then(() => {
@@ -288,7 +288,7 @@ describe('membership', () => {
       assert.deepEqual([proposed, handedTo], [[], []]);
     });
 
-    it('makes a voter of who replaces the only one, before that one hands over', async () => {
+    it("promotes the only voter's replacement before that voter hands over", async () => {
       conf.voters = [1];
       conf.learners = [2];
       progress.set(2, caughtUp);
@@ -337,7 +337,7 @@ describe('membership', () => {
       await refused;
     });
 
-    it('lets a learner go whoever is reachable', async () => {
+    it('removes a learner regardless of which members are reachable', async () => {
       reachable.clear();
       const done = membership.remove(4, 5_000);
       await proposes('ConfChangeRemoveNode 4');
@@ -359,14 +359,14 @@ describe('membership', () => {
       await takesEffect(done, { voters: [1, 2] }, 3);
     });
 
-    it('is for the leader to do, and to say that it is done', async () => {
+    it('is carried out and confirmed by the leader', async () => {
       raft.isLeader = false;
       await assert.rejects(membership.remove(3, 5_000), isCode('NOT_READY'));
       removed.add(3);
       await assert.rejects(membership.remove(3, 5_000), isCode('NOT_READY'));
     });
 
-    it('is refused for who is no member', async () => {
+    it('is refused for a nonmember', async () => {
       await assert.rejects(membership.remove(9, 5_000), isCode('VALIDATION'));
       progress.set(4, caughtUp);
       await assert.rejects(membership.replace(9, 4, 5_000), isCode('VALIDATION'));

@@ -81,7 +81,7 @@ const anyMessage: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('peer codec', () => {
-  it('brings every message back as it was', () => {
+  it('round-trips every message', () => {
     fc.assert(
       fc.property(fc.array(anyMessage, { maxLength: 8 }), (messages) => {
         const frame = joined(encodeMessages(header, messages));
@@ -92,7 +92,7 @@ describe('peer codec', () => {
     );
   });
 
-  it('writes every byte that leaves the process: none is what its memory held', () => {
+  it('sends no uninitialized memory', () => {
     const { allocUnsafe } = Buffer;
     const framesOver = (filling: number, messages: readonly Message[]) => {
       Buffer.allocUnsafe = (size) => Buffer.alloc(size, filling);

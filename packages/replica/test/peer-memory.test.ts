@@ -21,7 +21,7 @@ function remembering(): PeerMemory {
 describe('the memory of peers', () => {
   const again = { bootCounter: 6, incarnation: 2, term: 3, lastIndex: 20 };
 
-  it('admits whoever is new, and the same process again', () => {
+  it('admits a new peer, and the same process again', () => {
     const memory = new PeerMemory();
     assert.equal(memory.admit(2, first), undefined);
     assert.equal(memory.admit(2, first), undefined);
@@ -47,14 +47,14 @@ describe('the memory of peers', () => {
     });
   }
 
-  it('knows a vote for a promise', () => {
+  it('counts a vote as a promise', () => {
     const memory = remembering();
     memory.heard(2, { term: 7, index: 0 }, own);
     assert.equal(memory.admit(2, { ...again, term: 6 }), 'ROLLED_BACK');
     assert.equal(memory.admit(2, { ...again, term: 7, lastIndex: 16 }), undefined);
   });
 
-  it('takes entries of an older leader for committed only as far as it knew before', () => {
+  it("treats an older leader's entries as committed only up to the commit index that it knew", () => {
     const memory = new PeerMemory();
     memory.admit(2, first);
     // Acknowledged to a leader of term 3 that was cut off, while term 4 committed other entries at these indices.
@@ -70,7 +70,7 @@ describe('the memory of peers', () => {
     assert.equal(memory.admit(2, { ...again, lastIndex: 20 }), undefined);
   });
 
-  it('believes nothing of a peer that was not admitted, and forgets whom it is told to', () => {
+  it('ignores a peer that was not admitted, and forgets peers on request', () => {
     const memory = new PeerMemory();
     memory.heard(2, { term: 3, index: 20 }, own);
     assert.deepEqual(memory.all(), []);

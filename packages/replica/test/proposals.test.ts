@@ -160,7 +160,7 @@ describe('proposals', () => {
     assert.equal(proposed[0]?.commands.length, 1);
   });
 
-  it('that are few wait behind many, until they are as many, those are through, or some time has passed', () => {
+  it('in a small batch wait behind a large one until they match its size, it completes, or some time passes', () => {
     let number = 0;
     const entriesAfter = (writes: number) => {
       for (let left = writes; left > 0; left -= 1) submit(++number);
@@ -214,7 +214,7 @@ describe('proposals', () => {
     );
   });
 
-  it('wait while four entries are on their way, and make one larger entry meanwhile', () => {
+  it('wait while four entries are in flight, and make one larger entry meanwhile', () => {
     for (let number = 1; number <= 4; number += 1) {
       submit(number);
       proposals.flush();
@@ -320,7 +320,7 @@ describe('proposals', () => {
     assert.equal(target.outcome(1), 'OVERLOADED');
   });
 
-  it('are refused when 8,192 wait, and taken again when some are answered', () => {
+  it('are refused when 8,192 wait, and accepted again when some are answered', () => {
     outcome = 'no-leader';
     for (let number = 1; number <= 8_192; number += 1) submit(number, { timeoutMs: number === 1 ? 100 : 5_000 });
     submit(9_000);
@@ -333,7 +333,7 @@ describe('proposals', () => {
     assert.equal(target.outcome(9_002), 'OVERLOADED');
   });
 
-  it('are refused when 8 MiB wait, and taken again when they are applied', () => {
+  it('are refused when 8 MiB wait, and accepted again when they are applied', () => {
     for (let number = 1; number <= 8; number += 1) submit(number, { sizeBytes: 1_040_000 });
     submit(9, { sizeBytes: 200_000 });
     assert.equal(target.outcome(9), 'OVERLOADED');
@@ -379,7 +379,7 @@ describe('proposals', () => {
     assert.equal(failed, 'NOT_READY');
   });
 
-  it('of time are entries without commands, and joined by none', () => {
+  it('that only advance time are empty entries, which no command joins', () => {
     let applied = false;
     proposals.submitTime(
       1_000,

@@ -131,7 +131,7 @@ describe('queries', () => {
     queries.serve({ query, deadlineMs: 1e9, target, number }, nowMs);
   }
 
-  it('answer a session with the reads that are not in its record yet, and count this one', () => {
+  it('return a session with the reads that are not in its record yet, and count this one', () => {
     serve(1, get(), 100);
     const { data, metadata } = target.responses.get(1) as Session;
     assert.deepEqual(data, bytes(3));
@@ -159,7 +159,7 @@ describe('queries', () => {
     assert.deepEqual([due(null, 0.01, 900), due(5_000, 0.01, 900)], [false, true]);
   });
 
-  it('tell nothing of a session whose time is over', () => {
+  it('return nothing for an expired session', () => {
     record = { ...recordOf(100), ttlMs: 1_000 };
     serve(1, { type: 'touch-due', id: 's', ttlMs: null, skipBelow: 0.01 }, 100);
     assert.equal(target.outcome(1), 'NOT_FOUND');
@@ -171,12 +171,12 @@ describe('queries', () => {
     assert.deepEqual(counted, []);
   });
 
-  it('tell that there is no session', () => {
+  it('report a missing session', () => {
     serve(1, get('other'), 100);
     assert.deepEqual(target.failures.get(1), { code: 'NOT_FOUND', id: 'other' });
   });
 
-  it('tell a session dead that log time has passed, swept or not', () => {
+  it('report a session as expired once log time has passed its expiry, swept or not', () => {
     record = recordOf(100);
     serve(1, get(), 100);
     assert.equal(target.outcome(1), 'NOT_FOUND');
@@ -217,7 +217,7 @@ describe('queries', () => {
     assert.equal(target.outcome(1), 'ok');
   });
 
-  it('tell a session dead by the clock only after log time has passed it for all', async () => {
+  it('report a session that is due by the clock as expired only after log time has passed its expiry', async () => {
     record = recordOf(110);
     serve(1, get(), 110);
     await settled();
@@ -248,7 +248,7 @@ describe('queries', () => {
     assert.equal(target.outcome(4), 'NOT_FOUND');
   });
 
-  it('show a session whose expiry moved on before its time came', async () => {
+  it('return a session that was extended before it expired', async () => {
     record = recordOf(110);
     serve(1, get(), 110);
     await settled();
@@ -259,7 +259,7 @@ describe('queries', () => {
     assert.equal(target.outcome(1), 'ok');
   });
 
-  it('show a session that by the log is not dead after all', async () => {
+  it('return a session that has not expired by log time after all', async () => {
     record = recordOf(110);
     serve(1, get(), 110);
     await settled();
@@ -269,7 +269,7 @@ describe('queries', () => {
     assert.equal(target.outcome(1), 'ok');
   });
 
-  it('tell a reader of no unknown outcome, since it wrote nothing', async () => {
+  it('never report an unknown outcome to a reader, which wrote nothing', async () => {
     record = recordOf(110);
     serve(1, get(), 110);
     await settled();
@@ -323,7 +323,7 @@ describe('queries', () => {
     assert.deepEqual(target.responses.get(2), { items: [], cursor: null });
   });
 
-  it('clean up, and tell how many this and all since the last cleanup have removed', async () => {
+  it('clean up, and report the removals of this run and since the last cleanup', async () => {
     sweep = async () => 2;
     serve(1, { type: 'cleanup' }, 105);
     await settled();

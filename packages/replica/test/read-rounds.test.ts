@@ -53,7 +53,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     );
   });
 
-  it('are joined by no read that came after they were asked', () => {
+  it('are not joined by reads that arrive after they were sent', () => {
     submit(1);
     rounds.flush();
     submit(2);
@@ -104,7 +104,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     assert.deepEqual(served, [{ number: 1, nowMs: 42 }]);
   });
 
-  it('are two at most on their way', () => {
+  it('are limited to two in flight', () => {
     for (const number of [1, 2, 3, 4]) {
       submit(number);
       rounds.flush();
@@ -116,7 +116,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     assert.deepEqual(numbers(), [1, 3, 4]);
   });
 
-  it('are up to eight on their way to distant voters, while they are small', () => {
+  it('are limited to eight in flight to distant voters while they are small', () => {
     for (let number = 1; number <= 10; number += 1) {
       submit(number);
       rounds.flush();
@@ -125,7 +125,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     }
   });
 
-  it('are two at most on their way to distant voters, if they are large', () => {
+  it('are limited to two in flight to distant voters if they are large', () => {
     for (let number = 1; number <= 160; number += 1) {
       submit(number);
       if (number % 40 > 0) continue;
@@ -190,7 +190,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
     assert.deepEqual(numbers(), [3]);
   });
 
-  it('that are confirmed are not asked again', () => {
+  it('that are confirmed are not resent', () => {
     submit(1);
     rounds.flush();
     rounds.onReadState(first + 1, 99, 1);
@@ -270,7 +270,7 @@ describe('read rounds (Raft thesis §6.4)', () => {
   });
 });
 
-describe('a read that is asked again at the moment of its failure', () => {
+describe('a read that is retried at the moment of its failure', () => {
   it('is not lost', () => {
     let nowMs = 0;
     const ports = { nowMs: () => nowMs, readIndex: () => false, appliedIndex: () => 0, serve() {}, wake() {} };

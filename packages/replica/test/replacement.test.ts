@@ -93,7 +93,7 @@ describe('a cluster that shrinks', () => {
   }
 
   for (const seed of [1, 2, 3]) {
-    it(`from five to one, its leaders removed too, and goes on at every size (seed ${seed})`, async () => {
+    it(`from five to one, its leaders removed too, and serves at every size (seed ${seed})`, async () => {
       cluster = await new ScriptedCluster({ seed }).grow(5);
       client = new TestClient(cluster);
       for (let size = 5; size > 1; size -= 1) {

@@ -158,7 +158,7 @@ describe('replicas in one process', () => {
     assert.equal(await client.read(other, 'kept'), '1');
   });
 
-  it('never show a session again that was told dead, whatever the next leader believes the time to be', async () => {
+  it("never return a session that was reported as expired, whatever the next leader's clock says", async () => {
     // The nodes' wall clocks are hours apart.
     cluster = new ScriptedCluster({ seed: 7 });
     for (const [i, { clock }] of cluster.machines.entries()) clock.jump((i - 1) * 7_200_000);
@@ -267,7 +267,7 @@ describe('replicas in one process', () => {
       assert.equal(await client.read(cluster.node(1 + (Number(id.slice(1)) % 3)), id), value);
   });
 
-  it('come back from a power cut at any disk operation of taking over a snapshot', async () => {
+  it('recover from a power cut at any disk operation of a snapshot installation', async () => {
     await begin(smallLog);
     const [leader, lagging] = [cluster.needLeader(), cluster.node(3)];
     const { machine } = lagging;

@@ -4,7 +4,7 @@ import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/script
 import { message } from '../../raft/test/message.ts';
 import { codeOf, dataOf, get, TestClient } from './test-client.ts';
 
-describe('a replica that takes over a state', () => {
+describe('a replica that installs a snapshot', () => {
   let cluster: ScriptedCluster;
   let client: TestClient;
   let leader: ScriptedNode;
@@ -33,7 +33,7 @@ describe('a replica that takes over a state', () => {
     return index;
   }
 
-  it('ends applying what came before it first, however long that takes', async () => {
+  it('first finishes applying earlier entries, however long that takes', async () => {
     const index = lagging.stored.log.lastIndex();
     for (let value = 1; value <= 80; value += 1) await client.store(leader, 's', value);
     const commit = leader.replica.raft.commitIndex;

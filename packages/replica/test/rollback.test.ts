@@ -3,7 +3,7 @@ import { RequestError } from '@holdfast/protocol';
 import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { TestClient } from './test-client.ts';
 
-describe('a member whose disk went back to an older state', () => {
+describe('a member whose disk was rolled back', () => {
   let cluster: ScriptedCluster;
   let client: TestClient;
 
@@ -63,7 +63,7 @@ describe('a member whose disk went back to an older state', () => {
     }
   });
 
-  it('is no other than before when nothing was promised since the copy', async () => {
+  it('is accepted if it has promised nothing since the copy', async () => {
     const [node] = cluster.followers;
     assert.ok(node !== undefined);
     await cluster.run(1_000);

@@ -231,7 +231,7 @@ describe('the state keeper', () => {
     assert.equal(created, before);
   });
 
-  it('writes no state while restored sessions are being moved, takes that for no failure, and makes up for it', async () => {
+  it('postpones a checkpoint while restored sessions are being moved, without reporting a failure', async () => {
     let isMoving = false;
     Object.defineProperty(machine.restores, 'isMoving', { get: () => isMoving });
     const refusal = { code: 'NOT_READY', problem: 'a restore is being applied' };
@@ -248,7 +248,7 @@ describe('the state keeper', () => {
     assert.equal(created, 1);
   });
 
-  it('tries a snapshot again that did not fit on the disk, and takes it for no failure', async () => {
+  it('retries a snapshot that did not fit on the disk, without reporting a failure', async () => {
     const create = files.create.bind(files);
     let refused = 0;
     files.create = () => {
@@ -269,7 +269,7 @@ describe('the state keeper', () => {
     );
   });
 
-  it('begins nothing on an engine on disk that may not fit there, and makes up for it', async () => {
+  it('postpones a write to a disk engine if it may not fit', async () => {
     Object.defineProperty(engine, 'kind', { value: 'disk' });
     hasSpace = false;
     await fill(8 * MEBIBYTE);
@@ -339,7 +339,7 @@ describe('the state keeper', () => {
     assert.equal(log.lastCheckpoint.index, 1_000);
   });
 
-  it('runs one job after the other, and goes on after one that failed', async () => {
+  it('runs jobs one at a time, and continues after a failure', async () => {
     const order: string[] = [];
     const first = keeper.exclusively(async () => {
       await settled();

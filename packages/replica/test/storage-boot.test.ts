@@ -38,7 +38,7 @@ describe('a node that has lost its state and not its log', () => {
     await assert.rejects(open(), { code: 'CORRUPT', message: /is lost: the log starts at/ });
   });
 
-  it('takes the state of another member, and goes on with the entries of its own log', async () => {
+  it("installs another member's snapshot, and continues with its own log", async () => {
     const served = cluster.live.map(({ replica }) => mock.method(replica, 'serveState').mock);
     await cluster.boot(lost);
     const requested = served.flatMap(({ calls }) => calls.map((call) => call.arguments[0]));
@@ -50,7 +50,7 @@ describe('a node that has lost its state and not its log', () => {
     assert.deepEqual([lost.nodeId, await client.read(lost, 'after')], [3, '1']);
   });
 
-  it('begins its log anew behind a state that is newer than its log, and starts in the term of that state', async () => {
+  it("resets its log after a snapshot that is newer than it, and starts in that snapshot's term", async () => {
     const [lastIndex, { term }] = [lost.stored.log.lastIndex(), lost.replica.raft];
     await cluster.reboot(cluster.needLeader());
     await cluster.elect();
@@ -65,7 +65,7 @@ describe('a node that has lost its state and not its log', () => {
     assert.deepEqual([lost.nodeId, await client.read(lost, 'more')], [3, '4']);
   });
 
-  it('does not take a state that its log does not go on from', async () => {
+  it('refuses a snapshot that leaves a gap before its log', async () => {
     const opened = open({
       async fetchState(indexMin, take) {
         const { meta, chunks } = await cluster.needLeader().replica.serveState(indexMin);
@@ -75,7 +75,7 @@ describe('a node that has lost its state and not its log', () => {
     await assert.rejects(opened, { code: 'CORRUPT', message: /snapshot at index \d+, expected at least/ });
   });
 
-  it('keeps nothing of a state that breaks off, and can be started again', async () => {
+  it('keeps nothing of an interrupted snapshot, and can be started again', async () => {
     const opened = open({
       async fetchState(indexMin, take) {
         const { meta, chunks } = await cluster.needLeader().replica.serveState(indexMin);

@@ -73,7 +73,7 @@ describe('the sweeper', () => {
     assert.deepEqual(commands, []);
   });
 
-  it('removes all that is due, 100 a command, and counts exactly', async () => {
+  it('removes all that is due, 100 per command, and counts exactly', async () => {
     for (let i = 0; i < 1_230; i += 1) sessions.set(`s${i}`, 5);
     sessions.set('kept', 6);
     logTimeMs = 5;
@@ -113,7 +113,7 @@ describe('the sweeper', () => {
     await faster;
   });
 
-  it('names again what a command did not come to', async () => {
+  it('resends the sessions that a command did not reach', async () => {
     for (let i = 0; i < 230; i += 1) sessions.set(`s${i}`, 5);
     logTimeMs = 5;
     endedMax = 40;
@@ -122,7 +122,7 @@ describe('the sweeper', () => {
     assert.equal(sessions.size, 0);
   });
 
-  it('lets time pass in the log when what is due by the clock is not by the log', async () => {
+  it('advances log time if sessions are due by the clock but not yet by log time', async () => {
     sessions.set('s', 5);
     nowMs = 7;
     assert.equal(await create().sweep(7), 1);
@@ -151,7 +151,7 @@ describe('the sweeper', () => {
     assert.deepEqual(commands, ['expire 5']);
   });
 
-  it('is shared by all who ask while one runs, up to the latest time of them', async () => {
+  it('shares one sweep among the callers that arrive during another, up to their latest time', async () => {
     logTimeMs = 9;
     sessions.set('a', 5);
     const sweeper = create();
@@ -168,7 +168,7 @@ describe('the sweeper', () => {
     assert.deepEqual([...sessions.keys()], ['d']);
   });
 
-  it('keeps nobody waiting for more than two that fail', async () => {
+  it('keeps no caller waiting for more than two failed sweeps', async () => {
     sessions.set('s', 5);
     failure = new RequestError({ code: 'NO_QUORUM', problem: 'nobody leads' });
     const sweeper = create();
@@ -178,7 +178,7 @@ describe('the sweeper', () => {
     assert.equal(commands.length, 2);
   });
 
-  it('fails with its own sweep, and lets the next go on', async () => {
+  it('fails with its own sweep, and lets the next run', async () => {
     sessions.set('s', 5);
     logTimeMs = 5;
     const sweeper = create();
@@ -207,7 +207,7 @@ describe('the sweeper', () => {
     sweeper.stop();
   });
 
-  it('tells of a sweep that failed and tries again', async () => {
+  it('reports a failed sweep and retries', async () => {
     logTimeMs = nowMs = 5;
     sessions.set('s', 5);
     failure = new Error('no');
@@ -234,7 +234,7 @@ describe('the sweeper', () => {
     assert.equal(errors.length, 2);
   });
 
-  it('never by itself with an interval of 0', () => {
+  it('never runs automatically with an interval of 0', () => {
     create(0).start();
     assert.equal(clock.pending, 0);
   });

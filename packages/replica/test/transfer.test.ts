@@ -97,7 +97,7 @@ describe('lease reads', () => {
     assert.equal(codeOf(read), 'NO_QUORUM');
   });
 
-  it('do not trust a lease across a time in which the process stood still', async () => {
+  it('do not trust a lease across a pause of the process', async () => {
     const old = cluster.needLeader();
     await client.store(old, 's', 'old');
     await cluster.run(300);
@@ -111,7 +111,7 @@ describe('lease reads', () => {
     assert.equal(codeOf(await cluster.complete(read)), 'NO_QUORUM');
   });
 
-  it('are answered again after years in which the only node stood still', async () => {
+  it('are answered again after years in which the only node was paused', async () => {
     const alone = await new ScriptedCluster({ seed: 43, leaseReads: true }).grow(1);
     const node = alone.needLeader();
     node.machine.incarnation?.pause();
@@ -144,7 +144,7 @@ describe('lease reads', () => {
   });
 });
 
-describe('what waits to be committed', () => {
+describe('uncommitted data', () => {
   it('is bounded: a leader with more refuses writes with OVERLOADED, and takes them again later', async () => {
     const cluster = new ScriptedCluster({ seed: 47 });
     cluster.node(1).machine.config = { uncommittedBytesMax: 4 * 1_048_576 };

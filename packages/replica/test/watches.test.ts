@@ -64,19 +64,19 @@ describe('watches', () => {
     return page && [page.events.map(({ id }) => id).join(' '), page.next.revision];
   };
 
-  it('begin behind what is applied', () => {
+  it('begin after the last applied change', () => {
     watch(1, null);
     assert.deepEqual(told(1), ['', 11]);
   });
 
-  it('are answered at once with what is there already', () => {
+  it('return existing events at once', () => {
     happen('a');
     happen('b');
     watch(1, 11);
     assert.deepEqual(told(1), ['a b', 13]);
   });
 
-  it('wait for the next event, and tell all of one turn together', () => {
+  it('wait for the next event, and deliver those of one turn together', () => {
     watch(1, 11);
     watch(2, 11, 'c');
     happen('a');
@@ -106,7 +106,7 @@ describe('watches', () => {
     assert.equal(reads, before);
   });
 
-  it('are told when events were dropped before they came', () => {
+  it('fail if events were dropped before they were read', () => {
     compacted = 11;
     watch(1, 11);
     assert.deepEqual(target.failures.get(1), { code: 'COMPACTED', revision: 12 });
@@ -121,7 +121,7 @@ describe('watches', () => {
     assert.deepEqual(target.failures.get(1), { code: 'COMPACTED', revision: 21 });
   });
 
-  it('hear of what happens while others are told', () => {
+  it('receive events that occur while others are being delivered', () => {
     const slow = { reply: () => void happen('late'), fail: () => assert.fail() };
     watches.submit({ type: 'watch', from: { revision: 11, order: 0 }, filter: { id: 'a' }, waitMs: 9 }, slow, 1);
     watch(2, 11, 'late');

@@ -6,7 +6,7 @@ import { TinyEngine } from './tiny-engine.ts';
 
 const hold = (chainId: string, index: number) => ({ type: 'backup-hold', chainId, index }) as const;
 
-describe('holds of backups', () => {
+describe('log holds for backups', () => {
   it('are one for each backup, in the order of the log', async () => {
     const node = await Driven.open();
     node.done(1_000, hold('a', 20));
@@ -29,7 +29,7 @@ describe('holds of backups', () => {
     assert.deepEqual(node.machine.heldIndices, []);
   });
 
-  it('are few: the oldest goes', async () => {
+  it('are limited in number, and the oldest is dropped', async () => {
     const node = await Driven.open();
     for (let i = 0; i <= limits.backupHoldsMax; i += 1) node.done(1_000 + i, hold(`chain ${i}`, 100 - i));
     const { heldIndices } = node.machine;

@@ -162,7 +162,7 @@ describe('the client table at version 3', () => {
     fc.assert(property, { numRuns: 50 });
   });
 
-  it('tells the engine of a client as it was when the write began, even if it is forgotten meanwhile', () => {
+  it('writes to the engine a client as it was when the write began, even if it is forgotten meanwhile', () => {
     const table = newTable();
     const identity = { clientId: clientId(1), createdMs, sequence: 1, lowestUnanswered: 1 };
     table.once(identity, createdMs, () => ({ ok: false, failure: { code: 'NOT_FOUND', id: 'a' } }));

@@ -78,7 +78,7 @@ describe('store', () => {
 });
 
 describe('touch', () => {
-  it('tells truthfully that there is no session, or none alive', async () => {
+  it('reports a missing or expired session', async () => {
     const node = await Driven.open();
     assert.deepEqual(node.failed(1_000, { type: 'touch', id: 'a', ttlMs: null }), { code: 'NOT_FOUND', id: 'a' });
     node.done(1_000, store('a', { ttlMs: 10 }));
@@ -187,7 +187,7 @@ describe('access', () => {
 });
 
 describe('entries', () => {
-  it('time never falls', async () => {
+  it('time never decreases', async () => {
     const node = await Driven.open();
     node.done(5_000, store('a'));
     assert.equal(node.done<SessionMetadata>(4_000, store('b')).createdAt, 5_000);

@@ -6,7 +6,7 @@ const names = ['a', 'b', 'c', 'd'];
 const minuteMs = 60_000;
 
 describe('sessions that are due', () => {
-  it('are found when their time comes, however they were used, written, let go and ended before', async () => {
+  it('are found when their time comes, however they were used, written, evicted and deleted before', async () => {
     const step = fc.record({
       id: fc.constantFrom(...names),
       do: fc.constantFrom('store', 'touch', 'keep', 'delete', 'flush', 'wait', 'expire'),

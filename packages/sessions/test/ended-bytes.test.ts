@@ -27,7 +27,7 @@ describe('the data of sessions that one command ends', () => {
     [{ type: 'expire', ids }, 1_005, { removed: 5, removedSinceLastCleanup: 5, left: 2 }],
   ];
   for (const [command, timeMs, answer] of commands) {
-    it(`is bounded: ${command.type} tells what is left, and the next one ends it`, async () => {
+    it(`is bounded: ${command.type} reports the remainder, and the next one deletes it`, async () => {
       assert.equal(limits.endedBytesPerCommandMax, 4 * mebibyte);
       const node = await loaded();
       assert.deepEqual(node.done(timeMs, command), answer);

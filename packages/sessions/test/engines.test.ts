@@ -85,7 +85,7 @@ describe('the machine on real engines', () => {
   });
 
   for (const name of ['one', 'encrypted one'])
-    it(`a disk that was closed goes on where it was flushed, and feeds a memory node (${name})`, async () => {
+    it(`a disk that was closed resumes from its last flush, and feeds a memory node (${name})`, async () => {
       const log = someLog();
       const first = await open('disk', name);
       const before = await SessionMachine.open(first, options);
@@ -105,7 +105,7 @@ describe('the machine on real engines', () => {
       );
     });
 
-  it('a page is of one moment although writes go on', async () => {
+  it('a page is a consistent snapshot despite concurrent writes', async () => {
     const machine = await SessionMachine.open(await open('disk', 'pages'), options);
     const log = new LogMaker();
     machine.apply(

@@ -212,7 +212,7 @@ describe('the event log', () => {
   const labels = { user: 'ü', tags: ['t'] };
   const metadata = { ...unowned, ...labels, createdAt: 1_700_000_000_000, ttlMs: 300, sizeBytes: 70_000, revision: 1 };
 
-  it('lies in the engine as msgpack arrays of up to 128 events', () => {
+  it('is stored in the engine as msgpack arrays of up to 128 events', () => {
     const log = new EventLog(0, undefined);
     for (let i = 1; i <= 130; i++) log.changed('delete', `s${i}`, i, 5, metadata, Uint8Array.of(i));
     const pages = [...log.beginWrite()].flatMap((write) =>
@@ -227,7 +227,7 @@ describe('the event log', () => {
     assert.deepEqual(last, [130, 0, 'delete', 's130', 5, [...numbers, 'ü', ['t']], Uint8Array.of(130)]);
   });
 
-  it('takes up pages as other versions write them, and puts small ones together', async () => {
+  it('reads the pages of other versions, and merges small ones', async () => {
     const engine = new TinyEngine();
     const events = Array.from({ length: 40 }, (_, i): SessionEvent => {
       return { revision: i + 1, order: 0, type: 'delete', id: `s${i}`, timeMs: 5, metadata, data: Uint8Array.of(i) };

@@ -25,7 +25,7 @@ function compactedAt(run: () => unknown): number {
 }
 
 describe('events', () => {
-  it('tell what happened, in order, with the last data of what is gone', async () => {
+  it('report changes in order, with the last data of removed sessions', async () => {
     const node = await Driven.open();
     node.done(1_000, store('a', { user: 'u', ttlMs: 100 }));
     node.done(1_010, store('a', { user: 'u', ttlMs: 100, data: Uint8Array.of(9) }));
@@ -55,7 +55,7 @@ describe('events', () => {
     assert.deepEqual(shown(node.machine.events(at(2), {}, upTo(9))), ['3 update a']);
   });
 
-  it('tell of a session whose time was over before a sweep came', async () => {
+  it('report a session that expired before a sweep', async () => {
     const node = await Driven.open();
     node.applyAll(1_000, [store('a', { ttlMs: 10 }), store('b', { ttlMs: 10 })]);
     node.done(1_010, store('a'));
@@ -72,7 +72,7 @@ describe('events', () => {
     assert.deepEqual(by({ user: 'u', prefix: 'api' }), ['3 create api:1']);
   });
 
-  it('come in pages without gap or double, however small', async () => {
+  it('come in pages without gaps or duplicates, however small', async () => {
     const node = await Driven.open();
     for (let i = 0; i < 10; i++) {
       node.applyAll(1_000 + i, [store(`a${i}`), store(`b${i}`), { type: 'touch', id: 'a0', ttlMs: null }]);
@@ -215,7 +215,7 @@ describe('events', () => {
     },
   );
 
-  it('begin anew with a snapshot', async () => {
+  it('are cleared by a snapshot', async () => {
     const node = await Driven.open();
     node.applyAll(1_000, [store('a'), store('b')]);
     const { chunks } = await takeSnapshot(node.machine);

@@ -36,7 +36,7 @@ describe('patch', () => {
     await audit(node.machine);
   });
 
-  it('takes only the revision that is asked for, and never creates', async () => {
+  it('applies only at the requested revision, and never creates a session', async () => {
     const node = await withData({ n: 1 });
     assert.equal(node.failed(1_000, patchCommand('a', { set: { n: 2 } }, 9)).code, 'CONFLICT');
     node.done(1_000, patchCommand('a', { set: { n: 2 } }, 1));
@@ -44,7 +44,7 @@ describe('patch', () => {
     assert.equal(node.failed(1_000, patchCommand('b', { set: { n: 2 } }, 3)).code, 'CONFLICT');
   });
 
-  it('with the values that are there changes no revision', async () => {
+  it('with unchanged values keeps the revision', async () => {
     const node = await withData({ n: 300 });
     const metadata = node.done<SessionMetadata>(1_000, patchCommand('a', { set: { n: 300 }, unset: ['nothing'] }));
     assert.equal(metadata.revision, 1);
@@ -166,13 +166,13 @@ describe('save', () => {
     await audit(node.machine);
   });
 
-  it('gives an end to a session without one', async () => {
+  it('gives an expiry to a session without one', async () => {
     const node = await withData({ n: 1 });
     assert.equal(node.done<SaveAnswer>(1_050, save(1, {}, { lifetimeMs: 120 })).metadata?.expiresAt, 1_120);
     assert.equal(node.done<SaveAnswer>(1_060, save(1, {})).metadata?.expiresAt, 1_120);
   });
 
-  it('misses no conflict when more fields change than are kept apart', async () => {
+  it('misses no conflict when more fields change than are tracked', async () => {
     const node = await withData({});
     const many = Object.fromEntries(Array.from({ length: 300 }, (_, i) => [`f${i}`, i]));
     node.done(1_001, patchCommand('a', { set: { first: 1 } }));
@@ -202,7 +202,7 @@ describe('increment', () => {
     ...more,
   });
 
-  it('adds to a number, to a field that is not there, and leaves the expiry', async () => {
+  it('adds to a number or a missing field, and keeps the expiry', async () => {
     const node = await withData({ n: 126 }, { ttlMs: 500 });
     assert.equal(node.done<Answers['increment']>(1_100, by({ by: 2 })).value, 128);
     assert.equal(node.done<Answers['increment']>(1_100, by({ by: -128.5 })).value, -0.5);
@@ -211,7 +211,7 @@ describe('increment', () => {
     assert.deepEqual(dataOf(node), { n: -0.5, m: -7 });
   });
 
-  it('makes a session when told to, with its ttl then and never later', async () => {
+  it('creates a session on request, and sets its TTL only then', async () => {
     const node = await Driven.open();
     assert.equal(node.failed(1_000, by({})).code, 'NOT_FOUND');
     node.done(1_000, by({ create: true, ttlMs: 100 }));
@@ -221,7 +221,7 @@ describe('increment', () => {
     await audit(node.machine);
   });
 
-  it('refuses what is no number, and sums that would not be exact', async () => {
+  it('refuses non-numbers and inexact sums', async () => {
     const node = await withData({ n: 'text', big: Number.MAX_SAFE_INTEGER, huge: 1e308 });
     for (const command of [by({}), by({ field: 'big' }), by({ field: 'huge', by: 1e308 })]) {
       assert.equal(node.failed(1_000, command).code, 'VALIDATION');

@@ -18,7 +18,7 @@ describe('flush', () => {
     assert.deepEqual(sessionOf(again, 'a'), sessionOf(node.machine, 'a'));
   });
 
-  it('lets applying go on, and what is being written stays visible', async () => {
+  it('lets applying continue, and what is being written stays visible', async () => {
     const node = await Driven.open();
     node.done(1_000, store('a'));
     node.engine.beforeWrite = () => {

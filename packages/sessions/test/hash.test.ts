@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { hashId } from '../src/hash.ts';
 
 describe('the hash of an id', () => {
-  it('is the same of its text, of its bytes, and of those among others', () => {
+  it('is the same for its text, its bytes, and those bytes within a larger buffer', () => {
     const ids = fc.oneof(fc.string({ maxLength: 40 }), fc.string({ minLength: 510 }), fc.string({ unit: 'binary' }));
     fc.assert(
       fc.property(ids, fc.nat(7), (id, from) => {

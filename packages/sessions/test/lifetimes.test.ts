@@ -15,7 +15,7 @@ describe('an absolute lifetime', () => {
     assert.deepEqual(await node.machine.dueIds(1_250, 10), ['a']);
   });
 
-  it('works without a sliding one, and counts on over a replacement', async () => {
+  it('works without a sliding TTL, and continues across a replacement', async () => {
     const node = await Driven.open();
     assert.equal(node.done<SessionMetadata>(1_000, store('a', { lifetimeMs: 500 })).expiresAt, 1_500);
     const again = node.done<SessionMetadata>(1_400, store('a', { ttlMs: 300, lifetimeMs: 500 }));
@@ -24,7 +24,7 @@ describe('an absolute lifetime', () => {
     assert.deepEqual([free.expiresAt, free.lifetimeMs], [null, null]);
   });
 
-  it('begins anew for a session that replaces an expired one which is not swept yet', async () => {
+  it('restarts for a session that replaces an expired one which is not swept yet', async () => {
     const node = await Driven.open();
     node.done(1_000, store('a', { lifetimeMs: 500 }));
     const next = node.done<SessionMetadata>(2_000, store('a', { lifetimeMs: 500 }));
@@ -76,7 +76,7 @@ describe('regenerate', () => {
 });
 
 describe('take', () => {
-  it('gives the session to one, and tells the next that there is none', async () => {
+  it('returns the session to the first caller, and nothing to the next', async () => {
     const node = await Driven.open();
     node.done(1_000, store('token', { user: 'u' }));
     const taken = node.done<Session>(1_001, { type: 'take', id: 'token' });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Driven, store } from './harness.ts';
 
-describe('what a list reads of the engine', () => {
+describe('the data that a list reads from the engine', () => {
   const all = Array.from({ length: 4_000 }, (_, i) => store(`s${i}`, { tags: i === 777 ? ['t', 'rare'] : ['t'] }));
   let node: Driven;
 
@@ -21,7 +21,7 @@ describe('what a list reads of the engine', () => {
     assert.equal(node.engine.reads, 2);
   });
 
-  it('is no block whose sessions were all deleted since', async () => {
+  it('includes no block whose sessions were all deleted since', async () => {
     const ids = all.map((_, i) => `s${i}`).filter((id) => id !== 's777');
     while (ids.length > 0) node.done(1_001, { type: 'delete', ids: ids.splice(0, 1_000) });
     node.engine.reads = 0;
@@ -34,7 +34,7 @@ describe('what a list reads of the engine', () => {
     assert.equal(node.engine.reads, 1);
   });
 
-  it('is of each shard the part with its prefix', async () => {
+  it('is only the part of each shard with its prefix', async () => {
     assert.equal(await node.machine.count({ prefix: 's25' }), 111);
     assert.ok(node.engine.reads <= 4, `${node.engine.reads} reads`);
     node.applyAll(1_001, [store('s2'), store('s2x'), store('s3')]);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { Driven, store } from './harness.ts';
 
-describe('a list by prefix, which leaps over the rest of each shard', () => {
-  it('has page by page what the whole list has, of written and of changed sessions', async () => {
+describe('a list by prefix, which skips the rest of each shard', () => {
+  it('matches the full list page by page, for flushed and unflushed sessions', async () => {
     const starts = ['a', 'b', 'b\u007f', 'c', 'ü', '\u{10ffff}'];
     const ids = starts.flatMap((start) => Array.from({ length: 900 }, (_, i) => `${start}${i || ''}`));
     const node = await Driven.open({ shards: 3 });

@@ -130,7 +130,7 @@ describe('list', () => {
     assert.deepEqual([item?.data, item?.metadata.accessCount], [null, 0]);
   });
 
-  it('refuses a cursor of another filter, another cluster, or nobody', async () => {
+  it('refuses a cursor from another filter or cluster, and an invalid one', async () => {
     const node = await filled();
     const { cursor } = await node.machine.list({ filter: {}, limit: 1, cursor: null });
     assert.notEqual(cursor, null);
@@ -149,7 +149,7 @@ describe('list', () => {
 });
 
 describe('counters', () => {
-  it('tell sessions and bytes of every shard, zeros too', async () => {
+  it('report sessions and bytes of every shard, zeros too', async () => {
     const { machine } = await filled();
     const stats = machine.stats();
     assert.equal(stats.totalSessions, 4);
@@ -184,7 +184,7 @@ describe('dueIds', () => {
     assert.deepEqual(await node.machine.dueIds(6_010, 10), ['short']);
   });
 
-  it('finds a session whose expiry came nearer within its bucket, and not one that was touched on', async () => {
+  it('finds a session whose expiry moved earlier within its bucket, and not one that was extended', async () => {
     const node = await Driven.open();
     node.applyAll(0, [store('near', { ttlMs: 50_000 }), store('far', { ttlMs: 10_000 })]);
     await node.machine.flush();

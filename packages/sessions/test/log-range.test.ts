@@ -77,7 +77,7 @@ async function replayFrom(index: number, log: readonly LogEntry[]): Promise<Sess
 }
 
 describe('a range of the log', () => {
-  it('brings a state from where it begins to what it was at each of its entries', async () => {
+  it('replays a state from its start to each of its entries', async () => {
     const { node, info } = await busyNode();
     const from = 20;
     const range = await read(await written(node.log.entries.slice(from - 1)), from);
@@ -122,7 +122,7 @@ describe('a range of the log', () => {
     assert.deepEqual([back?.index, back?.term, back?.payload.length], [8, 3, 0]);
   });
 
-  it('is refused when a byte is changed, an entry is missing, or it does not join', async () => {
+  it('is refused when a byte is changed, an entry is missing, or it is not contiguous', async () => {
     const { node } = await busyNode();
     const chunks = await written(node.log.entries);
     const bytes = Buffer.concat(chunks);

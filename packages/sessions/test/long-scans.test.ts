@@ -51,7 +51,7 @@ describe('a long-running scan', () => {
     assert.equal(items.length, ids.length);
   });
 
-  it('goes on while a restore removes all sessions, and does not hold it up', async () => {
+  it('continues while a restore removes all sessions, and does not hold it up', async () => {
     const { node, pauseNext } = await pausing();
     const { machine, engine } = node;
     const storeAll = (ttlMs: number) =>

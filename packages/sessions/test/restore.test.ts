@@ -185,7 +185,7 @@ describe('a restore', () => {
     assert.equal(late.restored, 20);
   });
 
-  it('gives way: to another after a minute, and to nothing after ten', async () => {
+  it('yields to another restore after a minute, and is dropped after ten', async () => {
     const node = await Driven.open();
     node.done(1_000, begin);
     assert.equal(node.failed(60_000, { ...begin, restoreId: 'q' }).code, 'OVERLOADED');
@@ -241,7 +241,7 @@ describe('a restore', () => {
     assert.deepEqual(node.machine.stats(), source.machine.stats());
   });
 
-  it('begins the event log anew', async () => {
+  it('clears the event log', async () => {
     const node = await original();
     const { revision } = await restore(node, 3_000, await chunksOf(node.machine));
     const bounds = { events: 10, bytes: 10_000 };
@@ -254,7 +254,7 @@ describe('a restore', () => {
     );
   });
 
-  it('comes to the same wherever a crash interrupts it, and on a node that takes over a snapshot of its staging', async () => {
+  it('has the same result after a crash at any point, and on a node that installs a snapshot taken during staging', async () => {
     const source = await original();
     const chunks = await chunksOf(source.machine);
     const whole = await Driven.open();
@@ -328,7 +328,7 @@ describe('a restore', () => {
 });
 
 describe('the sessions of a snapshot', () => {
-  it('are refused when a byte of it is not as it was', async () => {
+  it('are refused if any byte has changed', async () => {
     const source = await original();
     const { chunks } = await takeSnapshot(source.machine);
     const bytes = Buffer.concat(chunks);

@@ -42,7 +42,7 @@ describe('snapshot', () => {
     assert.deepEqual(await copy.dueIds(62_000, 10), ['large']);
   });
 
-  it('is of one applied index although applying goes on', async () => {
+  it('reflects one applied index although applying continues', async () => {
     const node = await filled();
     const { meta, chunks, release } = await node.machine.snapshotChunks();
     const hashes = node.machine.shardHashes();
@@ -114,7 +114,7 @@ describe('snapshot', () => {
     });
   });
 
-  it('that never came to its end leaves an engine that opens as empty', async () => {
+  it('that is incomplete leaves an engine that opens as empty', async () => {
     const engine = new TinyEngine();
     await engine.write([{ type: 'put', key: Uint8Array.of(0, 1, 1), value: Uint8Array.of(1) }]);
     const machine = await openMachine(engine);

@@ -16,7 +16,7 @@ function coins(node: Driven, id: string): unknown {
 }
 
 describe('txn', () => {
-  it('does all of the one branch, as one revision', async () => {
+  it('runs a whole branch under one revision', async () => {
     const node = await accounts();
     const answer = run(node, {
       guards: [
@@ -50,7 +50,7 @@ describe('txn', () => {
     ['field', { type: 'field', id: 'a', field: 'coins', value: '10' }],
     ['field that is not there', { type: 'field', id: 'a', field: 'x', value: null }],
   ] as const) {
-    it(`does the other branch when a guard of ${what} fails`, async () => {
+    it(`runs the other branch when a guard of ${what} fails`, async () => {
       const node = await accounts();
       const answer = run(node, {
         guards: [{ type: 'exists', id: 'b' }, guard],
@@ -105,13 +105,13 @@ describe('txn', () => {
     await audit(node.machine);
   });
 
-  it('without operations only tells whether the guards hold, and is no revision', async () => {
+  it('without operations only reports whether the guards hold, and uses no revision', async () => {
     const node = await accounts();
     assert.deepEqual(run(node, { guards: [{ type: 'exists', id: 'a' }] }), { succeeded: true, results: [] });
     assert.equal(node.machine.revision, 2);
   });
 
-  it('takes an expired session for absent', async () => {
+  it('treats an expired session as absent', async () => {
     const node = await Driven.open();
     node.done(1_000, store('a', { ttlMs: 10 }));
     assert.equal(run(node, { guards: [{ type: 'absent', id: 'a' }] }, 1_010).succeeded, true);

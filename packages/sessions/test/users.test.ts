@@ -8,7 +8,7 @@ const limited = (id: string, sessions: number, whenFull: 'reject' | 'drop-oldest
   store(id, { user: 'u', ttlMs: 1_000, userLimit: { sessions, whenFull } });
 
 describe('a limit of sessions per user', () => {
-  it('refuses one more, but not another version of one that is there, nor other users', async () => {
+  it('refuses an additional session, but neither an update nor other users', async () => {
     const node = await Driven.open();
     node.applyAll(1_000, [limited('a', 2), limited('b', 2)]);
     assert.deepEqual(node.failed(1_001, limited('c', 2)), { code: 'USER_LIMIT', user: 'u', sessionsMax: 2 });
@@ -79,7 +79,7 @@ describe('a limit of sessions per user', () => {
 });
 
 describe('delete-by-user', () => {
-  it('removes every session of the user at once, and tells how many were live', async () => {
+  it('removes every session of the user at once, and reports how many were live', async () => {
     const node = await Driven.open();
     node.applyAll(1_000, [store('a', { user: 'u' }), store('b', { user: 'u', ttlMs: 5 }), store('c', { user: 'uu' })]);
     const answer = node.done<Answers['delete-by-user']>(1_005, { type: 'delete-by-user', user: 'u' });
@@ -88,7 +88,7 @@ describe('delete-by-user', () => {
     assert.deepEqual(node.done(1_006, { type: 'delete-by-user', user: 'nobody' }), { deleted: 0, left: 0 });
   });
 
-  it('of more than it can find tells how many are left', async () => {
+  it('reports how many remain if it cannot find all', async () => {
     const node = await Driven.open();
     const count = limits.sessionsPerUserMax + 5;
     node.applyAll(

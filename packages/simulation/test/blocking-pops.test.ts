@@ -189,7 +189,7 @@ describe('blocking pops in virtual time', function () {
 describe('queues in a simulated cluster under all faults', function () {
   this.timeout(300_000);
 
-  it('double no element, lose none, and wake every blocked client', async () => {
+  it('duplicate no element, lose none, and wake every blocked client', async () => {
     await checkUntil({ workload: 'queues' }, { redisAcknowledged: 300 });
   });
 });

@@ -7,8 +7,8 @@ import { UsageError, wholeNumber } from '../src/command-line.ts';
 import { checkScope, defaultScope } from '../src/exploration/scope.ts';
 import { readOptions, USAGE } from '../src/options.ts';
 
-describe('the options of a command of the simulation', () => {
-  it('are whole numbers within their limits; what is not is named', () => {
+describe("the simulator's command-line options", () => {
+  it('must be integers within their limits, and an invalid one is named', () => {
     assert.equal(wholeNumber('7', 'nodes', 1, 7), 7);
     for (const text of ['', '0', '8', '-1', '1.5', '1e0', ' 1', 'abc']) {
       const message = `--nodes must be a whole number from 1 to 7, not "${text}"`;
@@ -61,7 +61,7 @@ describe('the options of a command of the simulation', () => {
     assert.ok(stderr.includes(USAGE));
   });
 
-  it('that an exploration would not heed are refused', function () {
+  it('that an exploration would ignore are refused', function () {
     this.timeout(120_000);
     const main = fileURLToPath(new URL('../src/exploration/main.ts', import.meta.url));
     const args = [...process.execArgv, main, '--seed', '5'];

@@ -65,7 +65,7 @@ describe('exploration', function () {
     assert.equal(states, 1_000);
   });
 
-  it('goes the same random ways for the same seed', () => {
+  it('takes the same random paths for the same seed', () => {
     const scope = { ...defaultScope, entries: 3, crashes: 2, duplicates: 2, product: true, heartbeats: 2 };
     const first = walk(scope, 100, new Random(1, 'walks'));
     assert.equal(first.violation, undefined);
@@ -78,7 +78,7 @@ describe('exploration', function () {
     ['entry acknowledged before it is durable', /acknowledges entry 2 before it is durable/, []],
     ['vote not restored after restart', /votes for|both lead/, ['--crashes', '1', '--write-at-once']],
   ] as const) {
-    it(`finds a planted bug on a shortest way, and tells it: ${bug}`, () => {
+    it(`finds and prints a shortest path to a planted bug: ${bug}`, () => {
       const { status, stdout, stderr } = exploreWith(bug, options);
       assert.equal(status, 1, stderr);
       assert.match(stdout, problem);
@@ -87,7 +87,7 @@ describe('exploration', function () {
     });
   }
 
-  it('refuses a scope that cannot be', () => {
+  it('refuses an impossible scope', () => {
     assert.throws(() => checkScope({ ...small, crashes: 16 }), /crashes must be a whole number from 0 to 15/);
     assert.throws(() => checkScope({ ...small, nodes: 6 }), /nodes must be from 1 to 5/);
   });

@@ -11,7 +11,7 @@ const SEED = 5;
 describe('readers of stored bytes', function () {
   this.timeout(120_000);
 
-  it('end in what was written or in a named failure, whatever is changed in a file', async () => {
+  it('return what was written or a named error, however a file is changed', async () => {
     for (const reader of await fuzzReaders(new Random(SEED, 'good files'))) {
       const tally = newTally(reader.name);
       for (let number = 0; number < INPUTS; number += 1) {
@@ -21,14 +21,14 @@ describe('readers of stored bytes', function () {
     }
   });
 
-  it('are given back what was written when nothing is changed', async () => {
+  it('return what was written when nothing is changed', async () => {
     for (const reader of await fuzzReaders(new Random(SEED, 'good files'))) {
       const mutation = { path: '', what: 'nothing', from: 0, to: 0 };
       assert.equal(await reader.attempt(reader.files, mutation), undefined, reader.name);
     }
   });
 
-  it('are found out when they take wrong bytes for good, or fail without a name', async () => {
+  it('are caught if they accept wrong bytes, or fail without a named error', async () => {
     const reader = (attempt: FuzzReader['attempt']): FuzzReader => ({
       name: 'planted',
       files: new Map([['file', new Uint8Array(1_000)]]),
@@ -45,7 +45,7 @@ describe('readers of stored bytes', function () {
     assert.match((await fuzzOnce(crashing, SEED, 1, tally))?.problem ?? '', /not a function/);
   });
 
-  it('get inputs that differ from what was written only where it is said', () => {
+  it('get inputs that differ from what was written only where reported', () => {
     const written = new Random(1, 'bytes').bytes(4_000);
     for (let number = 0; number < 500; number += 1) {
       const { files, mutation } = mutate(new Map([['file', written]]), new Random(SEED, `${number}`));

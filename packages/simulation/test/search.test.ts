@@ -22,7 +22,7 @@ describe('a search', function () {
     assert.match(summary, /^thresholds never reached: .*proxy\.tokenGraceMs/m);
   });
 
-  it('stops a seed that does not end, goes on, and lists all that have failed', async () => {
+  it('stops a seed that does not end, continues, and lists all that have failed', async () => {
     const summary = await summaryOf('--seeds 7..8 --seconds 100000000', { seedTimeoutMs: 200 });
     assert.match(summary, /^2 seeds, 2 violations\n {2}"a run ends": seeds 7,8$/m);
   });

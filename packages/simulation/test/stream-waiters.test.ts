@@ -75,7 +75,7 @@ describe('streams in virtual time', function () {
     for (const line of ['XACK s g 1', 'XDEL s 1', 'XTRIM s MAXLEN 0']) assert.equal(await sendCommand(line), '1', line);
   });
 
-  it('are worked off by a new consumer after they have filled a quota, which still bounds the pending entries', async () => {
+  it('are consumed by a new consumer after they have filled a quota, which still bounds the pending entries', async () => {
     await start();
     const quota = { prefix: 's', db: 0, sessionsMax: null, sizeBytesMax: 3_000, evictAfterMs: null };
     await cluster.complete(cluster.requester(leader).execute({ type: 'set-quota', ...quota }));

@@ -234,7 +234,7 @@ describe('client-side caching', function () {
       });
     });
 
-    it('names every key of a large deletion, and goes on tracking the others', async () => {
+    it('names every key of a large deletion, and keeps tracking the others', async () => {
       const keys = Array.from({ length: 8_000 }, (_, at) => `${at}`.padStart(37, 's')).join(' ');
       await send(writer, `MSET ${keys.replaceAll(' ', ' 1 ')} 1`);
       const reader = await track('', `MGET other ${keys}`);

@@ -93,7 +93,7 @@ for (const [title, keyring] of [
       await readAll(disk, keyring);
     });
 
-    it('is damaged where its medium gives nothing back, and otherwise unreadable', async () => {
+    it('counts as damaged after a read error of its medium, and otherwise as unreadable', async () => {
       const disk = new MemoryDisk();
       await add(await open(disk, keyring));
       const opened = disk.open.bind(disk);
@@ -201,7 +201,7 @@ describe('an encrypted backup', () => {
     await assert.rejects(open(disk, new Keyring([key])), { code: 'NOT_SEALED', message: /0001\.manifest/ });
   });
 
-  it('shows nothing of what it holds, and opens with its key only', async () => {
+  it('reveals no plaintext, and opens only with its key', async () => {
     const disk = new MemoryDisk();
     await add(await open(disk, new Keyring([key])));
     const bytes = Buffer.from(await fileBytes(disk, '0001.data'));

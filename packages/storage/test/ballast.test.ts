@@ -32,7 +32,7 @@ describe('ballast', () => {
     assert.deepEqual(disk.paths(), []);
   });
 
-  it('is the same one after a restart, and made whole when it was cut off', async () => {
+  it('is reused after a restart, and completed if it was truncated', async () => {
     const disk = diskOf(10_000);
     await new Ballast(disk, ROOT, SIZE_BYTES / 2).hold();
     await new Ballast(disk, ROOT, SIZE_BYTES).hold();

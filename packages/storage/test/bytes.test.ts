@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { ByteReader, ByteWriter } from '../src/bytes/bytes.ts';
 
-describe('bytes laid out', () => {
-  it('come back, wherever the memory of the writer ends', () => {
+describe('binary layouts', () => {
+  it("round-trip wherever the writer's buffer ends", () => {
     for (let length = 0; length < 600; length += 1) {
       const before = new Uint8Array(length).fill(7);
       const writer = new ByteWriter()

@@ -14,14 +14,14 @@ describe('data directory', () => {
     path = join(root, 'deep', 'data');
   });
 
-  it('is made for its owner only, and belongs to nobody at first', async () => {
+  it('is accessible only to its owner, and belongs to no node at first', async () => {
     const directory = await DataDirectory.open(path);
     assert.equal((await stat(path)).mode & 0o777, 0o700);
     assert.equal(await directory.readNode(), undefined);
     await directory.close();
   });
 
-  it('keeps who the node is, always whole', async () => {
+  it("stores the node's identity atomically", async () => {
     const directory = await DataDirectory.open(path);
     await directory.writeNode(record);
     await directory.writeNode({ ...record, bootCounter: 2, hasLog: true });
@@ -108,7 +108,7 @@ describe('data directory', () => {
     await (await DataDirectory.open(path)).close();
   });
 
-  it('is refused when it, or something on the way to it, is a file', async () => {
+  it('is refused if it or a parent is a file', async () => {
     await writeFile(join(root, 'deep'), '');
     await assert.rejects(DataDirectory.open(path), {
       code: 'DIRECTORY_UNUSABLE',
@@ -117,7 +117,7 @@ describe('data directory', () => {
     await assert.rejects(DataDirectory.open(join(root, 'deep')), { code: 'DIRECTORY_UNUSABLE' });
   });
 
-  it('is refused when a file is where it keeps a directory, and is free again then', async () => {
+  it('is refused and unlocked if one of its subdirectories is a file', async () => {
     await (await DataDirectory.open(path)).close();
     for (const name of ['log', 'engine', 'snapshots']) {
       await writeFile(join(path, name), '');
@@ -130,7 +130,7 @@ describe('data directory', () => {
     await (await DataDirectory.open(path)).close();
   });
 
-  it('is refused where the system makes none, as in /proc', async function () {
+  it('is refused if it cannot be created, as in /proc', async function () {
     if (process.platform !== 'linux') skip(this, 'requires Linux');
     const isRefused = {
       code: 'DIRECTORY_UNUSABLE',
@@ -162,7 +162,7 @@ describe('data directory', () => {
     });
   }
 
-  it('belongs to nobody while what will hold data is empty, as where volumes are mounted', async () => {
+  it('belongs to no node while its subdirectories are empty, as with mounted volumes', async () => {
     await mkdir(join(path, 'log'), { recursive: true });
     const directory = await DataDirectory.open(path);
     await directory.nonce(() => 'of a join that was cut off');

@@ -128,7 +128,7 @@ describe('directory lock', () => {
     }
   });
 
-  it('does not take an earlier holder, or half a word of it, for the one that has it', async () => {
+  it('does not mistake an earlier holder or a partial record for the current holder', async () => {
     const lock = await acquireLock(directory);
     const file = join(directory, 'lock', 'holder');
     const text = await readFile(file, 'utf8');
@@ -140,7 +140,7 @@ describe('directory lock', () => {
     await assert.rejects(readFile(file), { code: 'ENOENT' });
   });
 
-  it('is lost when its files are removed, and finds that out; then it leaves those of the next alone', async () => {
+  it('detects that its files were removed, and leaves those of the next holder alone', async () => {
     const path = join(directory, 'lock');
     const lock = await acquireLock(directory);
     await lock.check();
@@ -167,7 +167,7 @@ describe('directory lock', () => {
     assert.deepEqual(await readdir(directory), ['kept']);
   });
 
-  it('leaves alone what is another one by now when it is removed', async () => {
+  it('does not remove files that now belong to another holder', async () => {
     const lock = await acquireLock(directory);
     await rm(join(directory, 'lock'), { recursive: true });
     const { result } = await startContender();
@@ -196,7 +196,7 @@ describe('directory lock', () => {
     });
   });
 
-  it('is held by another when the system says so of the lock, and of nothing else', () => {
+  it('counts as held only if the system reports a lock conflict', () => {
     const refused = (words: string, code = 'LEVEL_LOCKED') =>
       isHeldElsewhere(Object.assign(new Error(`IO error: lock /permission denied/LOCK: ${words}`), { code }));
     for (const words of ['Resource temporarily unavailable', 'Permission denied', 'already held by process']) {

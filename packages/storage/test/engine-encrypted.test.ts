@@ -68,7 +68,7 @@ describe('encrypted engine', () => {
     await snapshot.release();
   });
 
-  it('reads ranges by what is not secret, and goes on behind any key', async () => {
+  it('reads ranges by the public part of their keys, and resumes after any key', async () => {
     const engine = await open(old);
     const users = ['ann', 'bob'].flatMap((user) =>
       ['03', '04', '05'].flatMap((shard) => ['x', 'y', 'z'].map((id) => `user:${user}:${shard}:${id}`)),
@@ -105,7 +105,7 @@ describe('encrypted engine', () => {
     assert.equal(await level(async (database) => (await database.keys({ lt: Buffer.of(0xff) }).all()).length), 1);
   });
 
-  it('goes on after restarts and with newer keys, and is refused without the keys it was encrypted with', async () => {
+  it('works after restarts and with newer keys, and is refused without the keys it was encrypted with', async () => {
     for (const [round, keys] of [[old], [old], [old, young]].entries()) {
       const engine = await open(...keys);
       for (let before = 0; before < round; before += 1) {

@@ -133,7 +133,7 @@ describe('disk engine', () => {
     await assert.rejects(open(directory), { code: 'ENGINE_DAMAGED', message: /batch 4 was lost, but batch 5 was not/ });
   });
 
-  it('takes the loss of its last batches for what it is: the log has them', async () => {
+  it('tolerates the loss of its last batches, which the log still has', async () => {
     const directory = await filled();
     await withLevel(directory, (level) => level.batch([{ type: 'del', key: markerKey(5) }]));
     const engine = await open(directory);
@@ -248,7 +248,7 @@ describe('external engine', () => {
     });
   }
 
-  it('is damaged when its module fails where something was', async () => {
+  it('counts as damaged if its module fails on existing data', async () => {
     const directory = fresh();
     await mkdir(directory);
     await writeFile(join(directory, 'data'), 'x');

@@ -3,7 +3,7 @@ import { runInNewContext } from 'node:vm';
 import { errnoOf } from '../src/errors.ts';
 
 describe('system error codes', () => {
-  it('knows the code of a system error in Jest, where the class Error is another one', () => {
+  it('recognizes a system error in Jest, which has a different Error class', () => {
     const error: unknown = runInNewContext("Object.assign(new Error('no such file'), { code: 'ENOENT' })");
     assert.equal(error instanceof Error, false);
     assert.equal(errnoOf(error), 'ENOENT');

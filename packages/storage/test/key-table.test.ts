@@ -43,7 +43,7 @@ describe('an encrypted engine whose key table cannot be written', () => {
     assert.deepEqual(engine.get(key), put.value);
   });
 
-  it('takes nothing more when older keys could not be forgotten, and still names them', async () => {
+  it('refuses writes if older keys could not be removed, and still lists them', async () => {
     await engine.renewKey(() => {});
     disk.isFull = true;
     await assert.rejects(engine.forgetOlderKeys(), { code: 'ENGINE_FULL' });

@@ -75,7 +75,7 @@ describe('table files of LevelDB', () => {
     await (await open()).close();
   });
 
-  it('that were never finished, or are no longer used, are no damage', async () => {
+  it('that were never finished, or are no longer used, do not count as damage', async () => {
     const engine = await open();
     const seen = new Set<string>();
     for (let round = 0; round < 10; round += 1) {
@@ -142,7 +142,7 @@ describe('table files of LevelDB', () => {
 });
 
 describe('CRC-32C', () => {
-  it('is what others say', () => {
+  it('matches the reference values', () => {
     // RFC 3720, B.4, and the check value of the catalogue.
     assert.equal(crc32c(Buffer.from('123456789')), 0xe3069283);
     assert.equal(crc32c(new Uint8Array(32)), 0x8a9136aa);

@@ -227,11 +227,11 @@ async function stuck(): Promise<undefined> {
 }
 
 describeLog('log after crashes at any disk operation', () => {
-  it('holds all that was acknowledged, and of the rest a state it was really in', async () => {
+  it('keeps everything that was acknowledged, and recovers to a state that it actually had', async () => {
     await fc.assert(fc.asyncProperty(fc.array(incarnation, { minLength: 1, maxLength: 4 }), live), { numRuns: 250 });
   });
 
-  it('does so when the power goes at each operation of one run in turn', async () => {
+  it('does so when the power fails at each operation of one run in turn', async () => {
     const steps: Step[] = [
       { type: 'append', count: 3, sizeBytes: 700, raise: true },
       { type: 'wait' },

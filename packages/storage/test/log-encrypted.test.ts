@@ -35,7 +35,7 @@ function recordStarts(bytes: Uint8Array): number[] {
 }
 
 describe('encrypted log', () => {
-  it('shows nothing of what its entries hold', async () => {
+  it('reveals no plaintext of its entries', async () => {
     const { disk, paths } = await filled();
     for (const path of paths) {
       const stored = Buffer.from(disk.contents(path));

@@ -81,7 +81,7 @@ describeLog('log recovery', () => {
     assert.equal((await open(disk)).lastIndex(), 4);
   });
 
-  it('does not use a file again that it has cut, as if it still had its full length', async () => {
+  it('does not recycle a truncated file as if it had its full length', async () => {
     const disk = new MemoryDisk();
     await (await create(disk)).close();
     const log = await open(disk);
@@ -171,7 +171,7 @@ describeLog('log recovery', () => {
     }
   });
 
-  it('cuts a tail that a power cut tore, and goes on writing after it', async () => {
+  it('truncates a torn tail after a power cut, and continues writing', async () => {
     let hangs = false;
     const disk = new MemoryDisk({
       delay: (operation) => (operation === 'sync' && hangs ? new Promise(() => {}) : undefined),

@@ -27,7 +27,7 @@ async function countedLog() {
 }
 
 describeLog('log', () => {
-  it('shows entries as soon as they are handed in, and calls done later', async () => {
+  it('shows entries as soon as they are appended, and calls done later', async () => {
     const log = await create(new MemoryDisk());
     let isDone = false;
     log.append({ entries: entries(2, 4, 1) }, () => {
@@ -100,7 +100,7 @@ describeLog('log', () => {
     assert.deepEqual(readAll(await open(disk)), expected);
   });
 
-  it('starts anew after an installed snapshot', async () => {
+  it('restarts after an installed snapshot', async () => {
     const disk = new MemoryDisk();
     const log = await create(disk);
     await append(log, { entries: entries(2, 9, 1) });
@@ -162,7 +162,7 @@ describeLog('log', () => {
     assert.deepEqual(again.lastCheckpoint, { index: 100, term: 1, conf, data: new Uint8Array([1, 2]) });
   });
 
-  it('keeps as much log as it was told, behind any checkpoint', async () => {
+  it('keeps the configured amount of log behind any checkpoint', async () => {
     const log = await create(new MemoryDisk(), { keepSizeBytes: 40_000 });
     for (let index = 2; index <= 200; index += 1) await append(log, { entries: [entry(index, 1, 500)] });
     await log.checkpoint({ index: 200, term: 1, conf, data: new Uint8Array() });
@@ -184,7 +184,7 @@ describeLog('log', () => {
     assert.deepEqual([hardState.term, hardState.vote], [9, 3]);
   });
 
-  it('uses trimmed files again', async () => {
+  it('recycles trimmed files', async () => {
     const disk = new MemoryDisk();
     const log = await create(disk);
     for (let round = 0; round < 30; round += 1) {
@@ -198,7 +198,7 @@ describeLog('log', () => {
     assert.equal((await open(disk)).lastIndex(), 301);
   });
 
-  it('goes on trimming after a directory could not be synced', async () => {
+  it('keeps trimming after a directory could not be synced', async () => {
     let failing: number | undefined;
     const disk = new MemoryDisk({
       fault: (operation) => {
@@ -270,7 +270,7 @@ describeLog('log', () => {
     await assert.rejects(append(log, { entries: entries(3, 3, 1) }), { code: 'LOG_FAILED' });
   });
 
-  it('says early that there is no space, and goes on when there is again', async () => {
+  it('reports a lack of space early, and resumes when there is space again', async () => {
     let isFull = false;
     const disk = new MemoryDisk({ fault: (operation) => (operation === 'allocate' && isFull ? 'ENOSPC' : undefined) });
     const log = await create(disk);
@@ -295,7 +295,7 @@ describeLog('log', () => {
     assert.equal((await open(disk)).lastIndex(), 25);
   });
 
-  it('does not hold back more than it was told for a disk that hangs', async () => {
+  it('queues no more than its limit for a hung disk', async () => {
     let hangs = false;
     const disk = new MemoryDisk({
       delay: (operation) => (operation === 'sync' && hangs ? new Promise(() => {}) : undefined),
@@ -307,7 +307,7 @@ describeLog('log', () => {
     for (const wait of [first, ...waits]) await assert.rejects(wait, { code: 'LOG_OVERLOADED' });
   });
 
-  it('ends what waits when it is closed without space', async () => {
+  it('fails pending writes when it is closed without space', async () => {
     let isFull = false;
     const disk = new MemoryDisk({ fault: (operation) => (operation === 'allocate' && isFull ? 'ENOSPC' : undefined) });
     const log = await create(disk);
@@ -352,7 +352,7 @@ describeLog('log', () => {
     });
   }
 
-  it('refuses senseless segment sizes', async () => {
+  it('refuses invalid segment sizes', async () => {
     const disk = new MemoryDisk();
     await assert.rejects(create(disk, { ...options(), segmentSizeBytes: 100 }), RangeError);
   });

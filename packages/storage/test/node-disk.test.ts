@@ -22,7 +22,7 @@ describe('the real disk', () => {
       return (await disk.space('/data')).freeBytes;
     }
 
-    it("64 MiB free on Docker Desktop's share are 64 MiB, by Node.js where it tells, else by df", async () => {
+    it("reports 64 MiB free on Docker Desktop's share correctly, through Node.js or else df", async () => {
       let dfCalls = 0;
       const counting = async () => {
         dfCalls += 1;
@@ -34,7 +34,7 @@ describe('the real disk', () => {
       assert.equal(await freeBytes({ statfs: async () => ({ ...share, frsize: 4_096 }), df: refusing }), 67_108_864);
     });
 
-    it('large blocks of other file systems, and where there is no df, are taken as they are told', async () => {
+    it('trusts the large block size of other file systems, and where df is missing', async () => {
       const refusing = () => Promise.reject(refused('ENOENT'));
       assert.equal(await freeBytes({ df: refusing }), 16_384 * 1_048_576);
       const network = { ...share, type: 0x69_69 };
@@ -42,7 +42,7 @@ describe('the real disk', () => {
     });
 
     for (const code of ['EPERM', 'EISDIR', 'EACCES']) {
-      it(`Windows refuses to sync a directory (${code}): what was written counts all the same`, async () => {
+      it(`accepts a write although Windows refuses to sync a directory (${code})`, async () => {
         const refuse = () => Promise.reject(refused(code));
         const systems: Partial<DiskSystem>[] = [
           { openDirectory: refuse },
@@ -71,7 +71,7 @@ describe('the real disk', () => {
       assert.equal(syncs, 1);
     });
 
-    it('a virus scanner on Windows has a new file open for a moment: it is renamed after that', async () => {
+    it('retries a rename while a virus scanner on Windows holds the file open', async () => {
       let attempts = 0;
       const rename = async () => {
         attempts += 1;

@@ -60,7 +60,7 @@ async function assertReplaced(disk: MemoryDisk): Promise<void> {
   assert.equal(disk.paths().length, FILES.length + 2, disk.paths().join(' '));
 }
 
-describe('replacing what a damaged node keeps', () => {
+describe("replacing a damaged node's data", () => {
   it('moves all of it aside, deletes nothing, and keeps the key', async () => {
     const disk = await used();
     assert.deepEqual(await replace(disk), granted);
@@ -90,7 +90,7 @@ describe('replacing what a damaged node keeps', () => {
     assert.equal((await beginReplacement(disk, ROOT, loss)).aside, 'damaged-20260131T235959Z-2');
   });
 
-  it('is whole after a power cut at every step, and another in the next attempt', async () => {
+  it('completes after a power cut at every step, and another in the next attempt', async () => {
     let steps = 0;
     for (let seed = 1; seed <= 20; seed += 1) {
       for (let cut = 1; ; cut += 1) {
@@ -134,7 +134,7 @@ describe('replacing what a damaged node keeps', () => {
     if (note?.granted) await completeReplacement(disk, ROOT, { ...note, granted: note.granted });
   }
 
-  it('is refused when its note is cut or changed', async () => {
+  it('is refused when its record is truncated or changed', async () => {
     const disk = await used();
     await beginReplacement(disk, ROOT, loss);
     const text = textOf(disk, `${ROOT}/replacement.json`);
@@ -148,7 +148,7 @@ describe('replacing what a damaged node keeps', () => {
     ['leads out of the data directory', { ...loss, aside: '../x', granted: null }],
     ['names no node', { ...loss, aside: 'damaged-1', granted: { nodeId: 1 } }],
   ] as const) {
-    it(`is refused when its note ${why}`, async () => {
+    it(`is refused when its record ${why}`, async () => {
       const disk = await used();
       await replaceJsonFile(disk, ROOT, 'replacement.json', note);
       await assert.rejects(readReplacement(disk, ROOT), {

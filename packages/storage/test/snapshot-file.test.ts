@@ -42,7 +42,7 @@ for (const [title, envelope] of [
   describe(title, () => {
     const open = (disk: Disk, clusterId = 'c1') => SnapshotFiles.open(disk, directory, clusterId, envelope);
 
-    it('give back header and chunks, also after a restart', async () => {
+    it('return header and chunks, also after a restart', async () => {
       const disk = new MemoryDisk();
       await save(await open(disk));
       disk.crash(() => 0);
@@ -63,7 +63,7 @@ for (const [title, envelope] of [
       );
     });
 
-    it('appear only when they are whole and durable, wherever the power goes', async () => {
+    it('appear only when complete and durable, whenever the power fails', async () => {
       for (let crashAt = 1; crashAt <= 14; crashAt += 1) {
         let countdown = Number.POSITIVE_INFINITY;
         const disk = new MemoryDisk({
@@ -93,7 +93,7 @@ for (const [title, envelope] of [
       }
     });
 
-    it('show any changed byte', async () => {
+    it('detect any changed byte', async () => {
       const disk = new MemoryDisk();
       await save(await open(disk), meta, [new Uint8Array(100).fill(7), new Uint8Array(50)]);
       const [name] = await disk.list(directory);
@@ -121,7 +121,7 @@ for (const [title, envelope] of [
       assert.deepEqual(Buffer.concat(await chunksOf(files)), Buffer.concat(sampleChunks()));
     });
 
-    it('show that their end is missing, or that something follows it', async () => {
+    it('detect truncation and trailing bytes', async () => {
       const disk = new MemoryDisk();
       const files = await open(disk);
       await save(files);

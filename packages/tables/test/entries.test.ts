@@ -79,7 +79,7 @@ const step = fc.oneof(
 );
 
 describe('entries in memory', () => {
-  it('hold what was put last, and views what was there when they began', () => {
+  it('hold the latest values, while views see those from their start', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const shown = new Shown(1e9);
@@ -106,7 +106,7 @@ describe('entries in memory', () => {
     }
   });
 
-  it('let go only of what the engine has, once there is too much', () => {
+  it('evict only what the engine has stored, once over budget', () => {
     const shown = new Shown(1_000_000);
     for (let i = 0; i < 4_000; i += 1) shown.put(`id ${i}`, 'x'.repeat(900));
     for (let i = 0; i < 200; i += 1) shown.entries.freeMemory();
@@ -196,7 +196,7 @@ describe('entries in memory', () => {
     assert.deepEqual(starts(), before);
   });
 
-  it('that are in use stay while a view is open, even if what was let go of takes memory until it is closed', () => {
+  it('that are in use stay while a view is open, although retired ones take memory until it closes', () => {
     const shown = new Shown(1_000_000);
     for (let i = 0; i < 2_000; i += 1) {
       shown.put(`id ${i}`, 'x'.repeat(900));

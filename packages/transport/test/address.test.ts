@@ -44,12 +44,12 @@ describe('an address', () => {
     });
   }
 
-  it('is printed with brackets round IPv6', () => {
+  it('is printed with brackets around IPv6', () => {
     assert.equal(formatAddress({ host: '::1', port: 1 }), '[::1]:1');
     assert.equal(formatAddress({ host: 'name', port: 1 }), 'name:1');
   });
 
-  it('is loopback only where nobody else can come from', () => {
+  it('counts as loopback only if no other host can use it', () => {
     for (const host of ['127.0.0.1', '127.255.0.9', '::1', '::ffff:127.0.0.1', 'localhost'])
       assert.ok(isLoopback(host));
     for (const host of ['128.0.0.1', '0.0.0.0', '::', '::2', '::ffff:10.0.0.1', '127.example.org']) {

@@ -27,7 +27,7 @@ describe('a certificate', () => {
     identity = await generateKeyPair('Ed25519');
   });
 
-  it('proves the peer whose key vouches for it', async () => {
+  it('authenticates the peer whose key signed it', async () => {
     const { cert } = await makeCertificate(identity);
     assert.ok(peerIdFromPrivateKey(identity).equals(await peerOf(new X509Certificate(cert))));
   });
@@ -40,7 +40,7 @@ describe('a certificate', () => {
     }
   });
 
-  it('proves nobody when a byte of it is another', async () => {
+  it('authenticates nobody if a byte has changed', async () => {
     const { raw } = new X509Certificate((await makeCertificate(identity)).cert);
     const proven: number[] = [];
     for (let at = 0; at < raw.length; at += 1) {

@@ -103,7 +103,7 @@ for (const [name, pair] of Object.entries(connections)) {
       assert.equal(near.queuedBytes, 0);
     });
 
-    it('applies back-pressure again and again, and tells each time when to go on', async () => {
+    it('applies backpressure repeatedly, and signals each drain', async () => {
       const { near, far } = await pair();
       let received = 0;
       far.onFrame = (frame) => {
@@ -145,7 +145,7 @@ for (const [name, pair] of Object.entries(connections)) {
       assert.equal(got.at(-1), '9');
     });
 
-    it('sends what is queued before it closes, and closes the far end in order', async () => {
+    it('sends what is queued before it closes, and closes the remote end gracefully', async () => {
       const { near, far } = await pair();
       const received = frames(far, 40);
       for (let at = 0; at < 40; at++) near.send(Buffer.alloc(100_000, at));
@@ -156,7 +156,7 @@ for (const [name, pair] of Object.entries(connections)) {
       assert.equal(await nearClosed, undefined);
     });
 
-    it('leaves a far end that reads slowly what it was sent, and does not wait for it', async () => {
+    it('lets a slow reader receive what was sent, without waiting for it', async () => {
       const { near, far } = await pair();
       far.pause();
       const received = frames(far, 3);
@@ -168,7 +168,7 @@ for (const [name, pair] of Object.entries(connections)) {
       assert.equal(await closing(far), undefined);
     });
 
-    it('tells its close exactly once, and sends nothing afterwards', async () => {
+    it('reports its close exactly once, and sends nothing afterwards', async () => {
       const { near, far } = await pair();
       const closes: (Error | undefined)[] = [];
       near.onClose = (error) => closes.push(error);
@@ -186,7 +186,7 @@ for (const [name, pair] of Object.entries(connections)) {
       brokenOff(await closing(far));
     });
 
-    it('tells that the far end broke off within a frame', async () => {
+    it('reports that the peer disconnected within a frame', async () => {
       const { near, far } = await pair();
       far.onFrame = () => assert.fail('it was handed out');
       near.send(Buffer.alloc(4 * 1_048_576));

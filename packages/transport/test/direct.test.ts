@@ -80,7 +80,7 @@ describe('a direct connection', () => {
     await six?.close();
   });
 
-  it('is given up when the signal says so, and tells whether that was for want of time', async () => {
+  it('is aborted by its signal, and reports whether that was a timeout', async () => {
     const silent = await listen(0, (socket) => socket.resume());
     const dial = (signal: AbortSignal) => directly().dial(silent, protocol, { signal });
     await assert.rejects(dial(AbortSignal.timeout(50)), withCode('UNREACHABLE'));
@@ -108,7 +108,7 @@ describe('a direct connection', () => {
     await until(() => open === 0);
   });
 
-  it('is refused to who opens too many at once, and to who opens too many a second', async () => {
+  it('is refused to a client that opens too many at once or per second', async () => {
     for (const limits of [{ pendingConnectionsMax: 5 }, { connectionsPerSecondMax: 5 }]) {
       const server = await listening({ limits });
       const sockets = Array.from({ length: 8 }, () => connectSocket(portOf(server), '127.0.0.1').resume());

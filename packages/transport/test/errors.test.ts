@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { runInNewContext } from 'node:vm';
 import { abortedDialError, dialProblemOf } from '../src/errors.ts';
 
-describe('why a dial failed', () => {
-  it('is told too where the errors of Node.js are of other classes, as in Jest', () => {
+describe('the cause of a failed dial', () => {
+  it('is reported even if Node.js errors have other classes, as in Jest', () => {
     const refused: unknown = runInNewContext(`new AggregateError([new Error('connect ECONNREFUSED ::1:1')])`);
     assert.equal(dialProblemOf(refused), 'connection refused (IPv6)');
     const reason: unknown = runInNewContext(`Object.assign(new Error('late'), { name: 'TimeoutError' })`);

@@ -36,7 +36,7 @@ function read(reader: FrameReader, chunks: readonly Uint8Array[]): Buffer[] {
 }
 
 describe('frames', () => {
-  it('come out of any cut of the stream as they went in', () => {
+  it('arrive unchanged however the stream is split', () => {
     const part = fc.oneof(
       fc.uint8Array({ maxLength: 40 }),
       fc.nat({ max: 300_000 }).map((n) => Buffer.alloc(n, n)),
@@ -96,7 +96,7 @@ describe('frames', () => {
     assert.ok([...buffers].reduce((sum, sizeBytes) => sum + sizeBytes) < 1.5 * 160 * chunk.length);
   });
 
-  it('of a lying length take no memory before their bytes come', () => {
+  it('with a false length take no memory before their bytes arrive', () => {
     // So many that garbage of other tests, if it is collected meanwhile, cannot hide what they take.
     const readers = Array.from({ length: 5_000 }, () => new FrameReader(64 * 1_048_576));
     const before = process.memoryUsage().arrayBuffers;

@@ -26,7 +26,7 @@ import { type Channel, createHost, generatePrivateKey, peerIdOf } from '../src/i
 describe('a host', () => {
   afterEach(closeHosts);
 
-  it('has the peer id of its private key, and sees the far end as who it is', async () => {
+  it('has the peer id of its private key, and identifies the remote peer', async () => {
     const privateKey = await generatePrivateKey();
     const server = await listening({ privateKey });
     const client = await dialling();
@@ -135,7 +135,7 @@ describe('a host', () => {
     silent.close();
   });
 
-  it('keeps no socket of those who leave, wherever they are in the handshake', async () => {
+  it('leaks no socket if a peer leaves at any point of the handshake', async () => {
     const server = await listening();
     server.handle(protocol, () => {});
     const port = Number(addressOf(server).split(':').at(-1));
@@ -196,7 +196,7 @@ describe('a host', () => {
     }
   });
 
-  it('gives up a connection on which a peer does not answer, and dials it anew', async () => {
+  it('drops a connection on which a peer does not answer, and redials', async () => {
     const file = fileURLToPath(new URL('./doomed-peer.ts', import.meta.url));
     const child = spawn(process.execPath, [...process.execArgv, file], { stdio: ['ignore', 'pipe', 'inherit'] });
     try {

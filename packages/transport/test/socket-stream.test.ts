@@ -23,7 +23,7 @@ describe('a socket as a stream', () => {
     server.close();
   });
 
-  it('is given up when the far end takes nothing, also after a time in which nothing was said', () => {
+  it('is aborted if the peer reads nothing, even after an idle period', () => {
     const stream = new SocketStream(near);
     near.emit('timeout');
     assert.equal(stream.status, 'open');
@@ -32,7 +32,7 @@ describe('a socket as a stream', () => {
     assert.equal(stream.status, 'closed');
   });
 
-  it('is gone soon after it was closed, although the far end goes on sending', async () => {
+  it('is destroyed soon after its close, although the peer keeps sending', async () => {
     const stream = new SocketStream(near, { lingerMs: 200 });
     near.resume();
     await stream.close();

@@ -18,7 +18,7 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
 }
 
 describe('compression', () => {
-  it('gives back every payload, by every codec, whatever its first bytes are', () => {
+  it('round-trips every payload with every codec, whatever its first bytes', () => {
     fc.assert(
       fc.property(payloads, fc.constantFrom(...codecs), fc.integer({ min: 0, max: 400 }), (payload, codec, at) => {
         const packed = joined(pack(payload, { codec, thresholdBytes: at }));
@@ -35,7 +35,7 @@ describe('compression', () => {
     }
   });
 
-  it('makes text smaller from the threshold on, and leaves what is below it', () => {
+  it('compresses text from the threshold on, and nothing below it', () => {
     const text = new TextEncoder().encode('{"cart":[1,2,3]},'.repeat(100));
     for (const codec of ['deflate', 'brotli'] satisfies Codec[]) {
       assert.ok(joined(pack(text, { codec, thresholdBytes: text.length })).length < text.length / 4);
@@ -43,7 +43,7 @@ describe('compression', () => {
     }
   });
 
-  it('refuses what was not packed: nothing else than a payload or a RangeError comes out', () => {
+  it('returns a payload or throws a RangeError for arbitrary input', () => {
     const text = new TextEncoder().encode('{"cart":[1,2,3]},'.repeat(100));
     const samples = codecs.map((codec) => joined(pack(text, { codec, thresholdBytes: 1 })));
     fc.assert(
@@ -83,7 +83,7 @@ describe('encryption', () => {
     );
   });
 
-  it('opens nothing of which a bit has changed', () => {
+  it('fails to decrypt if any bit has changed', () => {
     const aad = Uint8Array.of(1, 2, 3);
     const encrypted = joined(key.sealer(salt, 'test').seal(7, aad, [new Uint8Array(50)]));
     for (let bit = 0; bit < encrypted.length * 8; bit += 1) {

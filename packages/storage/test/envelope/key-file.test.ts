@@ -72,7 +72,7 @@ describe('key file', () => {
     }
   });
 
-  it('is never made over another', async () => {
+  it('never overwrites another', async () => {
     await createKeyFile(file);
     const before = await readFile(file, 'utf8');
     assert.match(await refusal(createKeyFile(file)), /already exists.*holdfast key add/);
@@ -80,7 +80,7 @@ describe('key file', () => {
   });
 
   for (const mode of [0o440, 0o444, 0o640, 0o644]) {
-    it(`a file of mode 0${mode.toString(8)}, as secrets are mounted: taken, with a warning`, async () => {
+    it(`a file of mode 0${mode.toString(8)}, as secrets are mounted: accepted, with a warning`, async () => {
       const id = await createKeyFile(file);
       await chmod(file, mode);
       const warnings: string[] = [];
@@ -93,7 +93,7 @@ describe('key file', () => {
     });
   }
 
-  it('a file in UTF-16: refused by name, and no key is added to it', async () => {
+  it('is refused in UTF-16 with the encoding named, and gets no new key', async () => {
     const text = `\ufeff${randomBytes(32).toString('hex')}\r\n`;
     await writeFile(file, text, { encoding: 'utf16le', mode: 0o600 });
     assert.match(await refusal(readKeyFile(file)), /UTF-16.*save it as UTF-8/);
