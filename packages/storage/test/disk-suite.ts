@@ -24,7 +24,7 @@ export function diskSuite(name: string, make: () => Promise<{ disk: Disk; root: 
       await file.close();
     });
 
-    it('reads a file that it opened only for that', async () => {
+    it('reads a file that it opened read-only', async () => {
       const written = await disk.open(`${root}/a`, { create: true });
       written.writeSync([Uint8Array.of(7)], 0);
       await written.close();
@@ -70,7 +70,7 @@ export function diskSuite(name: string, make: () => Promise<{ disk: Disk; root: 
       assert.deepEqual(await disk.list(`${root}/d`), []);
     });
 
-    it('does not open what is not there', async () => {
+    it('does not open a missing file', async () => {
       await assert.rejects(disk.open(`${root}/none`, { create: false }), { code: 'ENOENT' });
     });
   });

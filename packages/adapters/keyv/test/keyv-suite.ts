@@ -33,7 +33,7 @@ export function keyvSuite(client: () => Client): void {
     assert.equal((await client().meta('ttl:keyv:keyv:always'))?.ttlMs, null);
   });
 
-  it('keeps namespaces and prefixes apart, those that begin alike too', async () => {
+  it('keeps namespaces and prefixes apart, even if one starts with the other', async () => {
     const [one, two] = ['a', 'a:b'].map(
       (namespace) => new Keyv({ store: new Keyv5Holdfast({ client: client(), prefix: 'names:' }), namespace }),
     );
@@ -44,7 +44,7 @@ export function keyvSuite(client: () => Client): void {
     assert.deepEqual([await one?.get('k'), await two?.get('k')], [undefined, 2]);
   });
 
-  it('serves Keyv 6, whose expiries are times', async () => {
+  it('serves Keyv 6, whose expiries are timestamps', async () => {
     const store = new Keyv6Holdfast({ client: client(), prefix: 'six:' });
     const keyv = new Keyv6({ store, namespace: 'n' });
     await keyv.set('short', 1, 30);

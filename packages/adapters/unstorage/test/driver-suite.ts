@@ -15,7 +15,7 @@ export function driverSuite(client: () => Client): void {
   });
   const prefix = () => `${count}:`;
 
-  it('has and gets what was set, and not what was not', async () => {
+  it('finds only the items that were set', async () => {
     assert.equal(await storage.hasItem('s1:a'), false);
     assert.equal(await storage.getItem('s1:a'), null);
     await storage.setItem('s1:a', 'test_data');
@@ -58,7 +58,7 @@ export function driverSuite(client: () => Client): void {
     assert.equal(await storage.getItemRaw('none'), null);
   });
 
-  it('ends items lifetimeMs after they were first set', async () => {
+  it('expires items lifetimeMs after they were first set', async () => {
     const limited = holdfastDriver({ client: client(), prefix: prefix(), lifetimeMs: 60_000 });
     await limited.setItem?.('limited', 'a', { ttl: 60 });
     const first = await client().meta(`${prefix()}limited`);
@@ -68,7 +68,7 @@ export function driverSuite(client: () => Client): void {
     assert.equal(second?.expiresAt, first?.expiresAt);
   });
 
-  it('lists keys, of all or below a base', async () => {
+  it('lists all keys, or those below a base', async () => {
     await Promise.all(['a:1', 'a:2', 'ab:3', 'b'].map((key) => storage.setItem(key, key)));
     assert.deepEqual((await storage.getKeys()).sort(), ['a:1', 'a:2', 'ab:3', 'b']);
     assert.deepEqual((await storage.getKeys('a')).sort(), ['a:1', 'a:2']);
@@ -79,7 +79,7 @@ export function driverSuite(client: () => Client): void {
     assert.equal((await storage.getKeys()).length, 600);
   });
 
-  it('removes items, and what is not there', async () => {
+  it('removes items, and ignores missing ones', async () => {
     await storage.setItem('gone', 1);
     await storage.removeItem('gone');
     await storage.removeItem('gone');
@@ -96,7 +96,7 @@ export function driverSuite(client: () => Client): void {
     assert.ok(await client().meta('another'));
   });
 
-  it('ends items after their seconds', async () => {
+  it('expires items after their TTL in seconds', async () => {
     const brief = createStorage({ driver: holdfastDriver({ client: client(), prefix: prefix(), ttl: 0.03 }) });
     await brief.setItem('default', 1);
     await brief.setItem('own', 1, { ttl: 60 });
@@ -106,7 +106,7 @@ export function driverSuite(client: () => Client): void {
     await assert.rejects(brief.setItem('wrong', 1, { ttl: '5m' }), isInvalid);
   });
 
-  it('tells what it knows of an item', async () => {
+  it('returns the metadata of an item', async () => {
     const startMs = performance.now();
     await storage.setItem('meta', 'text', { ttl: 60 });
     const meta = await storage.getMeta('meta');
@@ -116,7 +116,7 @@ export function driverSuite(client: () => Client): void {
     assert.equal(meta.size, 5);
   });
 
-  it('is mounted below others, and let go without closing the client', async () => {
+  it('is mounted below others, and unmounted without closing the client', async () => {
     const root = createStorage();
     root.mount('sessions', holdfastDriver({ client: client(), prefix: prefix() }));
     await root.setItem('sessions:s1', { user: 'ada' });
