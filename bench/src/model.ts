@@ -62,8 +62,7 @@ export interface RunReport {
 }
 
 export type ClientResponse =
-  | { readonly type: 'done'; readonly report?: RunReport }
-  | { readonly type: 'failed'; readonly message: string };
+  { readonly type: 'done'; readonly report?: RunReport } | { readonly type: 'failed'; readonly message: string };
 
 /** One line of the result table. */
 export interface Measurement {

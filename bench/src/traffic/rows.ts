@@ -11,15 +11,7 @@ export const trafficSystems = [
 ] as const satisfies readonly SystemName[];
 
 export type Metric =
-  | 'round trips'
-  | 'median'
-  | 'p99'
-  | 'p99.9'
-  | 'CPU'
-  | 'total CPU'
-  | 'throughput'
-  | 'proxy CPU'
-  | 'proxy memory';
+  'round trips' | 'median' | 'p99' | 'p99.9' | 'CPU' | 'total CPU' | 'throughput' | 'proxy CPU' | 'proxy memory';
 
 export interface Row {
   readonly name: string;

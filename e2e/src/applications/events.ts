@@ -8,15 +8,7 @@ import type { Host } from './hosts.ts';
 import { ProxyDeployment } from './proxy-deployment.ts';
 
 export type EventName =
-  | 'calm'
-  | 'kill'
-  | 'freeze'
-  | 'partition'
-  | 'drain'
-  | 'restart'
-  | 'clocks'
-  | 'quorum'
-  | 'proxy-restart';
+  'calm' | 'kill' | 'freeze' | 'partition' | 'drain' | 'restart' | 'clocks' | 'quorum' | 'proxy-restart';
 
 /** The events that no route can hide from an application. */
 export const outages: readonly string[] = ['quorum', 'proxy-restart'] satisfies EventName[];

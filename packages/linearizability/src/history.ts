@@ -77,12 +77,7 @@ export interface TouchOperation extends Call {
 
 /** An operation in a history. Add new kinds here and wherever `op` is inspected. */
 export type Operation =
-  | StoreOperation
-  | CreateOperation
-  | CasOperation
-  | GetOperation
-  | DeleteOperation
-  | TouchOperation;
+  StoreOperation | CreateOperation | CasOperation | GetOperation | DeleteOperation | TouchOperation;
 export type WriteOperation = StoreOperation | CreateOperation | CasOperation;
 
 /** An injected fault. Informational: it does not affect the verdict. */

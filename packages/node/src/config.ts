@@ -13,8 +13,7 @@ type NodeHttpSettings = Omit<HttpSettings, 'listen'> & { readonly listen?: strin
  * succeeds.
  */
 export type SecretsReload =
-  | { readonly secrets: readonly [current: Uint8Array, next?: Uint8Array] }
-  | { readonly problem: string };
+  { readonly secrets: readonly [current: Uint8Array, next?: Uint8Array] } | { readonly problem: string };
 
 /** Options for `startNode`. Omitted options are read from the data directory or take their defaults. */
 export interface NodeConfig {

@@ -21,6 +21,10 @@ function nested(levels: number, innermost: unknown = 0): unknown {
 }
 
 describe('session data', () => {
+  it('encodes a date after 2106 as earlier releases did, because guards compare bytes', () => {
+    assert.equal(Buffer.from(encodeValue(new Date(2 ** 33 * 1_000))).toString('hex'), 'c70cff000000000000000200000000');
+  });
+
   it('comes back as it was, whatever it holds, and every node takes it', () => {
     const text = fc.oneof(
       fc.string({ unit: 'binary' }),

@@ -22,13 +22,7 @@ import {
 
 /** The reason a message or proposal was rejected. */
 export type StepProblem =
-  | 'no-leader'
-  | 'overloaded'
-  | 'transferring'
-  | 'removed'
-  | 'forwarding-disabled'
-  | 'peer-not-found'
-  | 'local-message';
+  'no-leader' | 'overloaded' | 'transferring' | 'removed' | 'forwarding-disabled' | 'peer-not-found' | 'local-message';
 
 export type SavedCore = ReturnType<Core['save']>;
 

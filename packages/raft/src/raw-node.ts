@@ -28,8 +28,7 @@ import {
 
 /** An accepted proposal was appended locally or forwarded to the leader. It is not guaranteed to commit. */
 export type ProposeResult =
-  | { readonly ok: true }
-  | { readonly ok: false; readonly reason: StepProblem; readonly lead: NodeId };
+  { readonly ok: true } | { readonly ok: false; readonly reason: StepProblem; readonly lead: NodeId };
 
 /** Immutable node state returned by {@link RawNode.save}. Equal states have equal JSON. */
 export interface SavedRawNode {

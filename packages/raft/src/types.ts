@@ -172,10 +172,7 @@ export interface LogView {
 }
 
 export type ConfChangeType =
-  | 'ConfChangeAddNode'
-  | 'ConfChangeRemoveNode'
-  | 'ConfChangeUpdateNode'
-  | 'ConfChangeAddLearnerNode';
+  'ConfChangeAddNode' | 'ConfChangeRemoveNode' | 'ConfChangeUpdateNode' | 'ConfChangeAddLearnerNode';
 export interface ConfChangeSingle {
   readonly type: ConfChangeType;
   readonly nodeId: NodeId;

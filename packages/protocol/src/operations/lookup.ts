@@ -23,9 +23,7 @@ import {
 type AnyRequest = { readonly type: string };
 /** A definition without its request and response types. This is safe, because callers select it by `request.type`. */
 export type AnyDefinition =
-  | Write<AnyRequest, unknown>
-  | QueryDefinition<AnyRequest, unknown>
-  | SystemWrite<AnyRequest, unknown>;
+  Write<AnyRequest, unknown> | QueryDefinition<AnyRequest, unknown> | SystemWrite<AnyRequest, unknown>;
 
 const definitions = [...writes, ...queries, ...systemWrites] as unknown as readonly AnyDefinition[];
 const byCode: (AnyDefinition | undefined)[] = [];

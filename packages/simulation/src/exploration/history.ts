@@ -18,8 +18,7 @@ export interface History {
 }
 
 export type Observation =
-  | { readonly history: History; readonly problem?: never }
-  | { readonly history?: never; readonly problem: string };
+  { readonly history: History; readonly problem?: never } | { readonly history?: never; readonly problem: string };
 
 export class Histories {
   readonly #interning = new Interning<History>();

@@ -24,8 +24,7 @@ import { changeTree } from './trees.ts';
 
 /** An expected result or failure. Omitted fields are not compared. */
 export type Expected =
-  | { readonly ok: true; readonly answer: object }
-  | { readonly ok: false; readonly failure: object };
+  { readonly ok: true; readonly answer: object } | { readonly ok: false; readonly failure: object };
 
 type Fields = Map<string, Uint8Array | undefined>;
 

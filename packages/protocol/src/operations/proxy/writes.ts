@@ -57,11 +57,7 @@ export interface RedisBeginFlushCommand {
 }
 
 export type ProxyWrite =
-  | RedisBeginFlushCommand
-  | RedisWriteCommand
-  | RedisSetCommand
-  | RedisExpireCommand
-  | RedisFlushCommand;
+  RedisBeginFlushCommand | RedisWriteCommand | RedisSetCommand | RedisExpireCommand | RedisFlushCommand;
 
 const effectsCodec = response<EffectsResult>({ outcome: choice('applied', 'retry'), output: bytesOrNull });
 const SINCE = sinceVersion.proxies;
