@@ -288,6 +288,12 @@ export class Connection {
     return this.#probe !== undefined;
   }
 
+  /** The duration of the last probe, or the age of the one in flight if that is greater. */
+  get probeMs(): number {
+    const nowMs = this.#clock.monotonicMs();
+    return Math.max(this.liveness.probeMs, nowMs - (this.#probe?.sentAtMs ?? nowMs));
+  }
+
   /** Resolves to whether the node can serve a linearizable read. Callers share a probe that is in flight. */
   probe(): Promise<boolean> {
     if (this.hasEnded || (this.draining && this.#inFlight.size === 0)) return Promise.resolve(false);

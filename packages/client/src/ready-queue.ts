@@ -145,7 +145,7 @@ export class ReadyQueue {
     const late: OpenRequest[] = [];
     let capacity = Math.min(inFlightMax - connection.inFlight, this.#capacityWhileShedding(connection));
     capacity = Math.min(capacity, this.#window - connection.writesInFlight);
-    const allowed = this.#limit?.capacity(first, connection.writesInFlight, nowMs) ?? capacity;
+    const allowed = this.#limit?.capacity(first, connection, nowMs) ?? capacity;
     const isLimited = allowed < capacity;
     capacity = Math.min(capacity, allowed);
     const isCongested = this.#limit?.isCongested(nowMs) === true;

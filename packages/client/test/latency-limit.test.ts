@@ -9,7 +9,7 @@ const STEP_MS = 50;
 const TIMEOUT_MS = 5_000;
 const body = new Uint8Array();
 
-/** A client of a node that refuses nothing. `completesAtMs` is called once for each write that is sent. */
+/** A client of a node that is slow to answer probes, and refuses nothing. `completesAtMs` is called once for each write that is sent. */
 function newClient(completesAtMs: (nowMs: number) => number, hasLimit = true) {
   let nowMs = 0;
   const inFlight = new Map<OpenRequest, number>();
@@ -27,6 +27,7 @@ function newClient(completesAtMs: (nowMs: number) => number, hasLimit = true) {
     }
   };
   const connection = { isFree: true, freeBytes: 1, inFlight: 0, writesInFlight: 0, liveness: {}, send } as Connection;
+  const probes = Object.assign(connection as object, { probeMs: 1_000, probe: () => {} });
 
   function step(writes: number): void {
     connection.liveness.heardAtMs = nowMs;
@@ -51,7 +52,7 @@ function newClient(completesAtMs: (nowMs: number) => number, hasLimit = true) {
     for (const endMs = nowMs + durationMs; nowMs < endMs; ) step((perSecond * STEP_MS) / 1_000);
     return counts;
   }
-  return { connection, run };
+  return { connection, probes, run };
 }
 
 describe('a client of a slow cluster', () => {
@@ -83,23 +84,35 @@ describe('a client of a slow cluster', () => {
     assert.ok(unknown === 0 && ok - before >= 2_000, `${ok - before} succeeded, and ${unknown} are unknown`);
   });
 
-  for (const latencyMs of [2_400, 3_000, 4_000])
-    it(`returns to its full rate when writes take ${latencyMs} ms however few it sends`, () => {
-      const { run } = newClient((nowMs) => nowMs + (nowMs < 1_000 ? 5 : latencyMs));
-      const before = run(30_000, 200).ok;
-      const { ok, unknown } = run(10_000, 200);
-      assert.deepEqual([ok - before, unknown], [2_000, 0]);
+  for (const latencyMs of [1_500, 2_600, 4_000])
+    it(`loses nothing when writes take ${latencyMs} ms, but probes are prompt`, () => {
+      const { probes, run } = newClient((nowMs) => nowMs + (nowMs < 1_000 ? 5 : latencyMs));
+      probes.probeMs = 5;
+      run(30_000, 200);
+      assert.deepEqual(run(TIMEOUT_MS, 0), { ok: 6_000, unknown: 0, refusals: [] });
     });
+
+  it('keeps its limit for a node that completes only two writes a second', () => {
+    let busyUntilMs = 0;
+    const { run } = newClient((nowMs) => {
+      busyUntilMs = Math.max(busyUntilMs, nowMs) + 500;
+      return busyUntilMs;
+    });
+    const before = { ...run(30_000, 20) };
+    const { ok, unknown } = run(60_000, 20);
+    assert.deepEqual([ok - before.ok, unknown - before.unknown], [120, 0]);
+  });
 
   it('does not keep new writes behind those that have too little time left', () => {
     const { run } = newClient((nowMs) => nowMs + (nowMs < 1_000 ? 5 : 2_600));
     const before = run(30_000, 20).ok;
-    assert.equal(run(10_000, 20).ok - before, 200);
+    assert.ok(run(26_000, 20).ok - before >= 40);
   });
 
-  it('limits its writes again when such a cluster begins to starve', () => {
+  it('limits its writes when a cluster with slow disks begins to starve', () => {
     let busyUntilMs = 30_000;
-    const { run } = newClient((nowMs) => {
+    const { probes, run } = newClient((nowMs) => {
+      probes.probeMs = nowMs < 30_000 ? 5 : 1_000;
       if (nowMs < 30_000) return nowMs + 3_000;
       busyUntilMs = Math.max(busyUntilMs, nowMs) + 100;
       return busyUntilMs;

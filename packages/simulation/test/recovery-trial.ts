@@ -39,7 +39,11 @@ export function machineIn(cluster: VirtualCluster, role: Role): Machine {
   return found?.machine ?? assert.fail(`there is no ${role}`);
 }
 
-export function clientOn({ world }: VirtualCluster, { hostAddress }: Machine): CountedClient {
+export function clientOn(
+  { world }: VirtualCluster,
+  { hostAddress }: Machine,
+  given: Partial<ClientOptions> = {},
+): CountedClient {
   const { scheduler } = world;
   const random = world.random.clients;
   const environment: Environment = {
@@ -69,7 +73,11 @@ export function clientOn({ world }: VirtualCluster, { hostAddress }: Machine): C
     host: { dial } as typeof host,
     [environmentOption]: environment,
   };
-  return { client: new Client({ ...options, timeoutMs: 30_000 } as ClientOptions), dials, hasMoved: () => hasMoved };
+  return {
+    client: new Client({ ...options, timeoutMs: 30_000, ...given } as ClientOptions),
+    dials,
+    hasMoved: () => hasMoved,
+  };
 }
 
 export function inject({ world, machines }: VirtualCluster, victim: Machine, fault: Fault): void {
