@@ -4,7 +4,7 @@ import type { Clock } from '@holdfast/base';
 import { localPrincipal, type Principal } from '@holdfast/frontend';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { SharedState } from '../src/cluster/shared-state.ts';
-import { afterPause, paced } from '../src/execution/pacing.ts';
+import { afterPause, paced, requestTurn } from '../src/execution/pacing.ts';
 import { shaOf } from '../src/lua/script-text.ts';
 
 const stoppedClock: Clock = { monotonicMs: () => 0, wallMs: () => 0, after: () => ({ cancel() {} }) };
@@ -169,6 +169,20 @@ describe('a node with a frozen peer', () => {
 });
 
 describe('script pacing', () => {
+  it('gives up a reserved turn that nobody takes', () => {
+    let nowMs = 0;
+    const clock: Clock = { ...stoppedClock, monotonicMs: () => nowMs };
+    assert.equal(requestTurn(clock, 'local'), 0);
+    paced(clock, () => {
+      nowMs += 60;
+    });
+    assert.equal(requestTurn(clock, 'leader'), 100);
+    nowMs += 599;
+    assert.ok(requestTurn(clock, 'local') > 0);
+    nowMs += 1;
+    assert.equal(requestTurn(clock, 'local'), 0);
+  });
+
   it('yields to the event loop once short scripts add up', async () => {
     let nowMs = 0;
     const timers: (() => void)[] = [];
@@ -183,7 +197,7 @@ describe('script pacing', () => {
     const script = (): void => {
       nowMs += 10;
     };
-    const all = Array.from({ length: 6 }, () => afterPause(clock, () => paced(clock, script)));
+    const all = Array.from({ length: 6 }, () => afterPause(clock, 'local', () => paced(clock, script)));
     await setImmediate();
     assert.equal(nowMs, 40);
     nowMs = 100;

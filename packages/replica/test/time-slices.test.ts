@@ -42,21 +42,6 @@ describe('time slices', () => {
     await clock.pass(2);
     assert.equal(slices.isPaused, false);
   });
-
-  it('do not let the pauses after slow reads starve bulk writes', async () => {
-    const clock = new ManualClock();
-    const slices = new TimeSlices(clock, () => {});
-    for (let turn = 0; turn < 2; turn += 1) {
-      for (let pause = 0; pause < 3; pause += 1) {
-        slices.requestPause(100);
-        assert.equal(slices.isPaused, true);
-        await clock.pass(100);
-      }
-      slices.requestPause(100);
-      assert.equal(slices.isPaused, false);
-      slices.spend(1);
-    }
-  });
 });
 
 describe('the sequencer during a pause', () => {

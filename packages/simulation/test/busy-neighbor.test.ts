@@ -120,20 +120,42 @@ describe('sessions beside bulk work, through a proxy', function () {
     assert.ok(cluster.nowMs - pausedAtMs > 80);
   });
 
-  it('holds no write while a script waits behind slow read-only scripts', async () => {
-    const reader = connectRedis(cluster.needLeader().machine);
+  it('lets slow reads and scripts take turns, and holds no write meanwhile', async () => {
+    const [reader, writer] = [connectRedis(cluster.needLeader().machine), connectRedis(proxy)];
     const read = () => reader.send('EVAL_RO', 'return 1', '1', 'key', '60');
     await cluster.complete(read());
-    const written = script(connectRedis(proxy), 0);
-    // The second read starts just before the pause ends.
+    const written = script(writer, 61);
+    // The second read arrives just before the pause ends.
     await cluster.run(88);
     await cluster.complete(read());
-    assert.equal(slicesMs[1], 60);
+    assert.deepEqual([slicesMs, await cluster.complete(written)], [[60, 61, 60], 1]);
     const pausedAtMs = cluster.nowMs;
+    const rest = Promise.all(range(3).flatMap(() => [read(), script(writer, 61)]));
     await cluster.complete(sessions.SET(connectRedis(proxy)));
     assert.ok(cluster.nowMs - pausedAtMs < 50);
-    assert.equal(await cluster.complete(written), 1);
+    await cluster.complete(rest);
+    assert.deepEqual(slicesMs.slice(3), [61, 60, 61, 60, 61, 60]);
   });
+
+  for (const [command, key, waits] of [
+    ['HGETALL', 'small', false],
+    ['HGETALL', 'large', true],
+    ['SMEMBERS', 'set', true],
+  ] as const)
+    it(`serves a DEL in a pause, beside a transaction with a write and ${command} ${key}`, async () => {
+      const [mixed, session] = [connectRedis(proxy), connectRedis(proxy)];
+      await cluster.complete(mixed.send('HSET', 'small', 'field', 'v'));
+      await cluster.complete(mixed.send('HSET', 'large', 'field', 'v'.repeat(20_000)));
+      await cluster.complete(script(connectRedis(proxy), 60));
+      const pausedAtMs = cluster.nowMs;
+      for (const words of [['MULTI'], ['INCR', 'visits'], [command, key]]) void mixed.send(...words);
+      const executed = mixed.send('EXEC');
+      await cluster.complete(sessions.DEL(session));
+      assert.ok(cluster.nowMs - pausedAtMs < 50);
+      await cluster.complete(executed);
+      assert.equal(cluster.nowMs - pausedAtMs > 80, waits);
+      assert.equal(await cluster.complete(session.send('GET', 'visits')), '1');
+    });
 
   it('does not lengthen the pause after a slow script while short scripts are in use', async () => {
     const [slow, limiter] = [connectRedis(proxy), connectRedis(proxy)];

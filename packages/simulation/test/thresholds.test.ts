@@ -29,7 +29,7 @@ const PROXIED_TOKENS: ProfileOptions = { workload: 'tokens', nodes: 1, seconds: 
 const SLOW_WRITES: ProfileOptions = {
   workload: 'overload',
   faults: ['delay'],
-  thresholds: ['client.latencyLimitTimeoutMs', 'client.latencyLimitWrites'],
+  thresholds: ['client.latencyLimitTimeoutMs', 'client.latencyLimitWrites', 'client.slowProbeMs'],
 };
 const PROXY_STOPS: ProfileOptions = { workload: 'strings', nodes: 1, faults: ['proxy-crash'], faultEveryMs: 300 };
 const BATCHED_GETS: ProfileOptions = {
@@ -52,6 +52,13 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.scriptMs': { workload: 'strings', nodes: 1 },
   'redis.localNoticeMs': { workload: 'strings', nodes: 1 },
   'sessions.longOutputBytes': { workload: 'boundaries', nodes: 1 },
+  'redis.reservedTurnMs': {
+    workload: 'collections',
+    nodes: 1,
+    seconds: 10,
+    thresholds: ['redis.reservedTurnMs', 'redis.pauseMsMin'],
+  },
+  'redis.pauseMsMin': { workload: 'strings', nodes: 1 },
   'redis.slowRunMs': { workload: 'strings' },
   'redis.firstScriptUnits': { workload: 'strings' },
   'replica.sliceMsMin': { workload: 'strings' },
@@ -69,6 +76,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'frontend.waitingBytes': { workload: 'overload' },
   'client.latencyLimitTimeoutMs': SLOW_WRITES,
   'client.latencyLimitWrites': SLOW_WRITES,
+  'client.slowProbeMs': SLOW_WRITES,
   'overload.sampleMs': { workload: 'overload' },
   'overload.failingSamples': { workload: 'overload' },
   'redis.changeLagMs': { workload: 'caching', faults: ['isolation'], faultEveryMs: 1_000 },

@@ -114,7 +114,7 @@ export function scriptsOver(commandOf: (name: Buffer) => Command | undefined): r
 
 function compile(source: Buffer, { requester }: Caller): Promise<unknown> {
   const { clock } = requester.service;
-  return afterPause(clock, () => {
+  return afterPause(clock, 'local', () => {
     check(source);
     return paced(clock, () => lua.compile(source, new TimeLimit(clock)));
   });

@@ -27,11 +27,11 @@ import { decodeInput, encodeDeferral, encodeOutput, isBulk } from './codec.ts';
 import { Abort, AdmissionNeeded, ClusterFull, type Listing, ListingNeeded } from './interruptions.ts';
 import type { ExecutionEnvironment, Keyspace } from './keyspace.ts';
 import { restoreScripts } from './omitted-scripts.ts';
-import { afterPause, duePauseMs, mustPause } from './pacing.ts';
+import { afterPause, needsTurn, requestTurn } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
 import { executeRun, type RunContext } from './run.ts';
 import { mustDefer, slowRunMs } from './slow-runs.ts';
-import { hasBulkWork, isScript } from './slow-units.ts';
+import { isScript } from './slow-units.ts';
 import { afterNotice, isSlowToDecode, requestStall, StallNoticePending } from './stalls.ts';
 import type { Outcome, Unit } from './unit.ts';
 
@@ -54,18 +54,23 @@ export function redisExecutor(service: RequestService, given: ExecutionEnvironme
     const decode = () => restoreScripts(decodeInput(input, service, executableOf), environment.scripts, executableOf);
     const context = { view, clock: service.clock, environment };
     const isPending = view.leader?.isPending;
-    const mustYield = () => view.leader?.scheduler?.mustYield(duePauseMs(service.clock));
+    const mustYield = () => view.leader?.scheduler?.mustYield(requestTurn(service.clock, 'leader'));
     if (isBulk(input) && mustYield()) return undefined;
     if (!isSlowToDecode(input)) {
       const units = decode();
       if (units === undefined) return lacksScript;
-      if ((mustPause(service.clock, units) || hasBulkWork(units)) && mustYield()) return undefined;
+      if (needsTurn(service.clock, units, view) && mustYield()) return undefined;
       return isPending === undefined ? withWaiting(units, context) : withoutWaiting(units, context, isPending);
     }
     if (isPending !== undefined) return undefined;
-    return afterNotice(service, input, decode).then((units) =>
-      units === undefined ? lacksScript : afterNotice(service, input, () => withWaiting(units, context)),
-    );
+    return afterNotice(service, input, decode).then((units) => {
+      if (units === undefined) return lacksScript;
+      // Such a request waits out a pause in place, because it would have to be decoded again after yielding.
+      const execute = () => withWaiting(units, context);
+      return afterNotice(service, input, () =>
+        needsTurn(service.clock, units, view) ? afterPause(service.clock, 'leader', execute) : execute(),
+      );
+    });
   };
   const executor: Executor = (input, view) => {
     try {
@@ -79,12 +84,9 @@ export function redisExecutor(service: RequestService, given: ExecutionEnvironme
 }
 
 function withWaiting(units: readonly Unit[], context: RunContext): Effects | Promise<Effects> {
-  const execute = (): Effects | Promise<Effects> => {
-    const result = attempt(units, context);
-    if (result instanceof StallNoticePending) return result.sent.then(execute);
-    return result instanceof ListingNeeded ? withListings(units, context, result) : result;
-  };
-  return mustPause(context.clock, units) ? afterPause(context.clock, execute) : execute();
+  const result = attempt(units, context);
+  if (result instanceof StallNoticePending) return result.sent.then(() => withWaiting(units, context));
+  return result instanceof ListingNeeded ? withListings(units, context, result) : result;
 }
 
 /**
@@ -101,7 +103,7 @@ function withoutWaiting(
   let hasConflict = false;
   for (const { calls } of units)
     for (const { keys } of calls) for (const id of keys) if (isPending(id)) hasConflict = true;
-  if (hasConflict || mustPause(context.clock, units)) return undefined;
+  if (hasConflict) return undefined;
   const result = attempt(units, context);
   return result instanceof ListingNeeded || result instanceof StallNoticePending ? undefined : result;
 }
@@ -239,7 +241,7 @@ async function withListings(units: readonly Unit[], context: RunContext, first: 
     listed.set(result.listing.name, await Promise.race([late, list(view.leader, result.listing, deadline.signal)]));
     // A listing from memory does not yield to the event loop by itself.
     await new Promise<void>((resolve) => clock.after(0, resolve));
-    result = await afterPause(clock, execute);
+    result = await afterPause(clock, 'leader', execute);
   }
   timer.cancel();
   return result;

@@ -3,15 +3,13 @@ import type { StateView } from '@holdfast/protocol';
 import type { Call } from '../commands/call.ts';
 import { ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
-import { afterPause, mustPause } from './pacing.ts';
+import { needsTurn, requestTurn } from './pacing.ts';
 import { executeRun } from './run.ts';
 import type { Outcome, Unit } from './unit.ts';
 
 /** The commands with which libraries read sessions. */
 const sessionReads: ReadonlySet<string> = new Set(['get', 'exists', 'hget', 'hmget', 'hgetall']);
 const SESSION_ARGUMENTS_MAX = 16;
-/** Reading a value of up to this size is never slow. */
-const SMALL_VALUE_BYTES = 16_384;
 
 export interface LocalReadPorts {
   readonly clock: Clock;
@@ -27,20 +25,18 @@ export async function readLocally(
 ): Promise<readonly Outcome[] | undefined> {
   const { clock, environment } = ports;
   const readsSessions = units.every(({ calls }) => calls.every(isSessionRead));
-  const result = await ports.readView((view) => {
-    if (mustPause(clock, units) && !(readsSessions && hasSmallValues(units, view))) return [];
-    return executeRun(units, { view, clock, environment }, (outcomes) => outcomes);
-  }, readsSessions);
-  if (result instanceof ListingNeeded || result[0]?.reply instanceof WorkTimeExceeded) return undefined;
-  return result.length > 0 ? result : afterPause(clock, () => readLocally(units, ports));
+  const read = (view: StateView) => {
+    const waitMs = needsTurn(clock, units, view) ? requestTurn(clock, 'local') : 0;
+    return waitMs > 0 ? { waitMs } : executeRun(units, { view, clock, environment }, (outcomes) => outcomes);
+  };
+  for (;;) {
+    const result = await ports.readView(read, readsSessions);
+    if (result instanceof ListingNeeded) return undefined;
+    if (!('waitMs' in result)) return result[0]?.reply instanceof WorkTimeExceeded ? undefined : result;
+    await new Promise<void>((resolve) => clock.after(result.waitMs, resolve));
+  }
 }
 
 function isSessionRead({ command, args }: Call): boolean {
   return sessionReads.has(command.name) && args.length <= SESSION_ARGUMENTS_MAX;
-}
-
-/** A transaction does not qualify, because no time slice ends it. */
-function hasSmallValues(units: readonly Unit[], view: StateView): boolean {
-  const isSmall = (id: string): boolean => (view.read(id, false)?.metadata.sizeBytes ?? 0) <= SMALL_VALUE_BYTES;
-  return units.every(({ calls }) => calls.length === 1 && calls[0]?.keys.every(isSmall));
 }

@@ -2,34 +2,62 @@
  * Pauses after scripts and after commands on large collections. Each has a time limit, but many in one turn of the
  * event loop would still hold back a leader's heartbeats.
  */
-import type { Clock } from '@holdfast/base';
+import { type Clock, Threshold } from '@holdfast/base';
+import type { StateView } from '@holdfast/protocol';
 import { lua } from '../lua/engine.ts';
+import { hasBulkWork, namesScript } from './slow-units.ts';
 import type { Unit } from './unit.ts';
 
 /** Milliseconds of pause per millisecond of work. */
 const PAUSE_PER_MS = 0.4;
 /** Shorter pauses are postponed until they add up to this. */
-const PAUSE_MS_MIN = 15;
+const pauseMsMin = new Threshold('redis.pauseMsMin', 15, [1, 2]);
 /** The default Raft tick. Work that lasts a tick is followed by a pause of at least one heartbeat interval. */
 const TICK_MS = 50;
+/** How long a reserved turn stays open after the pause. Taking it can need a round trip to a quorum, or a commit. */
+const reservedMs = new Threshold('redis.reservedTurnMs', 500, [0, 2]);
+/** Work that waits for the other source to take its turn asks again after this long. */
+const RETRY_MS = 5;
+/** Reading a value of up to this size is never slow. */
+const SMALL_VALUE_BYTES = 16_384;
+/** A longer transaction may be slow even with small values, because no time slice ends it. */
+const SHORT_TRANSACTION_CALLS = 16;
 
-/** When slow commands may run again. Keyed by clock, because nodes that share a clock share an event loop. */
-const resumeAtMs = new WeakMap<Clock, number>();
+/** Where slow work comes from: the requests that a node executes as the leader, or its own clients' reads. */
+type Source = 'leader' | 'local';
 
-function pauseMs(clock: Clock): number {
-  return Math.max(0, (resumeAtMs.get(clock) ?? 0) - clock.monotonicMs());
+interface Pacing {
+  /** When slow commands may run again. */
+  resumeAtMs: number;
+  /** Who has had the last turn. */
+  last?: Source;
+  /** Set while the other source waits, and therefore has the next turn: the end of the pause that it waits for. */
+  reservedAtMs?: number | undefined;
+}
+
+/** Keyed by clock, because nodes that share a clock share an event loop. */
+const pacings = new WeakMap<Clock, Pacing>();
+
+function pacingOf(clock: Clock): Pacing {
+  let pacing = pacings.get(clock);
+  if (pacing === undefined) {
+    pacing = { resumeAtMs: 0 };
+    pacings.set(clock, pacing);
+  }
+  return pacing;
 }
 
 /** @param earnsPause called after `run`, to decide whether a pause follows */
 export function paced<T>(clock: Clock, run: () => T, earnsPause = (): boolean => true): T {
-  const [startMs, owedMs] = [clock.monotonicMs(), pauseMs(clock)];
+  const [startMs, pacing] = [clock.monotonicMs(), pacingOf(clock)];
+  const owedMs = Math.max(0, pacing.resumeAtMs - startMs);
   try {
     return run();
   } finally {
     const endMs = clock.monotonicMs();
     const tookMs = endMs - startMs;
     const earnedMs = Math.max(tookMs * PAUSE_PER_MS, tookMs >= TICK_MS ? 2 * TICK_MS : 0);
-    if (earnsPause()) resumeAtMs.set(clock, endMs + owedMs + earnedMs);
+    if (earnsPause()) pacing.resumeAtMs = endMs + owedMs + earnedMs;
   }
 }
 
@@ -38,29 +66,43 @@ export function paced<T>(clock: Clock, run: () => T, earnsPause = (): boolean =>
  * next, and the work could starve.
  */
 export function waivePause(clock: Clock): void {
-  resumeAtMs.delete(clock);
+  pacingOf(clock).resumeAtMs = 0;
 }
 
-/** How long scripts and slow commands must still wait; 0 if they may run. */
-export function duePauseMs(clock: Clock): number {
-  const leftMs = pauseMs(clock);
-  return leftMs >= PAUSE_MS_MIN ? leftMs : 0;
+/**
+ * Returns 0 if slow work may run now, or else how long to wait before asking again. While both sources have work, they
+ * alternate. Otherwise the one that is quicker to resume would start each pause, and the other would starve.
+ */
+export function requestTurn(clock: Clock, source: Source): number {
+  const [nowMs, pacing] = [clock.monotonicMs(), pacingOf(clock)];
+  const { resumeAtMs, last, reservedAtMs } = pacing;
+  if (pauseMsMin.isReachedBy(resumeAtMs - nowMs)) {
+    if (last !== undefined && source !== last) pacing.reservedAtMs = resumeAtMs;
+    return resumeAtMs - nowMs;
+  }
+  if (source === last && reservedAtMs !== undefined && !reservedMs.isReachedBy(nowMs - reservedAtMs)) return RETRY_MS;
+  pacing.last = source;
+  pacing.reservedAtMs = undefined;
+  return 0;
 }
 
-/** Whether the commands are subject to pauses. Loads the Lua VM if they need it. */
-function preparePaced(clock: Clock, units: readonly Unit[]): boolean {
-  if (!units.some(({ calls }) => calls.some(({ command }) => command.name.startsWith('eval'))))
-    return units.some(({ calls }) => calls.some((call) => call.mayBeSlow));
-  // Load the VM with its own pause, so that loading and the first script do not block the event loop back to back.
-  paced(clock, () => lua.load());
-  return true;
+/** Whether the commands may be slow, and so need a turn. Loads the Lua VM if they use it. */
+export function needsTurn(clock: Clock, units: readonly Unit[], view: StateView): boolean {
+  if (units.some(({ calls }) => calls.some(namesScript))) {
+    // Load the VM with its own pause, so that loading and the first script do not block the event loop back to back.
+    paced(clock, () => lua.load());
+    return true;
+  }
+  if (!units.some(({ calls }) => calls.some((call) => call.mayBeSlow))) return false;
+  const isLarge = (id: string): boolean => (view.read(id, false)?.metadata.sizeBytes ?? 0) > SMALL_VALUE_BYTES;
+  return (
+    hasBulkWork(units) ||
+    units.some(({ calls }) => calls.length > SHORT_TRANSACTION_CALLS || calls.some(({ keys }) => keys.some(isLarge)))
+  );
 }
 
-export function mustPause(clock: Clock, units: readonly Unit[]): boolean {
-  return preparePaced(clock, units) && duePauseMs(clock) > 0;
-}
-
-export async function afterPause<T>(clock: Clock, run: () => T | Promise<T>): Promise<T> {
-  while (pauseMs(clock) >= PAUSE_MS_MIN) await new Promise<void>((resolve) => clock.after(pauseMs(clock), resolve));
+export async function afterPause<T>(clock: Clock, source: Source, run: () => T | Promise<T>): Promise<T> {
+  for (let waitMs = requestTurn(clock, source); waitMs > 0; waitMs = requestTurn(clock, source))
+    await new Promise<void>((resolve) => clock.after(waitMs, resolve));
   return run();
 }

@@ -78,9 +78,11 @@ export function namesScript(call: Call): boolean {
   return isScript(call) || isScriptBySha(call);
 }
 
-/** Whether the commands include a script, or a write that may be slow. Reads do not count, as sessions use HGETALL. */
+/** Whether the commands include a script, or one that may be slow. HGETALL does not count, as sessions use it. */
 export function hasBulkWork(units: readonly Unit[]): boolean {
-  return units.some(({ calls }) => calls.some((call) => namesScript(call) || (call.mayBeSlow && !call.isRead)));
+  return units.some(({ calls }) =>
+    calls.some((call) => namesScript(call) || (call.mayBeSlow && call.command.name !== 'hgetall')),
+  );
 }
 
 /** Undefined if the argument of an EVALSHA is not a SHA-1. */

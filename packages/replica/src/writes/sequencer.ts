@@ -108,7 +108,7 @@ export class Sequencer {
     const { raft, machine, isReady, onFatal } = this.#ports;
     if (raft.isLeader) this.#pending.release(machine().appliedIndex);
     else this.#pending.clear();
-    this.slices.onApplied(machine().appliedIndex);
+    this.slices.commits.onApplied(machine().appliedIndex);
     if (this.#heldBytes === 0 || this.#isExecuting) return;
     if (!raft.isLeader) {
       // Drop the held batches. Their proposers send them to the next leader.
@@ -269,7 +269,7 @@ export class Sequencer {
     for (const entry of entries.values()) {
       if (!this.#append(entry, timeMs)) return;
       index += 1;
-      this.slices.onAppended(index);
+      this.slices.commits.onAppended(index);
       if (raft.lastIndex !== index) throw new Error(`effects for entry ${index} were appended at ${raft.lastIndex}`);
     }
   }

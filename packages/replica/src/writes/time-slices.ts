@@ -1,6 +1,6 @@
 import { Threshold } from '@holdfast/base';
-import type { LogIndex } from '@holdfast/raft';
 import type { Clock } from '../time/clock.ts';
+import { CommitLatency } from './commit-latency.ts';
 
 /** Slices stay short for this long after an interactive request, because the next cannot be seen during a slice. */
 const interactiveMs = new Threshold('replica.interactiveMs', 100, [1, 50]);
@@ -16,10 +16,6 @@ const SLOW_PAUSE_FACTOR = 2.5;
 const SLOW_PAUSE_MS_MAX = 150;
 /** That pause is left out for this long after a short script, such as a rate limiter's, because it would delay the next. */
 const SHORT_SCRIPT_WINDOW_MS = 1_000;
-/** Slow reads cause pauses too. After this many in a row, bulk work holds all writes until it has run, or it could starve. */
-const PAUSES_IN_A_ROW = 3;
-/** The commit latency is the lowest in a window of this length, which leaves out the delays that bulk work causes. */
-const COMMIT_WINDOW_MS = 1_000;
 
 /**
  * Divides the leader's time between interactive requests and bulk work, which is scripts and commands that may be slow.
@@ -36,6 +32,7 @@ export class TimeSlices {
   isPaused = false;
   /** All proposals have been held for the next round, so it must not be postponed to a timer. */
   isAwaited = false;
+  readonly commits: CommitLatency;
   readonly #clock: Clock;
   readonly #resume: () => void;
   #isResuming = false;
@@ -46,14 +43,10 @@ export class TimeSlices {
   /** Several batches take turns. Some may be short scripts, such as a rate limiter's, which longer pauses would delay. */
   #isShared = false;
   #shortAtMs = Number.NEGATIVE_INFINITY;
-  /** The pauses that bulk work has asked for since it last ran. */
-  #pauses = 0;
-  #commitMs = 0;
-  #window = { untilMs: 0, lowestMs: Number.POSITIVE_INFINITY };
-  #timed: { readonly index: LogIndex; readonly sinceMs: number } | undefined;
 
   /** @param resume executes the waiting requests at once, when a pause ends */
   constructor(clock: Clock, resume: () => void) {
+    this.commits = new CommitLatency(clock);
     this.#clock = clock;
     this.#resume = resume;
   }
@@ -65,7 +58,7 @@ export class TimeSlices {
   /** The length of a slice. Infinite without interactive requests. */
   get sliceMs(): number {
     const isAlone = interactiveMs.isExceededBy(this.#clock.monotonicMs() - this.#interactiveAtMs);
-    return isAlone ? Number.POSITIVE_INFINITY : Math.max(sliceMsMin.value, this.#commitMs);
+    return isAlone ? Number.POSITIVE_INFINITY : Math.max(sliceMsMin.value, this.commits.lowestMs);
   }
 
   /** The time for the next bulk request. It gets at least half a slice, because each request has a fixed cost. */
@@ -84,7 +77,6 @@ export class TimeSlices {
   spend(tookMs: number): void {
     const nowMs = this.#clock.monotonicMs();
     if (tookMs < sliceMsMin.value) this.#shortAtMs = nowMs;
-    this.#pauses = 0;
     this.#usedMs += tookMs;
     if (!sliceMsMin.isReachedBy(this.#usedMs)) return;
     const { sliceMs } = this;
@@ -97,30 +89,11 @@ export class TimeSlices {
 
   /** Call before bulk work, with the pause that earlier slow work calls for, or 0. */
   requestPause(durationMs: number): void {
-    if (this.isPaused) return;
-    if (durationMs > 0 ? this.#pauses < PAUSES_IN_A_ROW : this.#needsOwnTurn) this.#pause(durationMs);
-    this.#pauses = durationMs > 0 ? this.#pauses + 1 : 0;
+    if (durationMs > 0 || this.#needsOwnTurn) this.#pause(durationMs);
   }
 
   get #needsOwnTurn(): boolean {
     return !this.#isResuming && !this.isAwaited && this.#clock.monotonicMs() - this.#filledAtMs < interactiveMs.value;
-  }
-
-  /** Times the commit of one entry at a time. */
-  onAppended(index: LogIndex): void {
-    this.#timed ??= { index, sinceMs: this.#clock.monotonicMs() };
-  }
-
-  onApplied(index: LogIndex): void {
-    if (this.#timed === undefined || index < this.#timed.index) return;
-    const nowMs = this.#clock.monotonicMs();
-    const tookMs = nowMs - this.#timed.sinceMs;
-    const lowestMs = Math.min(this.#window.lowestMs, tookMs);
-    const isOver = nowMs >= this.#window.untilMs;
-    this.#timed = undefined;
-    if (isOver || lowestMs < this.#commitMs) this.#commitMs = lowestMs;
-    if (isOver) this.#window = { untilMs: nowMs + COMMIT_WINDOW_MS, lowestMs: tookMs };
-    else this.#window.lowestMs = lowestMs;
   }
 
   #pause(durationMs: number): void {
