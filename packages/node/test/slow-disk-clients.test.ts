@@ -44,7 +44,7 @@ describe('a node with a slow disk and direct clients', () => {
     const admin = cluster.requester(cluster.needLeader().machine);
     await cluster.complete(admin.execute({ type: 'create-token', ...rights, ...verifierOf(Buffer.from(token)) }));
     // As the HTTP listener does, which makes no second attempt.
-    const { authenticator } = slow.machine.redisPort?.context.backend ?? assert.fail();
+    const { authenticator } = slow.machine.redisListener?.context.backend ?? assert.fail();
     const grant = authenticator.authenticate({ address: 'web', isLocal: false }, [
       passwordCredential(Buffer.from(token)),
     ]);
