@@ -25,7 +25,7 @@ describe('session data', () => {
     assert.equal(Buffer.from(encodeValue(new Date(2 ** 33 * 1_000))).toString('hex'), 'c70cff000000000000000200000000');
   });
 
-  it('comes back as it was, whatever it holds, and every node takes it', () => {
+  it('round-trips whatever it holds, and every node accepts it', () => {
     const text = fc.oneof(
       fc.string({ unit: 'binary' }),
       fc.string({ unit: fc.constantFrom('\ud83c', '\udf89', '\ufffd', '\u{10d83c}', '\u{10e000}', 'a', '🎉') }),
@@ -51,7 +51,7 @@ describe('session data', () => {
     );
   });
 
-  it('is taken as JSON would, where JSON has a rule: fields and array items without a value, toJSON, classes', () => {
+  it("follows JSON's rules for undefined fields and items, toJSON and classes", () => {
     class Cart {
       items = ['book'];
       #secret = 1;
@@ -123,7 +123,7 @@ describe('session data', () => {
     assert.deepEqual(Object.keys(value), ['__proto__']);
   });
 
-  it('of kinds that run code, or of bytes that are no value, is refused', () => {
+  it('is refused if its type would run code, or its bytes are not a value', () => {
     // Extension 0x65 of msgpackr calls a global function by name; 0x72 defines records.
     for (const bytes of [
       [0xd4, 0x72, 0x40, 0x91, 0xa1, 0x61],
@@ -139,7 +139,7 @@ describe('session data', () => {
     }
   });
 
-  it('gives bytes a memory of their own: around them stood the data of others', () => {
+  it('copies bytes into their own buffer, so that no neighboring data is exposed', () => {
     const frame = Buffer.concat([encodeValue(Uint8Array.of(1, 2)), Buffer.of(0xc1, 7)]);
     for (const [from, to] of [
       [0, 4],
@@ -150,7 +150,7 @@ describe('session data', () => {
     }
   });
 
-  it('of many bytes of any kind ends in a value or in VALIDATION', () => {
+  it('decodes arbitrary bytes to a value or VALIDATION', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
@@ -171,7 +171,7 @@ describe('session data', () => {
 });
 
 describe('unusual session data', () => {
-  it('a Float64Array is refused: it came back as memory of the process', () => {
+  it('a Float64Array is refused, because it would expose process memory', () => {
     for (const Kind of [Float64Array, Uint16Array, BigInt64Array, Int8Array, Uint8ClampedArray]) {
       refuses({ v: new Kind(100) }, `v is a ${Kind.name}`);
     }
