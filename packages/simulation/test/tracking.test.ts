@@ -289,6 +289,31 @@ describe('client-side caching', function () {
   });
 
   describe('under faults', () => {
+    it('empties the cache of a disconnected client at once, although the close waits for its write', async () => {
+      await start();
+      const [admin, idleTarget, busyTarget] = [new Reader(follower), new Reader(follower), new Reader(follower)];
+      const redirectTo = async (target: Reader) =>
+        track(`REDIRECT ${await send(target, 'HELLO 3', 'CLIENT ID')}`, 'GET a');
+      const [busySource, idleSource] = [await redirectTo(idleTarget), await redirectTo(busyTarget)];
+      const [cached, broadcast] = [await track('', 'GET a'), await track('BCAST')];
+      const untracked = await track('', 'CLIENT TRACKING OFF');
+      const busy = [cached, broadcast, busySource, busyTarget, untracked];
+      const ids = await cluster.complete(Promise.all(busy.map((reader) => reader.send('CLIENT ID'))));
+      isolate(follower);
+      for (const [index, reader] of busy.entries()) void reader.send(`SET key${index} 1`);
+      await cluster.run(20);
+      await send(admin, ...ids.map((id) => `CLIENT KILL ID ${id}`));
+      await cluster.run(20);
+      assert.deepEqual(
+        busy.map(({ client }) => client.isClosed),
+        busy.map(() => false),
+      );
+      for (const reader of [cached, broadcast, idleTarget, busyTarget])
+        assert.deepEqual(reader.takeInvalidated(), [null]);
+      assert.deepEqual(untracked.takeInvalidated(), []);
+      assert.ok(idleSource.client.isClosed, 'its reads would fill the cache again');
+    });
+
     it('keeps connections and their keys through the loss of the leader', async () => {
       await start();
       const reader = await track('', 'GET a');

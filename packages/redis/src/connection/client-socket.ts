@@ -118,8 +118,11 @@ export class ClientSocket {
     else this.#socket.end(() => this.#clock.after(lingerMs, () => this.#socket.destroy()));
   }
 
-  /** Drops the input now, and closes the socket when the client's writes have ended. See `Sender.disconnect`. */
-  destroy(): void {
+  /**
+   * Drops the input now, and closes the socket when the client's writes have ended. See `Sender.disconnect`.
+   * @param onDeferred called if the socket stays open for now. It may return the last bytes to send.
+   */
+  destroy(onDeferred?: () => Uint8Array | undefined): void {
     this.reader.clear();
     this.#discardedBytes ??= 0;
     // Only closing the socket frees unsent replies.
@@ -127,5 +130,7 @@ export class ClientSocket {
     // Read on, to notice if the client gives up meanwhile.
     else this.#socket.resume();
     this.#sender.disconnect(() => this.#socket.destroy());
+    const bytes = this.#socket.destroyed || this.#socket.writableEnded ? undefined : onDeferred?.();
+    if (bytes !== undefined) this.#socket.write(bytes);
   }
 }

@@ -9,7 +9,7 @@ import type { WatchedKey } from '../execution/keyspace.ts';
 import { subscriptionKinds } from '../messages/channels.ts';
 import { READ_AHEAD_BYTES, REQUEST_BYTES_MAX } from '../protocol/limits.ts';
 import { isError, type Push, ReplyError } from '../protocol/reply.ts';
-import type { ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
+import { type ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { ARGUMENT_OVERHEAD_BYTES, ProtocolError } from '../protocol/request-reader.ts';
 import type { ClientSession, ServerContext } from './client-session.ts';
 import { ClientSocket, UNSENT_BYTES_MAX } from './client-socket.ts';
@@ -238,7 +238,15 @@ export class RespConnection implements ClientSession, BufferHolder {
   }
 
   destroy(): void {
-    this.#socket.destroy();
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#socket.destroy(() => {
+      const invalidation = this.server.tracking.onDeferredClose(this);
+      if (invalidation === undefined) return undefined;
+      const writer = new ReplyWriter();
+      writer.write(invalidation, this.version);
+      return writer.take();
+    });
     // Clean up now: until the socket's close event, other clients would still see this connection.
     this.#closed();
   }

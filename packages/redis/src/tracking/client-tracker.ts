@@ -34,6 +34,7 @@ export interface TrackingOptions {
 }
 
 export interface TrackedClient extends Subscriber {
+  readonly id: number;
   readonly server: { readonly sessions: ReadonlyMap<number, TrackedClient> };
   readonly version: ProtocolVersion;
   readonly subscriptions: number;
@@ -208,12 +209,24 @@ export class ClientTracker {
     if (target === undefined) {
       this.isRedirectBroken = true;
       if (session.version === 3) session.pushAhead(new Push([['tracking-redir-broken', options.redirectId]]), 0);
-    } else if (target.version === 3) {
-      target.pushAhead(new Push(messages.map((keys) => ['invalidate', keys])), sizeBytes);
-    } else if (options.redirectId !== 0 && target.subscriptions > 0) {
-      target.push(new Push(messages.map((keys) => ['message', INVALIDATION_CHANNEL, keys])), sizeBytes);
+      return;
     }
+    const push = invalidationsFor(target, options.redirectId !== 0, messages);
+    if (push === undefined) return;
+    if (target.version === 3) target.pushAhead(push, sizeBytes);
+    else target.push(push, sizeBytes);
   }
+}
+
+/** Undefined if the connection cannot receive them: in RESP2, only a subscriber can, and only through REDIRECT. */
+export function invalidationsFor(
+  target: TrackedClient,
+  isRedirected: boolean,
+  messages: readonly Reply[],
+): Push | undefined {
+  if (target.version === 3) return new Push(messages.map((keys) => ['invalidate', keys]));
+  if (!isRedirected || target.subscriptions === 0) return undefined;
+  return new Push(messages.map((keys) => ['message', INVALIDATION_CHANNEL, keys]));
 }
 
 /** Invalidations reveal key names, so both connections must be able to read the same keys. */

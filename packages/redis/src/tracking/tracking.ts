@@ -3,8 +3,9 @@ import { type Logger, Threshold } from '@holdfast/base';
 import type { RequestService } from '@holdfast/frontend';
 import type { SessionChange } from '@holdfast/protocol';
 import type { ChangeListener, ChangeSource, Gap } from '../messages/change-feed.ts';
+import type { Push } from '../protocol/reply.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
-import { ClientTracker, type TrackedClient, type TrackingOptions } from './client-tracker.ts';
+import { ClientTracker, invalidationsFor, type TrackedClient, type TrackingOptions } from './client-tracker.ts';
 import { PrefixIndex } from './prefix-index.ts';
 import { RecentRevisions } from './recent-revisions.ts';
 import { TrackingTable } from './tracking-table.ts';
@@ -69,6 +70,22 @@ export class Tracking implements ChangeListener {
     this.#feed.unsubscribe(this);
     this.#active?.leaveBudget();
     this.#active = undefined;
+  }
+
+  /**
+   * A client empties its cache when its connection closes, but the close of a disconnected client waits for its writes.
+   * This empties the caches that depend on that connection now.
+   * @returns the last message for the connection, if it receives invalidations
+   */
+  onDeferredClose(session: TrackedClient): Push | undefined {
+    const { tracker } = session;
+    const redirected = [...this.trackers].filter(({ options }) => options.redirectId === session.id);
+    tracker?.lose();
+    tracker?.flush();
+    // Their replies would fill the cache again.
+    for (const source of redirected) source.session.destroy();
+    const isTarget = redirected.length > 0 || tracker?.options.redirectId === 0;
+    return isTarget ? invalidationsFor(session, redirected.length > 0, [null]) : undefined;
   }
 
   onChanges(changes: readonly SessionChange[]): void {
