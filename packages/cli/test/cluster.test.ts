@@ -337,13 +337,26 @@ describe('drain', () => {
     assert.doesNotMatch((await cluster(...nodes).run('drain n2')).stderr, /approval ends/);
   });
 
-  it('only asks with --dry-run', async () => {
+  it('warns in a dry run if its token may not test the disks', async () => {
+    const io = cluster(node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower'));
+    const { respond } = io;
+    io.respond = (request) => {
+      if (request.type !== 'txn') return respond(request);
+      assert.deepEqual([request.thenDo, request.elseDo], [[], []]);
+      throw new RequestError({ code: 'FORBIDDEN', problem: 'the token may only monitor', hint: '' });
+    };
+    const { exitCode, stderr } = await io.run('drain n1 --dry-run');
+    assert.equal(exitCode, 0);
+    assert.match(stderr, /warning: this token may not write, so a hung disk/);
+  });
+
+  it('neither marks the node nor moves leadership with --dry-run', async () => {
     const io = cluster(node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower'));
     assert.match((await io.run('drain n1 --dry-run')).stdout, /^n1 could be drained/);
     for (const other of ['--force', '--for 0']) assert.equal((await io.run(`drain n1 --dry-run ${other}`)).exitCode, 2);
     assert.deepEqual(
       new Set(io.requests.map(({ request }) => request.type)),
-      new Set(['status', 'members', 'overview']),
+      new Set(['status', 'members', 'overview', 'txn']),
     );
   });
 

@@ -78,7 +78,9 @@ describe('maintenance procedures', function () {
 
   it('change nothing in a dry run', async () => {
     await start();
+    const { revision } = cluster.node(1).replica.machine;
     assert.equal(await drain('m1', { isDryRun: true }), 'ok');
+    assert.equal(cluster.node(1).replica.machine.revision, revision);
     assert.deepEqual([marked(), leader(), reports], [[], 'm1', []]);
   });
 
@@ -122,13 +124,10 @@ describe('maintenance procedures', function () {
   }
 
   for (const hung of [1, 3]) {
-    it(`notice the hung disk of m${hung} in a dry run after an empty transaction, as the chart's rollout does`, async () => {
+    it(`notice the hung disk of m${hung} in a dry run in an idle cluster`, async () => {
       await start();
       cluster.node(hung).machine.diskHealth.hang();
       await cluster.run(3_000);
-      await cluster.complete(
-        command(({ client }) => client.execute({ type: 'txn', guards: [], thenDo: [], elseDo: [] })),
-      );
       assert.match(await drain('m2', { isDryRun: true }), new RegExp(`no quorum.*m${hung} `));
     });
   }

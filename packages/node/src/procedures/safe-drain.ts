@@ -98,8 +98,8 @@ export class SafeDrain {
     const member = await memberToDrain(client, name, waits);
     const look = (): Promise<Assessed> => this.#assess(member, sinceMs);
     let seen = this.#requireSafe(await look());
-    if (isDryRun) return this.#result(seen, false);
     await this.#probeDisks();
+    if (isDryRun) return this.#result(this.#requireSafe(await look()), false);
     if (waits) {
       // Stagger concurrent drains by peer ID, so that they rarely collide. A collision is disruptive: the drain that
       // backs off has already marked its node as drained, which moves the node's clients away.
@@ -140,6 +140,8 @@ export class SafeDrain {
       await this.#ports.client.execute({ type: 'txn', guards: [], thenDo: [], elseDo: [] }, { timeoutMs: PROBE_MS });
     } catch (error) {
       if (!isRequestError(error)) throw error;
+      if (error.code === 'FORBIDDEN' && this.#request.isDryRun)
+        this.#request.report('warning: this token may not write, so a hung disk in an idle cluster goes unnoticed');
     }
   }
 
