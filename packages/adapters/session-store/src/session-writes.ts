@@ -199,7 +199,9 @@ export class SessionWrites {
     try {
       return this.#availability.isAvailable ? await touch() : ifSkipped;
     } catch (error) {
-      if (outageOf(error) === undefined) throw error;
+      // An outage fills the queues, so a touch that was waiting when it began can be refused for overload.
+      const isCrowdedOut = failureOf(error)?.code === 'OVERLOADED' && !this.#availability.isAvailable;
+      if (outageOf(error) === undefined && !isCrowdedOut) throw error;
       return ifSkipped;
     }
   }

@@ -73,6 +73,20 @@ describe('a session store during an outage', () => {
     assert.deepEqual(events, [false, true]);
   });
 
+  it('skips a touch that is refused for overload only if an outage has been reported meanwhile', async () => {
+    const overloaded: Failure = { code: 'OVERLOADED', problem: 'the client has too many requests' };
+    failure = overloaded;
+    await assert.rejects(store.touch('a', 60_000), { code: 'OVERLOADED' });
+    await assert.rejects(store.read('a'), { code: 'OVERLOADED' });
+    failure = noQuorum;
+    client.touch = async () => {
+      await store.read('b');
+      throw new RequestError(overloaded);
+    };
+    await store.touch('a', 60_000);
+    assert.deepEqual(events, [false]);
+  });
+
   it('skips touches and saves without changes in stale-read mode, and fails other saves', async () => {
     failure = undefined;
     const { fields, baseline } = (await store.read('a')) ?? assert.fail();
