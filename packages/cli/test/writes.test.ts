@@ -28,8 +28,18 @@ describe('store', () => {
     assert.deepEqual(request.userLimit, { sessions: 3, whenFull: 'drop-oldest' });
   });
 
+  it('sends the prefix of the limit', async () => {
+    const io = new FakeIo();
+    await io.run('store shop:1 1 --user ann --user-limit 3 --user-limit-prefix shop:');
+    const { request } = io.requests[0] ?? {};
+    assert.ok(request?.type === 'store');
+    assert.deepEqual(request.userLimit, { sessions: 3, whenFull: 'reject', prefix: 'shop:' });
+  });
+
   for (const line of [
     'store s1 1 --user-limit 3',
+    'store s1 1 --user ann --user-limit-prefix s',
+    'store s1 1 --user ann --user-limit 3 --user-limit-prefix t',
     'store s1 1 --user ann --drop-oldest',
     'store s1 1 --user ann --user-limit 0',
     'store s1 1 --lifetime 0',

@@ -178,6 +178,13 @@ describe('sessions over HTTP', () => {
       ['PUT /v1/sessions/s?ttlMs=30m', {}, /ttlMs/],
       ['PUT /v1/sessions/s?user=a&user=b', {}, /2 times/],
       ['PUT /v1/sessions/s?whenFull=reject', {}, /userLimit/],
+      ['PUT /v1/sessions/s?userLimitPrefix=s', {}, /userLimitPrefix requires userLimit/],
+      ['PUT /v1/sessions/s?user=a&userLimit=1&userLimitPrefix=t', {}, /does not start with/],
+      [
+        'POST /v1/sessions/s/save',
+        { baseRevision: 1, user: 'a', userLimit: { sessions: 1, whenFull: 'reject', prefix: 1 } },
+        /prefix/,
+      ],
       ['GET /v1/sessions/s?timeoutMs=0', undefined, /timeoutMs/],
       ['PATCH /v1/sessions/s', [], /not a JSON object/],
       ['POST /v1/sessions/s/increment', {}, /"field"/],
@@ -190,5 +197,13 @@ describe('sessions over HTTP', () => {
     }
     const { status, headers } = await http.send('POST /v1/sessions/s', {});
     assert.deepEqual([status, headers.allow], [405, 'GET, PUT, PATCH, DELETE']);
+  });
+
+  it("count toward a user's limit only within its prefix", async () => {
+    await http.send('PUT /v1/sessions/blog:1?user=eve', {});
+    for (const id of ['shop:1', 'shop:2'])
+      await http.send(`PUT /v1/sessions/${id}?user=eve&userLimit=1&userLimitPrefix=shop:&whenFull=drop-oldest`, {});
+    const { json } = await http.send('GET /v1/sessions?user=eve');
+    assert.deepEqual(json.items.map(({ id }: { id: string }) => id).sort(), ['blog:1', 'shop:2']);
   });
 });

@@ -11,6 +11,7 @@ interface StoreOptions extends WriteOptions {
   readonly ttl?: number;
   readonly lifetime?: number;
   readonly userLimit?: number;
+  readonly userLimitPrefix?: string;
   readonly dropOldest?: true;
   readonly user?: string;
   readonly tag?: readonly string[];
@@ -39,6 +40,7 @@ export function storeCommand(io: Io): Command {
       'maximum number of sessions for the user, including this one',
       integerOption('--user-limit', 1, limits.sessionsPerUserMax),
     )
+    .option('--user-limit-prefix <prefix>', 'apply the limit only to sessions whose ids start with this prefix')
     .option('--drop-oldest', 'at the limit, delete the oldest session of the user instead of refusing this one')
     .option('--tag <tag>', 'add a tag (repeatable)', collect)
     .option('--if-absent', 'only if the session does not exist')
@@ -73,9 +75,10 @@ export function storeCommand(io: Io): Command {
     });
 }
 
-function userLimitOf({ userLimit, dropOldest }: StoreOptions): UserLimit | undefined {
-  if (userLimit !== undefined) return { sessions: userLimit, whenFull: dropOldest ? 'drop-oldest' : 'reject' };
-  if (dropOldest)
-    throw usageError('--drop-oldest requires --user-limit', 'set the maximum number of sessions with --user-limit N');
-  return undefined;
+function userLimitOf({ userLimit, userLimitPrefix: prefix, dropOldest }: StoreOptions): UserLimit | undefined {
+  if (userLimit !== undefined)
+    return { sessions: userLimit, whenFull: dropOldest ? 'drop-oldest' : 'reject', ...definedOf({ prefix }) };
+  if (!dropOldest && prefix === undefined) return undefined;
+  const option = dropOldest ? '--drop-oldest' : '--user-limit-prefix';
+  throw usageError(`${option} requires --user-limit`, 'set the maximum number of sessions with --user-limit N');
 }

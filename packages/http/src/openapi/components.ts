@@ -3,6 +3,7 @@ import { collectionKinds, eventTypes } from '@holdfast/protocol';
 import { overview } from '../cluster/overview-schema.ts';
 import { slowLog } from '../cluster/slow-log-schema.ts';
 import { statusOf } from '../exchange/http-response.ts';
+import { meaningOf } from './meanings.ts';
 import { any, boolean, integer, is, listOf, number, object, orNull, ref, type Schema, text, time } from './schema.ts';
 
 const session = { id: text, metadata: ref('Metadata') };
@@ -25,7 +26,11 @@ export const schemas = {
   Saved: object({ id: text, saved: boolean, conflicts: integer, metadata: orNull(ref('Metadata')) }),
   Incremented: object({ id: text, field: text, value: number, metadata: ref('Metadata') }),
   Deleted: object({ deleted: integer }),
-  UserLimit: object({ sessions: integer, whenFull: { type: 'string', enum: ['reject', 'drop-oldest'] } }),
+  UserLimit: object({
+    sessions: integer,
+    whenFull: { type: 'string', enum: ['reject', 'drop-oldest'] },
+    'prefix?': is(text, meaningOf('userLimitPrefix')),
+  }),
   Page: object({ items: listOf(object({ ...session, 'data?': any })), cursor: orNull(text) }),
   MemberPage: object({
     id: text,

@@ -19,6 +19,7 @@ const meanings: ReadonlyMap<string, string> = new Map([
   ['tag', 'Session tag'],
   // Parameters and results of writes.
   ['userLimit', 'Maximum number of sessions for the user, including this one'],
+  ['userLimitPrefix', "Limits only the user's sessions whose ids start with this prefix, as this session's id must"],
   ['sessions', 'Maximum number of sessions'],
   [
     'whenFull',

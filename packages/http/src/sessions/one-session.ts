@@ -51,6 +51,7 @@ export const oneSession: readonly Operation[] = [
       user: text,
       tag: texts,
       userLimit: integer,
+      userLimitPrefix: text,
       whenFull: choice('reject', 'drop-oldest'),
       keepTtl: flag,
       ifRevision: integer,
@@ -59,8 +60,9 @@ export const oneSession: readonly Operation[] = [
     body: sessionData,
     isRepeatable: true,
     responses: changed,
-    async run({ requester, id, query: { tag: tags = [], userLimit, whenFull, ...settings }, body, options }) {
-      const limit = userLimitOf(userLimit, whenFull);
+    async run({ requester, id, query, body, options }) {
+      const { tag: tags = [], userLimit, userLimitPrefix, whenFull, ...settings } = query;
+      const limit = userLimitOf(userLimit, whenFull, userLimitPrefix);
       return metadataResponse(
         requester,
         id,
