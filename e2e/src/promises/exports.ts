@@ -4,22 +4,24 @@ import { join, resolve } from 'node:path';
 import ts from 'typescript';
 import type { Offer } from './offer.ts';
 
+type Member = Pick<ts.Symbol, 'name' | 'declarations'>;
+
 export function addExports(offer: Offer, clone: string): void {
   const modules = modulesOf(clone);
   const options = { module: ts.ModuleKind.NodeNext, lib: ['lib.es2023.d.ts', 'lib.esnext.disposable.d.ts'], types: [] };
   const program = ts.createProgram([...modules.values()], options);
   const checker = program.getTypeChecker();
-  const isOwnAndPublic = ({ name, declarations = [] }: ts.Symbol): boolean =>
+  const isOwnAndVisible = ({ name, declarations = [] }: ts.Symbol): boolean =>
     !/^(#|__)/.test(name) &&
     declarations.some(
       (declaration) =>
         !declaration.getSourceFile().fileName.includes('/node_modules/') &&
         (ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.Private) === 0,
     );
-  const membersOf = (type: ts.Type): string[] =>
-    (type.isUnion() ? type.types : [type]).flatMap((one) => {
-      if (one.isStringLiteral()) return [`'${one.value}'`];
-      return checker.getPropertiesOfType(one).flatMap((member) => (isOwnAndPublic(member) ? [member.name] : []));
+  const membersOf = (type: ts.Type): Member[] =>
+    (type.isUnion() ? type.types : [type]).flatMap((one): Member[] => {
+      if (one.isStringLiteral()) return [{ name: `'${one.value}'` }];
+      return checker.getPropertiesOfType(one).filter(isOwnAndVisible);
     });
 
   const firstNames = new Map<ts.Symbol, string>();
@@ -41,9 +43,16 @@ export function addExports(offer: Offer, clone: string): void {
       // Members are listed once for all modules that export the same thing under the same name.
       if (firstNames.get(symbol) === exported.name) continue;
       firstNames.set(symbol, exported.name);
-      for (const member of members) offer.add(`${path}.${member}`);
+      for (const member of members) {
+        if (isProtected(member)) offer.addUnpromised(`${path}.${member.name}`);
+        else offer.add(`${path}.${member.name}`);
+      }
     }
   }
+}
+
+function isProtected({ declarations = [] }: Member): boolean {
+  return declarations.some((declaration) => ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.Protected);
 }
 
 /** The declaration file of each module, by the name under which programs import it. */
