@@ -12,6 +12,10 @@ function usage(): number {
 }
 
 function list(): number {
+  // A reader such as `head` may close the pipe early.
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') throw error;
+  });
   for (const [name, stressTest] of Object.entries(catalog)) {
     const args = 'size' in stressTest ? `[SIZE=${stressTest.size}]` : (stressTest.requires ?? '[OPTIONS]');
     const route = stressTest.hasProxyRoute ? ' [--proxy]' : '';

@@ -44,7 +44,9 @@ const fronts = {
   // A partition is part of the comparison with Valkey.
   haproxy: {
     Store: isValkey ? ValkeyDeployment : HoldfastDeployment,
-    standard: 'expiry,drain,clocks,kill,quorum,freeze,planted,spring,lock',
+    standard: isValkey
+      ? 'expiry,drain,kill,quorum,freeze'
+      : 'expiry,drain,clocks,kill,quorum,freeze,planted,spring,lock',
   },
 };
 const allSteps = [...Object.keys(events), 'expiry', 'planted', 'spring', 'lock'];

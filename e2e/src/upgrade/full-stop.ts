@@ -131,7 +131,8 @@ async function refusesRunningCluster(): Promise<void> {
   assert.equal(await runReleased('members', '--json', ...nodeFlag), members);
   await assert.rejects(
     withProxy(current, (redis) => redis.get('key')),
-    /LOADING .*older than 0\.6\.0/,
+    // A proxy cannot connect to the earlier build of 0.1.0 at all, so it cannot learn that it is too old.
+    hasListeners ? /LOADING .*older than 0\.6\.0/ : /no node answered/,
   );
   print(
     'running cluster: an upgraded member, a new node and a proxy are refused, and the directory still opens in the release',
