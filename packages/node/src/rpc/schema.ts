@@ -11,7 +11,16 @@ import {
 } from '@holdfast/protocol';
 
 export type Part<T> = parts.Part<T>;
-export const { boolean, bytes, bytesOrNull, choice, each, integer, members, text, textOrNull } = parts;
+// Not destructured, because rollup-plugin-dts cannot bundle the declaration of such an export.
+export const boolean = parts.boolean;
+export const bytes = parts.bytes;
+export const bytesOrNull = parts.bytesOrNull;
+export const choice = parts.choice;
+export const each = parts.each;
+export const integer = parts.integer;
+export const members = parts.members;
+export const text = parts.text;
+export const textOrNull = parts.textOrNull;
 
 /** One kind of frame. */
 export interface Message<T> {
