@@ -1,4 +1,5 @@
-import { injectClock } from '../../packages/transport/src/timers.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { injectClock, setTimeout as setClockTimeout } from '../../packages/transport/src/timers.ts';
 
 /** Stops the clock of clients and transport until disposed. Sockets keep working; timeouts fire only in `advance`. */
 export class ManualTime implements Disposable {
@@ -42,4 +43,40 @@ export class ManualTime implements Disposable {
   [Symbol.dispose](): void {
     this.#restore();
   }
+}
+
+/**
+ * Advances by itself, but by at most a millisecond in each turn of the event loop. A busy host therefore cannot make a
+ * deadline pass before a server in this process has had its turns to reply.
+ */
+export class SteppedTime implements Disposable {
+  readonly #time = new ManualTime();
+  #isRunning = true;
+
+  constructor() {
+    void this.#run();
+  }
+
+  async #run(): Promise<void> {
+    for (await sleep(1); this.#isRunning; await sleep(1)) await this.#time.advance(1);
+  }
+
+  pass(durationMs: number): Promise<void> {
+    return new Promise((resolve) => setClockTimeout(resolve, durationMs));
+  }
+
+  [Symbol.dispose](): void {
+    this.#isRunning = false;
+    this.#time[Symbol.dispose]();
+  }
+}
+
+/** Runs each test of a suite in `SteppedTime`. */
+export function useSteppedTime(): Pick<SteppedTime, 'pass'> {
+  let time: SteppedTime;
+  beforeEach(() => {
+    time = new SteppedTime();
+  });
+  afterEach(() => time[Symbol.dispose]());
+  return { pass: (durationMs) => time.pass(durationMs) };
 }

@@ -254,6 +254,7 @@ describe('scheduled backups', () => {
   describe('by a node', () => {
     let schedule: BackupSchedule;
     let states: string[];
+    let clockReads = 0;
 
     function begin(client = cluster.client, taken = series()): void {
       states = [];
@@ -270,7 +271,10 @@ describe('scheduled backups', () => {
         },
         client,
         log: (level, message) => void told.push(`${level} ${message}`),
-        nowMs: () => nowMs,
+        nowMs: () => {
+          clockReads += 1;
+          return nowMs;
+        },
       });
       schedule.start();
     }
@@ -278,7 +282,8 @@ describe('scheduled backups', () => {
 
     /** Lets the schedule poll twice, then waits until it has reported `count` states and no backup is running. */
     const poll = async (count = 1) => {
-      await setTimeout(500);
+      // A poll that takes no backup reads the clock at most twice.
+      for (const target = clockReads + 3; clockReads < target; ) await setTimeout(10);
       while (states.length < count || states.at(-1)?.endsWith('running')) await setTimeout(10);
     };
 

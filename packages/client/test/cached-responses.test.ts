@@ -1,7 +1,7 @@
 /** The cluster keeps answers from the lowest unanswered write up, within bounds: a client stays within them, and never stops. */
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeValue, limits, RequestError, type Transaction } from '@holdfast/protocol';
+import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import type { Client } from '../src/index.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
@@ -12,6 +12,7 @@ function transactionOf(id: string, operations: number = limits.txnOperationsMax)
 const txnResponse = { succeeded: true, results: [] };
 
 describe('cached responses', () => {
+  const time = useSteppedTime();
   let node: FakeNode;
   let client: Client;
   beforeEach(async () => {
@@ -37,7 +38,7 @@ describe('cached responses', () => {
     const small = client.txn(transactionOf('small', 1));
     await node.received(4);
     await client.store('beside', 1);
-    await sleep(50);
+    await time.pass(50);
     const sent = () => node.got.filter(({ request }) => request.type === 'txn');
     assert.equal(sent().length, 3, 'of 256 KiB each; the small one does not overtake those that wait');
     node.decide = () => ({ answer: txnResponse });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeValue, RequestError } from '@holdfast/protocol';
+import { SteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { Client } from '../src/index.ts';
 import { clientOf, closeAll, startNode, withCode } from './fake-node.ts';
@@ -144,6 +145,7 @@ describe('a client', () => {
   });
 
   it('keeps at most the given number in flight; the others follow, and far too many are refused', async () => {
+    using _time = new SteppedTime();
     const node = await startNode();
     const client = clientOf([node], { inFlightMax: 10, timeoutMs: 2_000 });
     node.decide = () => 'silence';
@@ -158,6 +160,7 @@ describe('a client', () => {
   });
 
   it('never lets the window of unanswered writes grow over what the cluster remembers', async () => {
+    using _time = new SteppedTime();
     const node = await startNode();
     node.leader = node.address;
     node.decide = ({ wire }) => (wire.sequence === 1 ? 'silence' : { answer: metadata });
@@ -176,6 +179,7 @@ describe('a client', () => {
   });
 
   it('keeps working after many writes were abandoned', async () => {
+    using _time = new SteppedTime();
     const node = await startNode();
     const client = clientOf([node]);
     await client.store('a', 1);
@@ -217,7 +221,8 @@ describe('a client', () => {
     const { signal } = controller;
     const read = client.get('a', { signal });
     const written = unknownId(client.store('a', 1, { signal }));
-    setTimeout(() => controller.abort(new Error('enough')), 50);
+    await node.received(2);
+    controller.abort(new Error('enough'));
     await assert.rejects(read, /enough/);
     assert.match(await written, /^[0-9a-f]{32}:\d+:1$/);
     await assert.rejects(client.get('a', { signal }), /enough/);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Failure } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
+import { SteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { clientOf, closeAll, FakeNode, startNode } from './fake-node.ts';
 
@@ -67,9 +68,10 @@ describe('retries on another node', () => {
   });
 
   it('a request is retried until its node serves clients', async () => {
+    using time = new SteppedTime();
     const host = await createHost({ listen: '127.0.0.1:0' });
     const response = clientOf([host.address ?? '']).get('a');
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    await time.pass(200);
     new FakeNode(host);
     assert.equal((await response)?.data, 'a');
     await host.close();

@@ -6,7 +6,7 @@ import type { RequestError } from '@holdfast/protocol';
 import { type Channel, createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
 import { takeAll, until } from '../../../test-kit/src/hosts.ts';
-import { ManualTime } from '../../../test-kit/src/manual-time.ts';
+import { ManualTime, SteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { clientOf, closeAll, type Got, startNode, withCode } from './fake-node.ts';
 
@@ -49,6 +49,7 @@ describe('failover', () => {
   });
 
   it('stays on the first node that answered', async () => {
+    using _time = new SteppedTime();
     const nodes = [await startNode(), await startNode()];
     const client = clientOf(nodes);
     for (let at = 0; at < 5; at++) await client.get('a');
@@ -98,6 +99,7 @@ describe('failover', () => {
   });
 
   it('pauses before it asks another node, when one is not ready: all of them may be', async () => {
+    using _time = new SteppedTime();
     const nodes = [await startNode(), await startNode()];
     for (const node of nodes) node.decide = () => ({ code: 'NOT_READY', problem: 'a backup is being taken over' });
     const client = clientOf(nodes);
@@ -128,6 +130,7 @@ describe('failover', () => {
   });
 
   it('redials the only node when its connection is dead, however short the deadlines', async () => {
+    using _time = new SteppedTime();
     const node = await startNode();
     const client = clientOf([node]);
     await client.get('a');
@@ -157,24 +160,26 @@ describe('failover', () => {
   });
 
   it('comes back to a node that was restarted', async () => {
+    using time = new SteppedTime();
     const first = await startNode();
     const client = clientOf([first]);
     await client.store('a', 1);
     const { address } = first;
     await first.host.close();
     const write = client.store('b', 1);
-    await sleep(200);
+    await time.pass(200);
     const second = await startNode(address);
     await write;
     assert.deepEqual(second.sequences, [2]);
   });
 
   it('stops trying when nobody waits any more', async () => {
+    using time = new SteppedTime();
     const address = await nowhere();
     const client = clientOf([address]);
     await assert.rejects(client.get('a', { timeoutMs: 100 }), withCode('UNREACHABLE'));
     const node = await startNode(address);
-    await sleep(300);
+    await time.pass(300);
     assert.equal(node.hellos.length, 0);
     await client.get('a');
   });
@@ -190,6 +195,7 @@ describe('at the deadline', () => {
   });
 
   it('a write that was sent is unknown, with the id to repeat it', async () => {
+    using _time = new SteppedTime();
     const node = await startNode();
     node.decide = () => 'silence';
     const client = clientOf([node]);
@@ -203,6 +209,7 @@ describe('at the deadline', () => {
   });
 
   it('a write that was in flight when its node died is unknown, whatever others said later', async () => {
+    using _time = new SteppedTime();
     const [one, two] = [await startNode(), await startNode()];
     one.decide = () => 'silence';
     two.decide = () => ({ code: 'NO_QUORUM', problem: 'no leader' });
@@ -241,6 +248,7 @@ describe('at the deadline', () => {
   }
 
   it('a read times out, or reports the cause of its delay', async () => {
+    using _time = new SteppedTime();
     const node = await startNode();
     node.decide = () => 'silence';
     const client = clientOf([node]);
@@ -269,6 +277,7 @@ describe('the handshake', () => {
   const token = Buffer.from('a secret');
 
   it('pins the cluster met first', async () => {
+    using _time = new SteppedTime();
     const [one, two] = [await startNode(), await startNode()];
     two.clusterId = 'cluster-2';
     const client = clientOf([one, two], { timeoutMs: 1_000 });
@@ -333,6 +342,7 @@ describe('the handshake', () => {
   });
 
   it("reports the node's reason for a refusal", async () => {
+    using _time = new SteppedTime();
     const node = await startNode();
     node.refusal = { code: 'NOT_AUTHORISED', problem: 'no', hint: '' };
     await assert.rejects(clientOf([node]).get('a'), withCode('NOT_AUTHORISED'));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { withThresholds } from '@holdfast/base';
 import { until } from '../../../test-kit/src/hosts.ts';
+import { SteppedTime } from '../../../test-kit/src/manual-time.ts';
 import type { Client } from '../src/index.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 
@@ -36,17 +36,19 @@ describe('a pending write on a node that the client leaves, and that answers eve
       old.advise('draining');
     }));
 
-  it('follows from a node that refuses other requests, but only once there is a leader', () =>
-    withThresholds({ 'client.lagMs': 20, 'client.probeAfterMs': 60_000 }, () =>
+  it('follows from a node that refuses other requests, but only once there is a leader', async () => {
+    using time = new SteppedTime();
+    await withThresholds({ 'client.lagMs': 20, 'client.probeAfterMs': 60_000 }, () =>
       assertFollows([old, next], async (client) => {
         next.leader = null;
         old.decide = () => ({ code: 'NO_QUORUM', problem: 'no leader' });
         await client.get('b');
-        await sleep(200);
+        await time.pass(200);
         assert.deepEqual(next.sequences, []);
         next.sendLeader(next.address);
       }),
-    ));
+    );
+  });
 
   it('follows from the connection to a leader that has stepped down', () =>
     assertFollows([next], () => old.sendLeader(null)));

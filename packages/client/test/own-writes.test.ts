@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { clientOf, closeAll, startNode } from './fake-node.ts';
 
 describe('reads after unawaited writes', () => {
+  const time = useSteppedTime();
   afterEach(closeAll);
 
   it('a read behind writes of its session that nobody awaited is sent when they are answered, and others at once', async () => {
@@ -21,7 +22,7 @@ describe('reads after unawaited writes', () => {
     const behind = ['stored', 'deleted', 'old', 'new', 'in-txn'].map((id) => client.get(id));
     const settled = Promise.allSettled([...writes, ...behind]);
     await Promise.all([client.get('other'), client.get('stored', { stale: true })]);
-    await sleep(20);
+    await time.pass(20);
     const reads = () => node.got.flatMap(({ request }) => (request.type === 'get' ? [request.id] : []));
     assert.deepEqual(reads(), ['other', 'stored']);
     for (const got of [...node.got]) {

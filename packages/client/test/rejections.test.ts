@@ -61,7 +61,7 @@ describe('unhandled rejections', () => {
     });
     for (let round = 0; round < 6; round += 1) {
       const node = nodes[round % 2];
-      await sleep(250 + 17 * round);
+      for (const target = done + 24 + 5 * round; done < target; ) await sleep(5);
       node?.kill();
       // In the third round both are away.
       if (round === 2) nodes[1]?.kill();

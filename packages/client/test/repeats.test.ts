@@ -1,6 +1,7 @@
 /** Writes that are asked again under the id of an earlier attempt. */
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
+import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import type { Client } from '../src/index.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
@@ -8,6 +9,7 @@ import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 const earlier = '0a'.repeat(16);
 
 describe('a repeated write', () => {
+  useSteppedTime();
   let node: FakeNode;
   let client: Client;
   beforeEach(async () => {

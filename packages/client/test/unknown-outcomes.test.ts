@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { createdInFuture, type Failure, type FailureCode, type RequestError } from '@holdfast/protocol';
+import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { Dispatcher } from '../src/dispatcher.ts';
 import type { Client } from '../src/index.ts';
@@ -48,6 +49,7 @@ function codeOf(write: Promise<unknown>): Promise<string> {
 }
 
 describe('a write with an unknown outcome', () => {
+  useSteppedTime();
   let node: FakeNode;
   let client: Client;
   beforeEach(async () => {

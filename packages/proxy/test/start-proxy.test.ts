@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { mock } from 'node:test';
+import { systemClock } from '@holdfast/node/process';
 import { Redis, type RedisOptions } from 'ioredis';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
@@ -47,10 +48,15 @@ describe('a proxy in this process', () => {
     const listen = `127.0.0.1:${await freePort()}`;
     await using cluster = new TestCluster();
     await using proxy = await start({ nodes: [listen] });
+    const timers = mock.method(systemClock, 'after').mock;
+    using _restore = { [Symbol.dispose]: () => timers.restore() };
     using redis = connect({ port: Number(proxy.redis.split(':')[1]), host: '127.0.0.1' });
-    // Longer than a client may take to authenticate.
-    await Promise.all([sleep(10_500), cluster.addNode({ listen })]);
-    assert.equal(await redis.incr('key'), 1);
+    const findTimer = () => timers.calls.find(({ arguments: [delayMs] }) => delayMs === 10_000);
+    await until('the time to authenticate has begun', findTimer);
+    const [, onTimeout] = findTimer()?.arguments ?? assert.fail();
+    await cluster.addNode({ listen });
+    onTimeout();
+    for (const count of [1, 2]) assert.equal(await redis.incr('key'), count);
   });
 
   it('listens on a Unix socket, whose callers get no rights of loopback', async () => {

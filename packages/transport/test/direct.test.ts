@@ -14,6 +14,7 @@ import {
   until,
   withCode,
 } from '../../../test-kit/src/hosts.ts';
+import { ManualTime, SteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { DirectConnections } from '../src/direct-connections.ts';
 import { dialDirectly } from '../src/direct-dial.ts';
 import { createHost, type Host, parseAddress } from '../src/index.ts';
@@ -93,6 +94,7 @@ describe('a direct connection', () => {
   });
 
   it('is opened beside 300 silent sockets, which are closed after a while', async () => {
+    using time = new ManualTime();
     const server = await listening({ limits: { handshakeTimeoutMs: 1_000 } });
     server.handle(protocol, () => {}, anyone);
     let open = 0;
@@ -104,11 +106,14 @@ describe('a direct connection', () => {
       if (at % 2 === 0) socket.write(Buffer.from([0x16, 3, 1]));
     }
     await until(() => open === 300);
-    await directly().dial(addressOf(server), protocol, { signal: AbortSignal.timeout(900) });
+    await directly().dial(addressOf(server), protocol, {});
+    assert.equal(open, 300);
+    await time.advance(1_000);
     await until(() => open === 0);
   });
 
   it('is refused to a client that opens too many at once or per second', async () => {
+    using _time = new SteppedTime();
     for (const limits of [{ pendingConnectionsMax: 5 }, { connectionsPerSecondMax: 5 }]) {
       const server = await listening({ limits });
       const sockets = Array.from({ length: 8 }, () => connectSocket(portOf(server), '127.0.0.1').resume());
@@ -119,6 +124,7 @@ describe('a direct connection', () => {
   });
 
   it('is refused with a reason at a connection limit, and uses no capacity of peers', async () => {
+    using time = new SteppedTime();
     for (const limits of [{ connectionsPerSecondMax: 1 }, { connectionsMax: 1 }, { pendingConnectionsMax: 1 }]) {
       const server = await listening({ limits });
       server.handle(protocol, () => {}, anyone);
@@ -126,21 +132,32 @@ describe('a direct connection', () => {
       if ('pendingConnectionsMax' in limits) {
         const socket = connectSocket(portOf(server), '127.0.0.1').on('error', () => {});
         await new Promise((resolve) => socket.write(Buffer.of(0x16), resolve));
-        await new Promise((resolve) => setTimeout(resolve, 50));
+        await time.pass(50);
       } else await directly().dial(address, protocol, {});
-      const dial = dialDirectly(new DirectConnections(1), parseAddress(address), protocol, AbortSignal.timeout(2_000));
+      const dial = dialDirectly(
+        new DirectConnections(1),
+        parseAddress(address),
+        protocol,
+        new AbortController().signal,
+      );
       await assert.rejects(dial, /the node is not accepting more connections/);
       if ('connectionsMax' in limits) await (await dialling()).dial(address, protocol, {});
     }
   });
 
   it('takes the slot of a socket that has sent nothing', async () => {
+    using _stopped = new ManualTime();
     const server = await listening({ limits: { pendingConnectionsMax: 1 } });
     server.handle(protocol, () => {}, anyone);
     const silent = connectSocket(portOf(server), '127.0.0.1').resume();
     await once(silent, 'connect');
     const closed = once(silent, 'close');
-    await dialDirectly(new DirectConnections(1), parseAddress(addressOf(server)), protocol, AbortSignal.timeout(2_000));
+    await dialDirectly(
+      new DirectConnections(1),
+      parseAddress(addressOf(server)),
+      protocol,
+      new AbortController().signal,
+    );
     await closed;
   });
 
@@ -184,6 +201,7 @@ describe('a direct connection', () => {
   });
 
   it('fails at once if another program has the port, whichever side speaks first', async () => {
+    using _stopped = new ManualTime();
     for (const [greeting, response] of [
       ['SSH-2.0-OpenSSH_9.6\r\n', ''],
       ['', 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n'],
@@ -192,7 +210,7 @@ describe('a direct connection', () => {
         socket.write(greeting);
         socket.on('data', () => socket.write(response));
       });
-      const signal = AbortSignal.timeout(1_000);
+      const { signal } = new AbortController();
       await assert.rejects(directly().dial(address, protocol, { signal }), /: the server is not a Holdfast node$/);
     }
   });

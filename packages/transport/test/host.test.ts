@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { connect as connectSocket, createServer, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import {
   addressOf,
@@ -217,11 +216,12 @@ describe('a host', () => {
       withCode('ABORTED')(await closed);
       const again = host.dial(address, protocol, { peerId });
       child.kill('SIGCONT');
-      await frames(await again, 1);
+      const second = await again;
+      await frames(second, 1);
       // One that waits long enough gets its channel from the first dial.
       child.kill('SIGSTOP');
       const patient = host.dial(address, protocol, { peerId });
-      await sleep(600);
+      await closing(second);
       child.kill('SIGCONT');
       await frames(await patient, 1);
     } finally {
@@ -230,13 +230,14 @@ describe('a host', () => {
   });
 
   it('lets a peer in beside 300 silent sockets', async () => {
+    using _stopped = new ManualTime();
     const server = await listening();
     server.handle(protocol, () => {});
     const port = Number(addressOf(server).split(':')[1]);
     const sockets: Socket[] = [];
     for (let at = 0; at < 300; at++) sockets.push(connectSocket(port, '127.0.0.1'));
     await Promise.all(sockets.map((socket) => once(socket, 'connect')));
-    await (await dialling()).dial(addressOf(server), protocol, { signal: AbortSignal.timeout(2_000) });
+    await (await dialling()).dial(addressOf(server), protocol, {});
     for (const socket of sockets) socket.destroy();
   });
 

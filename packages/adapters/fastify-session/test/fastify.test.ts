@@ -1,6 +1,7 @@
 /** Requests to a Fastify application over three nodes. */
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
+import { mock } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fastifyCookie from '@fastify/cookie';
 import { fastifySession, MemoryStore, type SessionStore } from '@fastify/session';
@@ -190,9 +191,11 @@ describe('a Fastify application', () => {
     it('keeps a user logged in who is in constant use, whatever decides on the time to live', async () => {
       for (const options of [{ disableTTL: true }, { ttl: () => 3_600 }]) {
         const { browser } = await serve(open(options).store, 400);
+        mock.timers.enable({ apis: ['Date'], now: Date.now() });
+        using _restore = { [Symbol.dispose]: () => mock.timers.reset() };
         await browser.get('/login/ada');
         for (let at = 0; at < 6; at += 1) {
-          await sleep(100);
+          mock.timers.tick(100);
           assert.deepEqual((await browser.get('/')).body, { user: 'ada' }, JSON.stringify(options));
         }
       }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { storeEnvironmentOption } from '@holdfast/client/store-environment';
 import { RequestError } from '@holdfast/protocol';
 import { metadata } from '../../../../test-kit/src/metadata.ts';
 import { type AnyClient, KeyStore, readMany } from '../src/index.ts';
@@ -45,14 +46,23 @@ describe('bulk calls of a key store', () => {
   });
 
   it('count a time to live from the call, also if it has waited', async () => {
-    beforeClear = () => sleep(1_100);
+    let nowMs = 0;
+    const options = {
+      client: store.client,
+      [storeEnvironmentOption]: { ...store.environment, monotonicMs: () => nowMs },
+    };
+    store = new KeyStore(options, '');
+    beforeClear = async () => {
+      await nextTurn();
+      nowMs += 1_100;
+    };
     let sentTtlMs = Number.NaN;
     store.client.store = async (_id, _value, options) => {
       sentTtlMs = Number(options?.ttlMs);
       return metadata;
     };
     await Promise.all([store.clear(), store.put('a', 1, { ttlMs: 60_000 })]);
-    assert.ok(sentTtlMs <= 59_000, String(sentTtlMs));
+    assert.equal(sentTtlMs, 59_000);
   });
 
   it('let calls for other keys pass a clear', async () => {
