@@ -36,7 +36,7 @@ export class Liveness {
   roundTripMs: number;
   /** The shortest round trip so far: an upper bound on the network latency to the node. */
   shortestMs: number;
-  /** The duration of the last probe, a linearizable read sent as a health check. */
+  /** The duration of the last probe, a linearizable read sent as a health check, even if it failed. */
   probeMs = 0;
   /** The shortest round trip among the last probe and the requests answered since. */
   #busyMs = 0;
@@ -99,9 +99,9 @@ export class Liveness {
    * the node is too old to know the probe's operation, its refusal counts as success.
    */
   onProbeReply(sentAtMs: number, failure: Failure | undefined): boolean {
+    this.probeMs = this.heardAtMs - sentAtMs;
     if (failure !== undefined && unavailable.has(failure.code)) return false;
     this.owedSinceMs = Number.POSITIVE_INFINITY;
-    this.probeMs = this.heardAtMs - sentAtMs;
     this.#busyMs = this.probeMs;
     this.#served(sentAtMs);
     return failure?.code !== 'OVERLOADED';

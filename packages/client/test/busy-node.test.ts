@@ -32,6 +32,12 @@ describe('a node that has answered a probe after 600 ms', () => {
     assert.deepEqual([beside(10_100, 2), beside(10_100, 600), beside(9_000, 2)], [liveness.roundTripMs, 1_200, 1_200]);
   });
 
+  it('counts as slower still when the next probe times out', () => {
+    liveness.heardAtMs = 12_000;
+    assert.equal(liveness.onProbeReply(10_500, { code: 'TIMEOUT', timeoutMs: 1_000 }), false);
+    assert.equal(liveness.probeMs, 1_500);
+  });
+
   it('is not outrun because a write has waited for its turn', () => {
     replyToWrite(3_000);
     assert.ok(!liveness.isOutrunBy(300, 600));
