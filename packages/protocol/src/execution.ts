@@ -194,8 +194,8 @@ export interface LocalState {
    * treat an expired session as absent either way.
    */
   removeExpired(untilMs: number): Promise<boolean>;
-  /** The size of a session's data, excluding collection pages. It loads no data, and is 0 if unknown. */
-  storedBytes(id: string): number;
+  /** The size of a session's data, by default without collection pages. It loads no data, and is 0 if unknown. */
+  storedBytes(id: string, withPages?: boolean): number;
   /** Why a key changed at a recent revision, for keyspace notifications. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index and its state machine version. `replicas` counts the followers that certainly have that entry. */

@@ -106,9 +106,9 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
     return this.#ports.sweeper.catchUp(untilMs);
   }
 
-  storedBytes(id: string): number {
+  storedBytes(id: string, withPages = false): number {
     try {
-      return this.#ports.notReady() === undefined ? this.#ports.machine().storedBytes(id) : 0;
+      return this.#ports.notReady() === undefined ? this.#ports.machine().storedBytes(id, withPages) : 0;
     } catch {
       // Ignore a damaged record: this size only estimates the cost of a write, and applying that write reports the
       // damage.

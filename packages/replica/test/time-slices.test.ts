@@ -90,6 +90,18 @@ describe('the sequencer during a pause', () => {
     assert.deepEqual([apply(), controls.executions], [1, 1]);
   });
 
+  it('keeps the place of bulk work that follows a plain request in its batch', async () => {
+    const { propose, flush, apply, controls, clock } = await slowLeader();
+    controls.pauseMs = undefined;
+    const [first, second] = [decodeBatch(increment(1)), decodeBatch(increment(2))];
+    propose(encodeBatch(first.header, [...first.commands, ...second.commands], 1), set(3, 1, 'session'));
+    assert.deepEqual([flush(), apply()], [[3], 0]);
+    controls.finish = (effects) => effects;
+    controls.pauseMs = 0;
+    await clock.pass(100);
+    assert.deepEqual([flush(), apply()], [[1], 2]);
+  });
+
   it('holds no write for a batch that conflicts again only because it has yielded', async () => {
     const { propose, flush, apply, controls, clock } = await slowLeader();
     const { finish } = controls;

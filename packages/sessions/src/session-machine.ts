@@ -27,6 +27,7 @@ import { Quotas } from './quotas/quotas.ts';
 import { Contents } from './records/contents.ts';
 import { LazyRecords } from './records/lazy-records.ts';
 import type { RecordStore } from './records/record-store.ts';
+import { logicalBytes } from './records/session-record.ts';
 import { heldIndices } from './restore/backup-holds.ts';
 import { RestoreStaging } from './restore/restore-staging.ts';
 import { deletionRecords, Restores } from './restore/restores.ts';
@@ -268,9 +269,11 @@ export class SessionMachine {
   }
 
   /** Returns the size of a session's data without loading large data. Like `get`, it invalidates earlier records. */
-  storedBytes(id: string): number {
+  storedBytes(id: string, withPages = false): number {
     if (this.#records.table.entries.hasNew) this.#records.freeMemory();
-    return this.#lazyRecords.get(id, hashId(id))?.sizeBytes ?? 0;
+    const record = this.#lazyRecords.get(id, hashId(id));
+    if (record === undefined) return 0;
+    return withPages ? logicalBytes(record) : record.sizeBytes;
   }
 
   /** Reads a page of a collection. Like `get`, it invalidates the records returned before. */

@@ -157,6 +157,27 @@ describe('sessions beside bulk work, through a proxy', function () {
       assert.equal(await cluster.complete(session.send('GET', 'visits')), '1');
     });
 
+  it('gives a write with HGETALL of a large hash its turn among slow scripts, beside a stream of DELs', () =>
+    // As on a busy node, requests share batches.
+    withThresholds({ 'replica.batchesInFlight': 1 }, async () => {
+      const { machine } = cluster.needLeader();
+      const mixed = connectRedis(machine);
+      await cluster.complete(mixed.send('HSET', 'large', 'field', 'v'.repeat(20_000)));
+      await cluster.complete(script(connectRedis(proxy), 60));
+      const scripts = pipeline(6, 60, 'slow');
+      let scriptsBefore: number | undefined;
+      const deletions = range(4).map(async (at) => {
+        await cluster.world.scheduler.sleep(at);
+        for (const client = connectRedis(machine); scriptsBefore === undefined; ) await sessions.DEL(client);
+      });
+      await cluster.run(10);
+      for (const words of [['MULTI'], ['INCR', 'visits'], ['HGETALL', 'large']]) void mixed.send(...words);
+      await cluster.complete(mixed.send('EXEC'));
+      scriptsBefore = slicesMs.length;
+      await cluster.complete(Promise.all([scripts, ...deletions]));
+      assert.ok(scriptsBefore <= 3, `it waited for ${scriptsBefore} scripts`);
+    }));
+
   it('does not lengthen the pause after a slow script while short scripts are in use', async () => {
     const [slow, limiter] = [connectRedis(proxy), connectRedis(proxy)];
     await cluster.complete(script(limiter, 0, 'limit'));

@@ -37,9 +37,10 @@ export function encodeInput({ name, role, address, scope }: Principal, units: re
   // Clients of one token can share a request. The audit log and the slow log must still name each command's sender.
   const senderOf = ({ calls }: Unit): string => calls[0]?.requester.principal.address ?? address;
   const senders = units.some((unit) => senderOf(unit) !== address) ? [units.map(senderOf)] : [];
+  const sizeOf = (id: string): number => units[0]?.calls[0]?.requester.service.state.storedBytes(id, true) ?? 0;
   return encodeArray([
     [name, role, address, scope === undefined ? null : [scope.prefix, scope.db], ...senders],
-    ...packUnits(units, hasBulkWork(units)),
+    ...packUnits(units, hasBulkWork(units, sizeOf)),
   ]);
 }
 

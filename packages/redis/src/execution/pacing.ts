@@ -18,10 +18,6 @@ const TICK_MS = 50;
 const reservedMs = new Threshold('redis.reservedTurnMs', 500, [0, 2]);
 /** Work that waits for the other source to take its turn asks again after this long. */
 const RETRY_MS = 5;
-/** Reading a value of up to this size is never slow. */
-const SMALL_VALUE_BYTES = 16_384;
-/** A longer transaction may be slow even with small values, because no time slice ends it. */
-const SHORT_TRANSACTION_CALLS = 16;
 
 /** Where slow work comes from: the requests that a node executes as the leader, or its own clients' reads. */
 type Source = 'leader' | 'local';
@@ -93,12 +89,7 @@ export function needsTurn(clock: Clock, units: readonly Unit[], view: StateView)
     paced(clock, () => lua.load());
     return true;
   }
-  if (!units.some(({ calls }) => calls.some((call) => call.mayBeSlow))) return false;
-  const isLarge = (id: string): boolean => (view.read(id, false)?.metadata.sizeBytes ?? 0) > SMALL_VALUE_BYTES;
-  return (
-    hasBulkWork(units) ||
-    units.some(({ calls }) => calls.length > SHORT_TRANSACTION_CALLS || calls.some(({ keys }) => keys.some(isLarge)))
-  );
+  return hasBulkWork(units, (id) => view.read(id, false)?.metadata.sizeBytes ?? 0);
 }
 
 export async function afterPause<T>(clock: Clock, source: Source, run: () => T | Promise<T>): Promise<T> {

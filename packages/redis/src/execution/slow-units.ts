@@ -8,6 +8,11 @@ import { replyBytes } from '../protocol/reply-size.ts';
 import { Abort, ClusterFull } from './interruptions.ts';
 import type { Unit } from './unit.ts';
 
+/** Reading a value of up to this size is never slow. */
+const SMALL_VALUE_BYTES = 16_384;
+/** A longer transaction may be slow even with small values, because no time slice ends it. */
+const SHORT_TRANSACTION_CALLS = 16;
+
 export interface Execution {
   readonly unit: Unit;
   readonly durationMs: number;
@@ -78,10 +83,13 @@ export function namesScript(call: Call): boolean {
   return isScript(call) || isScriptBySha(call);
 }
 
-/** Whether the commands include a script, or one that may be slow. HGETALL does not count, as sessions use it. */
-export function hasBulkWork(units: readonly Unit[]): boolean {
+/** Whether the commands include a script, or one that may be slow. Sessions use HGETALL, so it is judged by size. */
+export function hasBulkWork(units: readonly Unit[], sizeOf: (id: string) => number): boolean {
   return units.some(({ calls }) =>
-    calls.some((call) => namesScript(call) || (call.mayBeSlow && call.command.name !== 'hgetall')),
+    calls.some((call) => {
+      if (call.command.name !== 'hgetall') return namesScript(call) || call.mayBeSlow;
+      return calls.length > SHORT_TRANSACTION_CALLS || sizeOf(call.key) > SMALL_VALUE_BYTES;
+    }),
   );
 }
 

@@ -174,8 +174,8 @@ export class ExecutionRound {
 
   /**
    * Executes a batch, and returns it with effects in place of its requests. If it conflicts with an unapplied entry,
-   * returns the index to wait for instead, and `paused` if all its requests must wait for the end of a pause. If only
-   * some must, they are deferred. An exclusive round may yield promises, which the caller must await.
+   * returns the index to wait for instead, and `paused` if it must wait for the end of a pause. An exclusive round may
+   * yield promises, which the caller must await.
    */
   *execute(payload: Uint8Array): Generator<Promise<Effects>, Uint8Array | LogIndex | 'paused', Effects> {
     const { header, commands } = decodeBatch(payload);
@@ -188,7 +188,6 @@ export class ExecutionRound {
     const replaced: BatchCommand[] = [];
     const flushes: BatchCommand[] = [];
     let freeBytes = limits.entryBytesMax - (commands.length + 1) * COMMAND_OVERHEAD_BYTES;
-    let [hasYielded, hasExecuted] = [false, false];
     for (const { identity, body: request } of commands) {
       let body = deferral;
       // Do not execute a request that was already applied: the state machine will return its cached reply.
@@ -199,7 +198,11 @@ export class ExecutionRound {
         this.#request = { isBulk: false, yields: false };
         const result = this.#ports.executor(input, pipelined ?? this.#view);
         if (this.#request.yields) {
-          hasYielded = true;
+          // The whole batch waits. A deferred request would lose its place, and could arrive in a pause each time.
+          if (!this.#hasRunBulk) {
+            this.#isSpoiled = this.#position > firstPosition;
+            return 'paused';
+          }
           replaced.push({ body: deferral, identity, operationCode: operationCodes.effects });
           continue;
         }
@@ -212,7 +215,6 @@ export class ExecutionRound {
         }
         const effects = result instanceof Promise ? yield result : result;
         const encoded = encodeCommandBody({ type: 'effects', ...effects, ...this.#guard() });
-        hasExecuted = true;
         this.#timeRequest();
         const hasSpace = !roundBytes.isReachedBy(this.#sizeBytes) || encoded.length <= SMALL_SHARE * roundBytes.value;
         this.#sizeBytes += encoded.length;
@@ -231,7 +233,6 @@ export class ExecutionRound {
       }
       replaced.push({ identity, operationCode: operationCodes.effects, body });
     }
-    if (hasYielded && !hasExecuted) return 'paused';
     const removals = this.#removeExpired(freeBytes);
     for (const { body } of removals) freeBytes -= COMMAND_OVERHEAD_BYTES + body.length;
     this.#batches += 1;
