@@ -89,15 +89,8 @@ data:
       return result;
     }
 
-    function holdfast(...words) {
-      return holdfastWithInput('', ...words);
-    }
-
-    async function holdfastWithInput(input, ...words) {
-      const running = promisify(execFile)('holdfast', [...words, '--json']);
-      // A command that exits without reading reports its own failure.
-      running.child.stdin.on('error', () => {}).end(input);
-      const { stdout } = await running.catch((error) => {
+    async function holdfast(...words) {
+      const { stdout } = await promisify(execFile)('holdfast', [...words, '--json']).catch((error) => {
         throw new Error(`holdfast ${words.join(' ')}: ${error.stderr?.trim() || error.message}`);
       });
       return JSON.parse(stdout);
@@ -140,8 +133,6 @@ data:
 
     /** Only checks, because the pod must keep its clients until the Services have dropped it. Its preStop hook drains it. */
     async function requireSafeStop(pod) {
-      // Only a write reveals a hung disk in an idle cluster, and a dry run makes none. If it fails, the check says why.
-      await holdfastWithInput('{}', 'txn', '--file', '-').catch(() => {});
       await holdfast('drain', pod, '--dry-run').catch((error) => {
         // A rollback may run this script in an image before 0.8.0.
         if (/unknown option.*--dry-run/.test(error.message)) return;

@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { runInNewContext } from 'node:vm';
 import { chart } from '../src/kubernetes/programs.ts';
 
@@ -31,7 +29,7 @@ function runStep(
   env: object,
   seconds: number,
   pods: readonly object[],
-  holdfast: (words: string[], input: string) => object = () => assert.fail('no node answers'),
+  holdfast: (words: string[]) => object = () => assert.fail('no node answers'),
 ): Promise<string> {
   const set = { metadata: {}, spec: { replicas: 3 }, status: { updateRevision: 'new', availableReplicas: 3 } };
   let last = '';
@@ -52,11 +50,7 @@ function runStep(
       once: async (body: object) => [{ statusCode: 200, body }],
       json: ({ body }: { body: object }) => body,
       execFile: undefined,
-      promisify: () => (_program: string, words: string[]) => {
-        const stdin = new PassThrough();
-        const result = text(stdin).then((input) => ({ stdout: JSON.stringify(holdfast(words, input)) }));
-        return Object.assign(result, { child: { stdin } });
-      },
+      promisify: () => async (_program: string, words: string[]) => ({ stdout: JSON.stringify(holdfast(words)) }),
       sleep: (forMs: number) => {
         nowMs += forMs;
         return nowMs <= 1_000 * seconds || new Promise(() => resolve(last));
@@ -144,18 +138,12 @@ describe('the rollout Job without a quorum', () => {
 });
 
 describe('the rollout Job with ready pods', () => {
-  function decideIf(
-    refusal: string | undefined,
-    env = {},
-    refuses = (command: string) => command.startsWith('drain'),
-  ): Promise<string> {
+  function decideIf(refusal: string | undefined, env = {}): Promise<string> {
     const { metadata, status } = pod('old', { started: true, restartCount: 0 });
     const ready = { metadata, status: { ...status, conditions: [{ type: 'Ready', status: 'True' }] } };
     const nodes = [0, 1, 2].map((ordinal) => ({ name: `holdfast-${ordinal}`, role: 'follower', state: 'up' }));
-    return runStep('rollout', env, 0, [ready, ready, ready], (words, input) =>
-      refuses(`${words.join(' ')} ${input}`) && refusal !== undefined
-        ? assert.fail(refusal)
-        : { leader: 'holdfast-0', nodes },
+    return runStep('rollout', env, 0, [ready, ready, ready], ([command]) =>
+      command === 'drain' && refusal !== undefined ? assert.fail(refusal) : { leader: 'holdfast-0', nodes },
     );
   }
 
@@ -164,19 +152,6 @@ describe('the rollout Job with ready pods', () => {
     assert.equal(await decideIf(undefined), 'evicted holdfast-2');
     assert.match(await decideIf(refusal), /^waiting: holdfast drain holdfast-2 --dry-run: .*disk space.*rollout.force/);
     assert.equal(await decideIf(refusal, { FORCE: 'true' }), 'evicted holdfast-2');
-  });
-
-  it('writes before it asks, which reveals a hung disk in an idle cluster', async () => {
-    let hasWritten = false;
-    const refuses = (command: string): boolean => {
-      hasWritten ||= command === 'txn --file - --json {}';
-      return hasWritten && command.startsWith('drain');
-    };
-    assert.match(await decideIf('holdfast-1 is lagging', {}, refuses), /^waiting: .*lagging/);
-  });
-
-  it('leaves the decision to drain if that write fails, because the rollout may be the repair', async () => {
-    assert.equal(await decideIf('no memory', {}, (command) => command.startsWith('txn')), 'evicted holdfast-2');
   });
 
   it('continues in an image that lacks the check', async () => {
