@@ -2,14 +2,15 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import type { SessionData } from 'express-session';
-import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 import { absentClient, untakenOf } from '../../../../test-kit/src/stores/absent-client.ts';
 import { storesOf } from '../../../../test-kit/src/stores/stores.ts';
+import { useVirtualDate, useVirtualNodes } from '../../../../test-kit/src/stores/virtual-nodes.ts';
 import { HoldfastStore, type HoldfastStoreOptions } from '../src/index.ts';
 import { code, data, read } from './session-data.ts';
 
 describe('HoldfastStore', () => {
-  const nodes = useLocalCluster();
+  const nodes = useVirtualNodes();
+  useVirtualDate(nodes);
   const open = storesOf(HoldfastStore, nodes);
 
   it('calls back, or gives promises', async () => {
@@ -52,13 +53,15 @@ describe('HoldfastStore', () => {
     await nodes.client.store(`${prefix}t`, { n: 1 });
     await assert.rejects(store.get('t'), code('VALIDATION'));
     await nodes.client.store(`${prefix}u`, 'text');
-    await assert.rejects(new HoldfastStore({ client: nodes.client, prefix }).get('u'), code('VALIDATION'));
+    await assert.rejects(new HoldfastStore({ ...nodes.options, prefix }).get('u'), code('VALIDATION'));
   });
 
   it('refuses options that mean nothing', () => {
     const attempts = [
       { conflict: 'maybe' },
       { timeoutMs: 0 },
+      { ttl: 0 },
+      { disableTouch: 1 },
       { touchAfterMs: -1 },
       { lifetimeMs: 0 },
       { lifetimeMs: 1.5 },
@@ -66,11 +69,11 @@ describe('HoldfastStore', () => {
     ];
     for (const options of attempts) {
       assert.throws(
-        () => new HoldfastStore({ client: nodes.client, ...options } as HoldfastStoreOptions),
+        () => new HoldfastStore({ ...nodes.options, ...options } as HoldfastStoreOptions),
         code('VALIDATION'),
       );
     }
-    const wrong = { client: nodes.client, onUnavailable: 'hope' } as unknown as HoldfastStoreOptions;
+    const wrong = { ...nodes.options, onUnavailable: 'hope' } as unknown as HoldfastStoreOptions;
     assert.throws(() => new HoldfastStore(wrong), code('VALIDATION'));
   });
 
@@ -80,7 +83,7 @@ describe('HoldfastStore', () => {
   });
 
   it('does not clear other Redis databases when its prefix is empty', async () => {
-    const store = new HoldfastStore({ client: nodes.client, prefix: '' });
+    const store = new HoldfastStore({ ...nodes.options, prefix: '' });
     await Promise.all([store.set('s', data()), nodes.client.store('\u00101:key', 1)]);
     await store.clear();
     assert.equal(await store.get('s'), null);

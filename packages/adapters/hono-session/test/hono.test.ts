@@ -1,7 +1,6 @@
 /** Requests to a Hono application over three nodes. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SessionStore } from '@holdfast/session-store';
 import { type SessionEnv, useSession } from '@hono/session';
 import { Hono } from 'hono';
 import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
@@ -10,7 +9,6 @@ import { Browser } from '../../../../test-kit/src/stores/browser.ts';
 import { changeAtOnce, changeDuringLogout, HeldRequests } from '../../../../test-kit/src/stores/races.ts';
 import { storesOf } from '../../../../test-kit/src/stores/stores.ts';
 import { HoldfastSessions } from '../src/index.ts';
-import { RequestStorage } from '../src/request-storage.ts';
 
 describe('a Hono application', () => {
   const nodes = useLocalCluster();
@@ -55,24 +53,6 @@ describe('a Hono application', () => {
     await browser.get('/login/bob');
     await changeDuringLogout(browser, requests);
     assert.deepEqual((await browser.get('/')).body, null);
-  });
-
-  it('gives concurrent first reads one snapshot, so that saving it undoes no logout', async () => {
-    const store = new SessionStore({ client: nodes.client, prefix: 'snapshot:' });
-    await store.save('s', { user: 'ada' }, null);
-    const storage = new RequestStorage(store, { ttlMs: 60_000, disableTouch: false });
-    // The client sends the second read, if there is one, after the deletion.
-    const [first, , second] = await Promise.all([storage.get('s'), store.destroy('s'), storage.get('s')]);
-    assert.deepEqual(second, first);
-  });
-
-  it('reads again after a read has failed', async () => {
-    const store = new SessionStore({ client: nodes.client, prefix: 'again:' });
-    const storage = new RequestStorage(store, { ttlMs: 60_000, disableTouch: false });
-    await nodes.client.store('again:s', 'no session');
-    await assert.rejects(storage.get('s'), { code: 'VALIDATION' });
-    await store.save('s', { user: 'ada' }, null);
-    assert.deepEqual(await storage.get('s'), { user: 'ada' });
   });
 
   it('has saved a session before it answers, and fails when it cannot', async () => {

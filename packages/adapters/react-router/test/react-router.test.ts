@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createCookie, createSession } from 'react-router';
-import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 import { absentClient } from '../../../../test-kit/src/stores/absent-client.ts';
 import { Browser } from '../../../../test-kit/src/stores/browser.ts';
 import { afterRaces, HeldRequests } from '../../../../test-kit/src/stores/races.ts';
+import { useVirtualDate, useVirtualNodes } from '../../../../test-kit/src/stores/virtual-nodes.ts';
 import {
   createHoldfastSessionStorage,
   type HoldfastSessionStorage,
@@ -13,13 +12,14 @@ import {
 import { serveReactRouter } from './application.ts';
 
 describe('a React Router session storage', () => {
-  const nodes = useLocalCluster();
+  const nodes = useVirtualNodes();
+  useVirtualDate(nodes);
   let count = 0;
 
   function open(options: Partial<HoldfastSessionStorageOptions> = {}) {
     const { client } = nodes;
     const prefix = `${++count}:`;
-    const defaults = { client, prefix, timeoutMs: 30_000, cookie: { secrets: ['secret'] } };
+    const defaults = { ...nodes.options, prefix };
     const storage = createHoldfastSessionStorage({ ...defaults, ...options });
     const stored = async () => (await client.list({ prefix })).items.map(({ metadata }) => metadata);
     /** Commits a new session and returns its cookie. */
@@ -112,7 +112,7 @@ describe('a React Router session storage', () => {
     ] as const) {
       const [first] = await storage.stored();
       assert.ok(Math.abs(Number(first?.ttlMs) - 60_000) < 1_000, `${first?.ttlMs}`);
-      await sleep(20);
+      await nodes.sleep(20);
       const session = await storage.getSession(cookie);
       assert.equal((await storage.stored())[0]?.expiresAt, first?.expiresAt);
       await storage.commitSession(session, { expires: new Date(0) });
@@ -125,7 +125,7 @@ describe('a React Router session storage', () => {
       const { getSession, stored, login } = open({ ttlMs: '1m', touchAfterMs: 0, disableTouch });
       const cookie = await login();
       const [first] = await stored();
-      await sleep(20);
+      await nodes.sleep(20);
       await getSession(cookie);
       const [later] = await stored();
       assert.deepEqual([later?.expiresAt === first?.expiresAt, later?.ttlMs], [disableTouch, 60_000]);

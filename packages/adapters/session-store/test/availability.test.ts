@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type Failure, RequestError } from '@holdfast/protocol';
+import type { ManualClock } from '../../../../test-kit/src/manual-clock.ts';
 import { metadata } from '../../../../test-kit/src/metadata.ts';
-import { SessionStore, type StoreClient } from '../src/index.ts';
+import type { SessionStore, StoreClient } from '../src/index.ts';
+import { ScriptedStore } from './scripted-store.ts';
 
 const noQuorum: Failure = { code: 'NO_QUORUM', problem: 'no majority answers' };
 
@@ -13,6 +14,7 @@ describe('a session store during an outage', () => {
   let events: boolean[];
   let client: StoreClient;
   let store: SessionStore;
+  let clock: ManualClock;
 
   beforeEach(() => {
     [failure, scope, sent, events] = [noQuorum, 'sess:', [], []];
@@ -29,13 +31,14 @@ describe('a session store during an outage', () => {
       decodeValue: () => ({ user: 'ada' }),
     } as unknown as StoreClient;
     const onAvailability = (isAvailable: boolean) => events.push(isAvailable);
-    store = new SessionStore({ client, onUnavailable: 'stale-read', touchAfterMs: 0, onAvailability });
+    ({ store, clock } = new ScriptedStore({ client, onUnavailable: 'stale-read', touchAfterMs: 0, onAvailability }));
   });
   afterEach(() => store.close());
 
   async function nextProbe(): Promise<void> {
     sent = [];
-    while (!sent.includes('meta')) await sleep(20);
+    await clock.pass(500);
+    assert.ok(sent.includes('meta'));
   }
 
   for (const prefix of ['sess:', 'sess:eu-']) {
@@ -97,5 +100,37 @@ describe('a session store during an outage', () => {
     await store.touch('a', 60_000, baseline);
     assert.deepEqual(sent, []);
     await assert.rejects(store.save('a', { user: 'bob' }, 60_000, baseline), { code: 'NO_QUORUM' });
+  });
+
+  it('reads stale data at once, and stops probing after a recovery', async () => {
+    const test = new ScriptedStore({ onUnavailable: 'stale-read' });
+    test.script.push('NO_QUORUM', 'ok', 'ok', 'NO_QUORUM', test.delayed(1_100, 'NO_QUORUM'));
+    for (const id of ['a', 'b']) await test.store.read(id);
+    assert.deepEqual(test.last, { timeoutMs: 1_500, stale: true });
+    await test.clock.pass(1_000);
+    await test.save({});
+    await test.clock.pass(1_000);
+    test.script.push('NO_QUORUM');
+    for (const n of [1, 2]) await test.save({ n });
+    assert.deepEqual([test.sent, test.clock.pending], ['getRaw, getRaw, getRaw, meta, meta, store, save, save', 0]);
+  });
+
+  it('reports an outage once, and neither probes nor reports after it is closed', async () => {
+    for (const [closedAtMs, result] of [
+      [0, 'ok'],
+      [100, 'ok'],
+      [550, 'ok'],
+      [550, 'NO_QUORUM'],
+    ] as const) {
+      events = [];
+      const test = new ScriptedStore({ onAvailability: (isAvailable) => events.push(isAvailable) });
+      test.script.push('ok', test.delayed(10, 'NO_QUORUM'), test.delayed(20, 'NO_QUORUM'), test.delayed(600, result));
+      for (const id of ['a', 'b', 'c']) void test.store.read(id);
+      await test.clock.pass(closedAtMs);
+      test.store.close();
+      const { sent } = test;
+      await test.clock.pass(2_000);
+      assert.deepEqual([test.sent, events], [sent, closedAtMs === 0 ? [] : [false]]);
+    }
   });
 });

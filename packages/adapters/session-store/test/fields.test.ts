@@ -45,7 +45,22 @@ describe('fields of a session', () => {
     const circle: Record<string, unknown> = {};
     circle.self = circle;
     assert.throws(() => storedFields(circle, undefined), isInvalid);
-    for (const data of ['text', null, [1]]) assert.throws(() => sessionFields(data, undefined, 'id'), isInvalid);
+    for (const data of ['text', null, [1], new Uint8Array(1)])
+      assert.throws(() => sessionFields(data, undefined, 'id'), isInvalid);
     assert.throws(() => sessionFields({ n: 1 }, { parse: JSON.parse, stringify: JSON.stringify }, 'id'), isInvalid);
+  });
+
+  it('are compared by value if a serializer encodes them differently each time', () => {
+    const before = { same: ' 1', moving: '1', other: '1' };
+    const after = storedFields({ same: 1, moving: 2, other: 2, added: 1, absent: undefined, method() {} }, JSON);
+    assert.deepEqual(changesSince(before, after, JSON, (field) => field === 'moving').set, { other: '2', added: '1' });
+    assert.deepEqual(Object.keys(changesSince(before, after, JSON, undefined).set), ['moving', 'other', 'added']);
+  });
+
+  it('are named in the error if JSON rejects them', () => {
+    const circle = { fine: 1, list: [null, {}] };
+    circle.list.push(circle);
+    assert.throws(() => storedFields(circle, undefined), /stored: \S*list\[2\]: Converting circular/);
+    assert.throws(() => storedFields({ a: { toJSON: () => 1n } }, undefined), /stored: \S*a: Do not know/);
   });
 });

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
-import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
+import { useVirtualNodes } from '../../../../test-kit/src/stores/virtual-nodes.ts';
 import { SessionStore, type SessionStoreOptions } from '../src/index.ts';
 
 const fieldsOf = (count: number, value: unknown) =>
   Object.fromEntries(Array.from({ length: count }, (_, i) => [`f${i}`, value]));
 
 describe('sessions of web frameworks', () => {
-  const nodes = useLocalCluster();
+  const nodes = useVirtualNodes();
   let count = 0;
   const open = (options: Partial<SessionStoreOptions> = {}) => {
     const told: unknown[] = [];
     const store = new SessionStore({
-      client: nodes.client,
+      ...nodes.options,
       prefix: `kept${++count}:`,
       onSaved: (saved) => told.push(saved),
       ...options,

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
-import { isRequestError } from '@holdfast/protocol';
+import { isRequestError, limits } from '@holdfast/protocol';
 import { absentClient, untakenOf } from '../../../../test-kit/src/stores/absent-client.ts';
 import { checkTtlOptions, SessionStore, type SessionStoreOptions, ttlMsOf, ttlMsOption } from '../src/index.ts';
+import { settingsOf } from '../src/options.ts';
 
 /** What an option is refused with: the error must name the value. */
 const refusal = (names: RegExp) => (error: unknown) =>
   isRequestError(error) &&
   error.failure.code === 'VALIDATION' &&
-  names.test(error.message) &&
+  names.test(`${error.message}; ${error.failure.hint}`) &&
   error.failure.hint !== '';
 
 describe('session store options', () => {
@@ -30,6 +31,15 @@ describe('session store options', () => {
       [{ timeoutMs: Number.NaN }, /timeoutMs is NaN/],
       [{ touchAfterMs: '' }, /touchAfterMs is ""/],
       [{ lifetimeMs: -1 }, /lifetimeMs is -1/],
+      [{ lifetimeMs: limits.ttlMsMax + 1 }, /lifetimeMs is 3/],
+      [{ prefix: null }, /prefix is null/],
+      [{ prefix: 'x'.repeat(512) }, /prefix has 512 bytes/],
+      [{ format: [] }, /format is a list/],
+      [{ format: 'json', serializer: JSON }, /cannot be combined/],
+      [{ serializer: { stringify: JSON.stringify } }, /serializer is an object/],
+      [{ user, userLimit: { sessions: 1.5, whenFull: 'reject' } }, /sessions is 1.5/],
+      [{ user, userLimit: { sessions: 1_001, whenFull: 'reject' } }, /sessions is 1001/],
+      [{ timeoutMs: true }, /timeoutMs is true.*number of milliseconds/],
       [{ onSaved: 1 }, /onSaved is 1/],
     ];
     for (const [options, names] of cases) {
@@ -40,12 +50,25 @@ describe('session store options', () => {
 
   it('refuses a time to live that would let nobody log in', () => {
     for (const ttl of [0, -5, Number.NaN, '', 'soon', null, {}]) {
-      assert.throws(() => checkTtlOptions({ ttl } as never), refusal(/^ttl is /), String(ttl));
+      assert.throws(() => checkTtlOptions({ ttl } as never), refusal(/^ttl is .*disableTTL/), String(ttl));
       assert.throws(() => ttlMsOption({ ttlMs: ttl } as never), refusal(/^ttlMs is /), String(ttl));
     }
+    assert.throws(() => checkTtlOptions({ disableTTL: 1 } as never), refusal(/disableTTL is 1/));
     assert.throws(() => checkTtlOptions({ ttlMs: 1 } as never), refusal(/ttlMs/));
     assert.throws(() => ttlMsOption({ ttl: 1 } as never), refusal(/ttl/));
     assert.throws(() => ttlMsOf({}, { ttl: () => Number.NaN }), refusal(/NaN/));
+  });
+
+  it('accepts the largest values, and null for an absent function or object', () => {
+    const largest = {
+      user: () => 'ada',
+      userLimit: { sessions: 1_000, whenFull: 'reject' },
+      lifetimeMs: limits.ttlMsMax,
+    };
+    for (const options of [largest, { user: null, userLimit: null, serializer: null, onSaved: null }]) {
+      const { userOf, timeoutMs } = settingsOf({ client: absentClient, timeoutMs: 1e12, ...options } as never);
+      assert.deepEqual([userOf?.({}), timeoutMs], [options.user?.(), limits.timeoutMsMax]);
+    }
   });
 
   it('takes text for a time where its meaning is clear', () => {
