@@ -8,6 +8,7 @@ import {
   patchCommand,
   saveCommand,
   storeCommand,
+  type TxnCommand,
 } from '@holdfast/protocol';
 import { AbandonedWrites } from '../src/abandoned-writes.ts';
 import { ClientIdentity } from '../src/identity.ts';
@@ -97,5 +98,72 @@ describe('a deletion', () => {
       writes.map((write) => fences(login, write)),
       [true, false, false, false],
     );
+  });
+});
+
+describe('several abandoned writes', () => {
+  let writes: AbandonedWrites;
+  let identity: ClientIdentity;
+  beforeEach(() => {
+    [writes, identity] = [new AbandonedWrites(), new ClientIdentity(new Uint8Array(16))];
+  });
+  const store = (id: string, options = {}) => storeCommand(id, encodeValue({}), options);
+  const txn = (...thenDo: TxnCommand['thenDo']): ClientCommand => ({ type: 'txn', guards: [], thenDo, elseDo: [] });
+  const open = (command: ClientCommand, body = encodeCommandBody(command)) =>
+    new OpenRequest(command.type, body, idsOf(command), 1_000, () => {}, false, 0);
+
+  function abandon(command: ClientCommand, body?: Uint8Array): OpenRequest {
+    const request = Object.assign(open(command, body), { identity, sequence: identity.begin(0) ?? assert.fail() });
+    identity.abandon(request.sequence);
+    writes.add(request);
+    return request;
+  }
+
+  /** The watermark that a command carries. */
+  function fence(command: ClientCommand, body?: Uint8Array): number | 'waits' {
+    return writes.fence(open(command, body), identity) ? identity.lowestUnanswered(Number.POSITIVE_INFINITY) : 'waits';
+  }
+
+  it('are all fenced by one deletion, which waits for an open write between them', () => {
+    abandon(store('a'));
+    identity.begin(0);
+    abandon(txn(store('b'), store('a')));
+    abandon(store('b'));
+    assert.equal(fence({ type: 'delete', ids: ['a'] }), 'waits');
+    identity.complete(2, 0);
+    assert.equal(fence({ type: 'delete', ids: ['a'] }), 4);
+  });
+
+  it('need no fence once they are resolved, or under another client ID', () => {
+    abandon(store('a'));
+    identity = new ClientIdentity(new Uint8Array(16));
+    abandon(store('b'));
+    assert.equal(fence({ type: 'delete', ids: ['a'] }), 1);
+    identity.complete(abandon(store('a')).sequence, 0);
+    assert.deepEqual([fence({ type: 'delete', ids: ['a'] }), fence({ type: 'delete', ids: ['b'] })], [1, 3]);
+  });
+
+  it('are fenced if any part of their transaction is under the prefix of a deletion or a limit', () => {
+    const userLimit = { sessions: 1, whenFull: 'drop-oldest' };
+    for (const deletion of [
+      { type: 'revoke-sessions', user: 'ann', prefix: 'a' } as const,
+      store('c', { user: 'ann', userLimit }),
+    ]) {
+      const { sequence } = abandon(txn(store('a', { keepTtl: true }), store('b')));
+      assert.deepEqual([fence(store('c', { user: 'ann' })), fence(deletion)], [sequence, sequence + 1]);
+    }
+  });
+
+  it('count once each if they may create a session, and never if they are malformed', () => {
+    abandon(patchCommand('a', { set: { n: 1 } }));
+    writes.add(abandon(store('a')));
+    abandon(store('a'), new Uint8Array(1));
+    assert.deepEqual([writes.creations, fence({ type: 'delete', ids: ['a'] }, new Uint8Array(1))], [1, 1]);
+  });
+
+  it('are fenced by any write of a proxy', () => {
+    writes = new AbandonedWrites(true);
+    abandon(store('a'));
+    assert.equal(fence(store('b')), 2);
   });
 });

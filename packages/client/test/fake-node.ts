@@ -9,6 +9,7 @@ import {
   decodeAuthCode,
   decodeCommandBody,
   decodeHello,
+  decodeIdentify,
   decodeQuery,
   decodeRequestFrame,
   encodeAdvice,
@@ -64,6 +65,7 @@ export class FakeNode {
   silentHandshake = false;
   /** The number of probes that it got. They are not in `got`. */
   probes = 0;
+  cancellations = 0;
   /** The channels on which it answers neither requests nor probes. */
   isDead: (channel: Channel) => boolean = () => false;
   /** How long its replies take. */
@@ -96,7 +98,7 @@ export class FakeNode {
     channel.onClose = () => this.channels.delete(channel);
     channel.onFrame = (frame) => {
       if (this.silentHandshake) return;
-      const hello = decodeHello(frame);
+      let hello = decodeHello(frame);
       this.hellos.push(hello);
       if (this.refusal !== undefined) {
         channel.send(encodeErrorFrame(this.refusal));
@@ -135,7 +137,9 @@ export class FakeNode {
           if (!proven) channel.send(encodeErrorFrame({ code: 'NOT_AUTHORISED', problem: 'wrong proof', hint: '' }));
           return;
         }
-        this.#serve(channel, hello, ++frames, next);
+        if (frameKind(next) === 'cancel') this.cancellations += 1;
+        else if (frameKind(next) === 'identify') hello = { ...hello, ...decodeIdentify(next) };
+        else this.#serve(channel, hello, ++frames, next);
       };
     };
   }

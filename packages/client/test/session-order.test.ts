@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Operation } from '@holdfast/protocol';
+import { Random } from '../../../test-kit/src/random.ts';
 import { OpenRequest } from '../src/open-request.ts';
 import { SessionOrder } from '../src/session-order.ts';
 
@@ -27,6 +28,35 @@ describe('the order of requests of one session', () => {
     assert.deepEqual(end(first), [middle]);
     assert.deepEqual(end(middle), [ofA, ofB]);
     assert.ok(order.enter(request('get', 'a')));
+  });
+
+  it('releases each request once, as soon as no earlier write of its sessions is open', () => {
+    const random = new Random(1);
+    const id = () => 'abc'.charAt(3 * random.next());
+    const order = new SessionOrder();
+    const open: OpenRequest[] = [];
+    const released = new Set<OpenRequest>();
+    const release = (next: OpenRequest): void => {
+      assert.deepEqual([released.has(next), next.settled, next.blockers], [false, false, 0]);
+      released.add(next);
+    };
+    for (let step = 0; step < 1_000; step++) {
+      const [ended] = open.splice(10 * random.next(), 1);
+      if (ended === undefined) {
+        const next = random.next() < 0.5 ? request('get', id()) : request('delete', id(), id());
+        open.push(next);
+        if (order.enter(next)) release(next);
+      } else {
+        ended.settled = true;
+        if (ended.isWrite) order.leave(ended, release);
+      }
+      for (const [index, each] of open.entries()) {
+        const waits = open
+          .slice(0, index)
+          .some(({ isWrite, ids }) => isWrite && ids.some((id) => each.ids.includes(id)));
+        assert.equal(released.has(each), !waits, `step ${step}`);
+      }
+    }
   });
 
   it('thousands of writes and reads of one session that nobody awaits leave the process time and memory', () => {

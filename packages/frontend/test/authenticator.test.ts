@@ -17,7 +17,13 @@ import {
 import { authenticatorOf } from '../../../test-kit/src/authenticators.ts';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { authorize, type ClientDefinition } from '../src/authorization/authorize.ts';
-import { type Authenticator, type Grant, passwordCredential } from '../src/index.ts';
+import {
+  type Authenticator,
+  type AuthenticatorOptions,
+  type Grant,
+  invalidCredential,
+  passwordCredential,
+} from '../src/index.ts';
 
 const root = Buffer.from('the root secret');
 const local = { address: '127.0.0.1:1', isLocal: true, acceptsUnconfirmed: true };
@@ -34,7 +40,7 @@ describe('authenticator', () => {
 
   beforeEach(() => start());
 
-  function start(options: { readonly staleReadGraceMs?: number } = {}): void {
+  function start(options: Partial<AuthenticatorOptions> = {}): void {
     clock = new ManualClock();
     committed = new Map();
     applied = new Map();
@@ -120,6 +126,77 @@ describe('authenticator', () => {
     await connect(root);
     hasQuorum = true;
     await connect(web);
+  });
+
+  const callers = [
+    ['remote', 'a', 'remote', 'nothing', 'a token is required'],
+    ['remote', 'a', 'remote', 'the secret', 'root'],
+    ['remote', 'a', 'local', 'another secret', 'the token is not valid for this cluster'],
+    ['always', 'a', 'local', 'nothing', 'a token is required'],
+    ['remote', 'no', 'local', 'the secret', 'local'],
+    ['remote', 'no', 'local', 'a token', 'this node is starting'],
+    ['remote', 'no', 'remote', 'the secret', 'this node accepts only local connections'],
+  ] as const;
+  for (const [mode, secret, place, given, expected] of callers) {
+    it(`in the mode ${mode} with ${secret} root secret, answers "${expected}" to a ${place} caller with ${given}`, async () => {
+      const passwords = {
+        nothing: [],
+        'the secret': [root],
+        'another secret': [Buffer.from('x')],
+        'a token': [create('web')],
+      };
+      const node = authenticatorOf(secret === 'a' ? root : undefined, { mode });
+      const caller = { address: 'a', isLocal: place === 'local' };
+      const logIn = async () =>
+        (await node.authenticate(caller, passwords[given].map(passwordCredential))).principal.name;
+      assert.equal(await logIn().catch((error) => error.failure.problem), expected);
+    });
+  }
+
+  it('reports a refusal with the name that the caller has claimed', async () => {
+    const refusals: object[] = [];
+    start({ onRefusal: (refusal) => refusals.push(refusal) });
+    const credentials = [passwordCredential(Buffer.from(formatToken('web', randomBytes(32)))), invalidCredential];
+    await assert.rejects(async () => authenticator.authenticate(local, credentials), refused);
+    const problem = 'the token web is invalid, expired or revoked';
+    assert.deepEqual(refusals, [{ address: local.address, tokenName: 'web', problem }]);
+  });
+
+  it('limits a token to its database, and leaves one without a scope unlimited', async () => {
+    assert.deepEqual((await connect(create('cache', { db: 2 }))).principal.scope, { prefix: '', db: 2 });
+    assert.equal((await connect(create('web'))).principal.scope, undefined);
+  });
+
+  it('answers at once from a recent table, and learns of revocations in the background', async () => {
+    const credentials = [passwordCredential(create('web'))];
+    await authenticator.authenticate(local, credentials);
+    committed.clear();
+    await clock.pass(2_000);
+    assert.ok('principal' in authenticator.authenticate(local, credentials));
+    await assert.rejects(async () => authenticator.authenticate(local, credentials), refused);
+  });
+
+  it('polls with one timer, and only while it watches a credential', async () => {
+    await connect();
+    assert.equal(clock.pending, 0);
+    const grant = await authenticator.authenticate(local, [passwordCredential(root)]);
+    for (let round = 0; round < 2; round++) {
+      const stops = [1, 2].map(() => authenticator.watch(grant, () => {}));
+      assert.equal(clock.pending, 1);
+      for (const stop of stops) stop();
+      assert.equal(clock.pending, 0);
+    }
+  });
+
+  it('asks the holders of tokens to retry while its replica restarts', async () => {
+    const token = create('web');
+    await connect(token);
+    authenticator.useTokens(undefined);
+    await clock.pass(200);
+    assert.deepEqual(ended, ['web NOT_READY']);
+    const starting = new RequestError({ code: 'NOT_READY', problem: 'starting' });
+    authenticator.useTokens({ find: () => undefined, nowMs: () => 0, sync: () => Promise.reject(starting) });
+    await assert.rejects(connect(token), starting);
   });
 
   describe('with a grace period for stale reads', () => {

@@ -36,6 +36,16 @@ describe('token table', () => {
     ]);
   });
 
+  it('lists a token that reuses an expired name as the newest', async () => {
+    const node = await open();
+    node.applyAll(10, [create('a', { validMs: 1 }), create('b')]);
+    node.done(11, create('a'));
+    assert.deepEqual(
+      node.machine.tokens.list().map(({ name }) => name),
+      ['b', 'a'],
+    );
+  });
+
   it('is bounded, and evicts only expired tokens', async () => {
     const node = await open();
     for (let i = 0; i < TOKENS_MAX; i++) node.done(10, create(`t${i}`, { validMs: i === 7 ? 10 : null }));
