@@ -99,5 +99,9 @@ describe('administrative requests', () => {
       code: 'NO_QUORUM',
       message: /leadership transfer to n3 timed out; the leader is n1/,
     });
+    outcome = 'rejected';
+    const transfer = administration.run({ type: 'step-down', to: 3 });
+    lead = 0;
+    await assert.rejects(transfer, /n3 was not elected; there is no leader/);
   });
 });

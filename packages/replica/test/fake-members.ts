@@ -18,6 +18,7 @@ export function fakeMembers() {
   const names: Record<NodeId, string> = { 1: 'a', 2: 'b', 3: 'c' };
   const peerIds: Record<NodeId, string> = { 1: 'peer-a', 2: 'peer-b', 3: 'peer-c' };
   const removed = new Set<NodeId>();
+  const drained = new Set<NodeId>();
   const reachable = new Set<NodeId>([2, 3]);
   const proposed: { atMs: number; change: ConfChange }[] = [];
   const handedTo: NodeId[] = [];
@@ -29,7 +30,7 @@ export function fakeMembers() {
     status: () => ({ id: 1, commit: 1_000, progress }),
   };
   const membership = new Membership({
-    isDrained: () => false,
+    isDrained: (nodeId) => drained.has(nodeId),
     raft: raft as unknown as RawNode,
     clock,
     conf: () => conf,
@@ -43,5 +44,19 @@ export function fakeMembers() {
     transferLeader: (to) => handedTo.push(to),
     areMembersKnown: () => known.areMembersKnown,
   });
-  return { clock, conf, progress, names, peerIds, removed, reachable, proposed, handedTo, known, raft, membership };
+  return {
+    clock,
+    conf,
+    progress,
+    names,
+    peerIds,
+    removed,
+    drained,
+    reachable,
+    proposed,
+    handedTo,
+    known,
+    raft,
+    membership,
+  };
 }
