@@ -793,9 +793,15 @@ importers:
         specifier: workspace:*
         version: link:../adapters/unstorage
     devDependencies:
+      '@typescript/typescript6':
+        specifier: 6.0.2
+        version: 6.0.2
       esbuild:
         specifier: 0.28.2
         version: 0.28.2
+      mocha:
+        specifier: 12.0.3
+        version: 12.0.3
 
   packages/storage:
     dependencies:

@@ -1,58 +1,81 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { drawMutants } from '../src/mutation/mutant.ts';
-import { findSites } from '../src/mutation/mutation-sites.ts';
-import { runTests } from '../src/mutation/run-tests.ts';
-import { Random } from '../src/world/random.ts';
+import { existsSync, readFileSync } from 'node:fs';
+import { modules } from '../src/mutation/modules.ts';
+import { drawMutants, mutate } from '../src/mutation/mutant.ts';
+import { MutantSwitch } from '../src/mutation/mutant-switch.ts';
+import { TestProcess } from '../src/mutation/test-process.ts';
+import { TestSuite } from '../src/mutation/test-suite.ts';
 
+const root = new URL('../../../', import.meta.url);
 const file = 'packages/raft/src/quorum.ts';
-const source = readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8');
-const draw = (seed: number, count: number) => drawMutants([{ file, source }], count, new Random(seed, 'mutation'));
+const source = readFileSync(new URL(file, root), 'utf8');
 
-/** The texts that would be changed in a source. */
-const sitesOf = (text: string) => findSites(text).map(({ original }) => original);
-
-describe('mutation', () => {
-  it('changes comparisons and assignments', () => {
-    const text =
-      'if (a === b && c >= d) {\n  this.#x.y[i] = 1;\n}\nfor (;;) n += 1;\nif (a) b = c;\nf(() => (x < y));\n';
-    assert.deepEqual(sitesOf(text), ['===', '>=', 'this.#x.y[i] =', '+=', 'b =', '<']);
+describe('mutants', () => {
+  it('change operators, conditions and statements, but no types, text or module constants', () => {
+    const text = "const a = 1 + 2; function f(b: Set<true>) { if (b && c < 1) g('d < e'); return Math.min(h ?? 0); }";
+    assert.deepEqual(
+      mutate(file, text).mutants.map(({ replacement }) => replacement),
+      ['true', 'false', 'true', 'true', 'c <= 1', 'c >= 1', 'void 0', 'Math.max(h ?? 0)', 'h', '0'],
+    );
   });
 
-  it('changes nothing that only looks like one', () => {
-    for (const text of [
-      'const a = 1;\nlet b = 2;\nconst { c, d } = e;\nconst [f] = g;',
-      'class A {\n  b = 1;\n  readonly #c: Map<Key, Value> = new Map();\n  d() {}\n  e = 2;\n}',
-      'type A = B;\nexport type C<D = E> = F;',
-      'function f(a = 1, { b = 2, c = 3 } = {}): (d: number) => void {}',
-      'const { a = 1, b = 2 } = c;',
-      `// a === b\n/* c = d; */\nf('g < h', \`i > \${'j'} k === l\`);`,
-    ]) {
-      assert.deepEqual(sitesOf(text), [], text);
+  it('are switched on one at a time, and are reached only where they could matter', () => {
+    const { code, mutants } = mutate(file, '(a) => (a ? a + 2 : a * 2)');
+    const run = (mutantSwitch: MutantSwitch) => new Function('mutantSwitch', `return ${code}`)(mutantSwitch)(true);
+    assert.deepEqual(
+      mutants.map(({ id }) => run(new MutantSwitch(id))),
+      [3, 2, -1, 3],
+    );
+    const coverage = new MutantSwitch();
+    assert.deepEqual(
+      [run(coverage), mutants.map(({ id }) => coverage.reached.has(id))],
+      [3, [false, true, true, false]],
+    );
+    assert.throws(() => run(new MutantSwitch('other', 1)), /endless loop/);
+  });
+
+  it('are drawn by the seed, wherever their lines have moved', () => {
+    const draw = (seed: number, text = source) => drawMutants(mutate(file, text).mutants, 5, seed).map(({ id }) => id);
+    assert.deepEqual(draw(1), draw(1, `// A new line.\n${source}`));
+    assert.notDeepEqual(draw(1), draw(2));
+  });
+
+  it('come from files that exist', () => {
+    const files = Object.values(modules).flatMap(({ sources, tests }) => [...sources, ...tests]);
+    assert.deepEqual(
+      files.filter((name) => !existsSync(new URL(name, root))),
+      [],
+    );
+  });
+
+  /** The results of consecutive runs of the only test: F for a failure, and a dot for a pass. */
+  const histories = {
+    '..': 'survived',
+    '.F.F': 'killed',
+    '.F..': 'survived',
+    '.FF..F': 'killed',
+    '.FF.F': 'survived',
+    F: 'not covered',
+  };
+  for (const [history, expected] of Object.entries(histories)) {
+    it(`count as ${expected} after the runs ${history}`, async () => {
+      const results = [...history];
+      const measured = { reached: new Set(['id']), cost: { cpuMs: 1, idleMs: 1, steps: 1 } };
+      const run = async () => ({ ...measured, failure: results.shift() === 'F' ? 'failed' : undefined });
+      const suite = new TestSuite({ list: async () => [{ file, title: 'test' }], run, stop() {} }, () => {});
+      await suite.add(file);
+      assert.deepEqual([(await suite.judge('id')).result, results], [expected, []]);
+    });
+  }
+
+  it('fail a test that never yields', async () => {
+    const runner = new TestProcess([{ file, code: source.replace('let yes = 0;', '$& for (;;);'), mutants: [] }]);
+    try {
+      const tests = await runner.list('packages/raft/test/quorum.test.ts');
+      const test = tests.find(({ title }) => title.includes('votes')) ?? assert.fail();
+      assert.match(String((await runner.run(test, 'id', { cpuMs: 100, idleMs: 1e6, steps: 1e6 })).failure), /CPU time/);
+    } finally {
+      runner.stop();
     }
-  });
-
-  it('leaves out of an assignment nothing but the change', () => {
-    const text = 'export function f() {\n  a.b = next();\n}\n';
-    const [mutant] = drawMutants([{ file, source: text }], 1, new Random(1, 'mutation'));
-    assert.equal(mutant?.mutantLine, 'void next();');
-    assert.equal(mutant.line, 2);
-  });
-
-  it('draws the same mutants for the same seed, no site twice, each patch fitting once', () => {
-    assert.deepEqual(draw(1, 5), draw(1, 5));
-    assert.notDeepEqual(draw(1, 5), draw(2, 5));
-    const all = draw(1, 1_000);
-    assert.equal(all.length, findSites(source).length);
-    for (const { patch } of all) {
-      assert.equal(source.split(patch.find).length, 2, patch.find);
-      assert.notEqual(patch.replace, patch.find);
-    }
-  });
-
-  it('is noticed when it makes a run endless', async function () {
-    this.timeout(120_000);
-    const patch = { file, find: 'let yes = 0;', replace: 'let yes = 0;\n  for (;;);' };
-    assert.equal((await runTests('packages/raft/test/quorum.test.ts', patch, 3_000)).failedBy, 'time-out');
   });
 });

@@ -10,10 +10,10 @@ export const mutationTests: StressTests = {
     program: 'packages/simulation/src/fuzz/main.ts',
   },
   mutation: {
-    does: 'Runs the Raft tests against 50 mutations of the Raft core.',
+    does: 'Tests 300 random mutants of Raft, the client, the stores and the safety checks.',
     passesIf: 'the tests detect at least 85 %',
     minutes: 15,
-    smoke: '--count 1 --only quorum --tests packages/raft/test/quorum.test.ts',
+    smoke: '--count 1 --modules raft --only quorum --tests packages/raft/test/quorum.test.ts',
     program: 'packages/simulation/src/mutation/prove.ts',
   },
   'planted-bugs': {

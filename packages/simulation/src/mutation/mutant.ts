@@ -1,51 +1,63 @@
-import type { SourcePatch } from '../patching/source-patch.ts';
-import type { Random } from '../world/random.ts';
-import { findSites, type MutationSite } from './mutation-sites.ts';
+import { createHash } from 'node:crypto';
+import { basename } from 'node:path';
+import { findSites } from './mutation-sites.ts';
 
-/** A source file with one comparison or assignment changed. */
+/** A source file with one expression changed. */
 export interface Mutant {
+  /** Stays the same while other functions change, or the file moves. */
+  readonly id: string;
   readonly file: string;
   /** One-based. */
   readonly line: number;
-  readonly originalLine: string;
-  readonly mutantLine: string;
-  readonly patch: SourcePatch;
+  readonly original: string;
+  readonly replacement: string;
 }
 
-/** A source and its path from the root of the repository. */
-export interface SourceFile {
+export interface MutatedSource {
+  /** Relative to the repository root. */
   readonly file: string;
-  readonly source: string;
+  /** The source with all its mutants, each behind a test of the global `MutantSwitch`. */
+  readonly code: string;
+  readonly mutants: readonly Mutant[];
 }
 
-/** Mutates up to `count` distinct random sites, each with a random replacement. */
-export function drawMutants(sources: readonly SourceFile[], count: number, random: Random): readonly Mutant[] {
-  const all = sources.flatMap((from) => findSites(from.source).map((site) => ({ from, site })));
+/** Compiles all mutants of a file into one source (mutant schemata), so that one process can try them in turn. */
+export function mutate(file: string, source: string): MutatedSource {
   const mutants: Mutant[] = [];
-  while (mutants.length < count && all.length > 0) {
-    const [drawn] = all.splice(random.below(all.length), 1);
-    if (drawn !== undefined) mutants.push(mutate(drawn.from, drawn.site, random.pick(drawn.site.replacements)));
+  const insertions: string[] = [];
+  const counts = new Map<string, number>();
+  for (const { start, end, owner, replacements } of findSites(source)) {
+    const original = oneLine(source.slice(start, end));
+    const line = source.slice(0, start).split('\n').length;
+    for (const text of replacements) {
+      const replacement = oneLine(text);
+      const key = JSON.stringify([basename(file), owner, original, replacement]);
+      counts.set(key, (counts.get(key) ?? 0) + 1);
+      const id = `${basename(file.split('/src/')[0] ?? '')}-${hash(`${key}${counts.get(key)}`)}`;
+      mutants.push({ id, file, line, original, replacement });
+      const constant = text === 'true' || text === 'false' ? text : 'undefined';
+      const opening = `(mutantSwitch.isOn('${id}', ${constant}) ? (${text}) : mutantSwitch.observe('${id}', ${constant}, `;
+      insertions[start] = `${insertions[start] ?? ''}${opening}`;
+      insertions[end] = `))${insertions[end] ?? ''}`;
+    }
   }
-  return mutants;
+  const code = `${source}\n`.replace(/./gs, (character, offset: number) => (insertions[offset] ?? '') + character);
+  return { file, code, mutants };
 }
 
-function mutate({ file, source }: SourceFile, { offset, original }: MutationSite, replacement: string): Mutant {
-  const end = offset + original.length;
-  const changed = source.slice(0, offset) + replacement + source.slice(end);
-  const line = source.slice(0, offset).split('\n').length;
-  const lineOf = (text: string) => (text.split('\n')[line - 1] ?? '').trim();
-  const [from, to] = uniqueSurroundings(source, offset, end);
-  const find = source.slice(from, to);
-  const replace = source.slice(from, offset) + replacement + source.slice(end, to);
-  return { file, line, originalLine: lineOf(source), mutantLine: lineOf(changed), patch: { file, find, replace } };
+/** Draws uniformly. A mutant's rank depends only on its ID and the seed, so a sample mostly survives changes of the source. */
+export function drawMutants(mutants: readonly Mutant[], count: number, seed: number): readonly Mutant[] {
+  return mutants
+    .map((mutant) => ({ mutant, rank: Number.parseInt(hash(`${seed} ${mutant.id}`), 16) }))
+    .sort((left, right) => left.rank - right.rank)
+    .slice(0, count)
+    .map(({ mutant }) => mutant);
 }
 
-/** Widens a range until its text occurs only once in the source. */
-function uniqueSurroundings(source: string, offset: number, end: number): readonly [number, number] {
-  let [from, to] = [offset, end];
-  while (source.indexOf(source.slice(from, to)) !== source.lastIndexOf(source.slice(from, to))) {
-    from = Math.max(0, from - 8);
-    to = Math.min(source.length, to + 8);
-  }
-  return [from, to];
+function hash(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 8);
+}
+
+function oneLine(text: string): string {
+  return text.replace(/\s+/g, ' ');
 }

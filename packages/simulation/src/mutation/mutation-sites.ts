@@ -1,76 +1,88 @@
-import { maskSource } from './masked-source.ts';
+/** The mutation operators: which expressions of a source are changed, and into what. */
+import ts from '@typescript/typescript6';
 
-/** A comparison or an assignment in a source, and what it may be changed into. */
 export interface MutationSite {
-  readonly offset: number;
-  readonly original: string;
+  readonly start: number;
+  readonly end: number;
+  /** The name of the enclosing function or class member. */
+  readonly owner: string;
   /** Each replacement gives one mutant. */
   readonly replacements: readonly string[];
 }
 
-const comparisons: Readonly<Record<string, readonly string[]>> = {
-  '===': ['!=='],
-  '!==': ['==='],
-  '<': ['<=', '>='],
-  '<=': ['<', '>'],
-  '>': ['>=', '<='],
-  '>=': ['>', '<'],
-};
+const operators = new Map([
+  ['===', ['!==']],
+  ['!==', ['===']],
+  ['<', ['<=', '>=']],
+  ['<=', ['<', '>']],
+  ['>', ['>=', '<=']],
+  ['>=', ['>', '<']],
+  ['+', ['-']],
+  ['-', ['+']],
+  ['*', ['/']],
+  ['/', ['*']],
+  ['+=', ['-=']],
+  ['-=', ['+=']],
+  ['??=', ['=']],
+  ['||=', ['=']],
+]);
 
-const compound: Readonly<Record<string, readonly string[]>> = { '+=': ['-='], '-=': ['+='] };
+const methods = new Map([
+  ['min', 'max'],
+  ['max', 'min'],
+  ['some', 'every'],
+  ['every', 'some'],
+]);
 
 /**
- * Finds comparisons and assignments, but not declarations or defaults. `x = y` becomes `void y`, which keeps side
- * effects. The source must be formatted, because only a preceding space distinguishes `<` from a type argument.
+ * Returns the sites in source order, with outer expressions first. Code outside functions and classes has none, because
+ * it has already run when a mutant is switched on.
  */
 export function findSites(source: string): readonly MutationSite[] {
-  const masked = maskSource(source);
   const sites: MutationSite[] = [];
-  for (const { 0: original, index } of masked.matchAll(/(?<=\s)[=!<>+\-*/%&|^?]+(?=\s)/g)) {
-    const replacements = comparisons[original] ?? compound[original];
-    if (replacements !== undefined) sites.push({ offset: index, original, replacements });
-    if (original !== '=') continue;
-    const from = startOfTarget(masked, index);
-    const isNamed = masked.slice(from, index).trim() !== '';
-    if (!isNamed || !isStatement(masked, from)) continue;
-    sites.push({ offset: from, original: source.slice(from, index + 1), replacements: ['void'] });
+  function visit(node: ts.Node, owner: string | undefined): void {
+    if (ts.isTypeNode(node)) return;
+    const replacements = [...new Set([...removalsOf(node), ...changesOf(node)])];
+    if (owner !== undefined && replacements.length > 0)
+      sites.push({ start: node.getStart(), end: node.end, owner, replacements });
+    const isOwner = ts.isFunctionLike(node) || ts.isPropertyDeclaration(node);
+    node.forEachChild((child) => visit(child, owner ?? (isOwner ? (node.name?.getText() ?? '') : undefined)));
   }
+  visit(ts.createSourceFile('source.ts', source, ts.ScriptTarget.Latest, true), undefined);
   return sites;
 }
 
-/** Finds the start of an assignment's target, such as `items[at]`. `end` is the offset of the `=`. */
-function startOfTarget(masked: string, end: number): number {
-  let at = masked.slice(0, end).trimEnd().length;
-  for (;;) {
-    const before = masked[at - 1] ?? '';
-    if (before === ']') at = openingOf(masked, at - 1);
-    else if (/[\w$.#?]/.test(before)) at -= 1;
-    else return at;
-  }
+/** The constants that remove a statement, a branch, or one operand of `&&` or `||`. */
+function removalsOf(node: ts.Node): readonly string[] {
+  const { parent } = node;
+  if (!ts.isExpression(node)) return [];
+  if (ts.isExpressionStatement(parent)) return node.getText().startsWith('super(') ? [] : ['void 0'];
+  if (ts.isIfStatement(parent) || (ts.isConditionalExpression(parent) && parent.condition === node))
+    return ['true', 'false'];
+  const operator = operatorOf(parent);
+  if (operator === operatorOf(node)) return [];
+  if (operator === '&&') return ['true'];
+  return operator === '||' ? ['false'] : [];
 }
 
-/** Whether the expression at `from` is a statement or an arrow function's body. Class fields do not count. */
-function isStatement(masked: string, from: number): boolean {
-  const before = masked.slice(0, from).trimEnd();
-  if (/\b(else|do)$|=>$|\)$/.test(before)) return true;
-  if (!/[;{}]$/.test(before)) return false;
-  const block = openingOf(masked, from);
-  const header = masked.slice(0, block).trimEnd();
-  const isClass = /\bclass\b[^;{}]*$/.test(header);
-  const isPattern = /(\b(const|let|import|export)|[(,=[?])$/.test(header);
-  return !isClass && !isPattern;
+function changesOf(node: ts.Node): readonly string[] {
+  if (node.kind === ts.SyntaxKind.TrueKeyword) return ['false'];
+  if (node.kind === ts.SyntaxKind.FalseKeyword) return ['true'];
+  if (ts.isBinaryExpression(node)) {
+    const operator = node.operatorToken.getText();
+    const [left, right] = [node.left.getText(), node.right.getText()];
+    if (operator === '??') return [left, right];
+    return (operators.get(operator) ?? []).map((other) => `${left} ${other} ${right}`);
+  }
+  if (!ts.isCallExpression(node) || !ts.isPropertyAccessExpression(node.expression) || ts.isOptionalChain(node))
+    return [];
+  const { expression, name } = node.expression;
+  if (name.text === 'filter') return [expression.getText()];
+  const other = methods.get(name.text);
+  const parameters = node.arguments.map((argument) => argument.getText()).join(', ');
+  return other === undefined ? [] : [`${expression.getText()}.${other}(${parameters})`];
 }
 
-/** The offset of the innermost bracket that is open at `end`, or -1 if none is. */
-function openingOf(masked: string, end: number): number {
-  let depth = 0;
-  for (let at = end - 1; at >= 0; at -= 1) {
-    const character = masked[at] ?? '';
-    if ('}])'.includes(character)) depth += 1;
-    else if ('{[('.includes(character)) {
-      if (depth === 0) return at;
-      depth -= 1;
-    }
-  }
-  return -1;
+function operatorOf(node: ts.Node): string | undefined {
+  return ts.isBinaryExpression(node) ? node.operatorToken.getText() : undefined;
 }
