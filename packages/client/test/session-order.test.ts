@@ -59,7 +59,7 @@ describe('the order of requests of one session', () => {
     }
   });
 
-  it('thousands of writes and reads of one session that nobody awaits leave the process time and memory', () => {
+  it('needs little time and memory for thousands of unawaited writes and reads', () => {
     const order = new SessionOrder();
     const writes = Array.from({ length: 10_000 }, () => request('increment', 'hot'));
     for (const write of writes) {

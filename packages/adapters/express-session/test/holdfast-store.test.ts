@@ -13,7 +13,7 @@ describe('HoldfastStore', () => {
   useVirtualDate(nodes);
   const open = storesOf(HoldfastStore, nodes);
 
-  it('calls back, or gives promises', async () => {
+  it('takes callbacks or returns promises', async () => {
     const { store } = open();
     const called = await new Promise((resolve) => {
       store.set('s', data({ n: 1 }), (setError) => {
@@ -26,7 +26,7 @@ describe('HoldfastStore', () => {
     assert.ok(store instanceof EventEmitter);
   });
 
-  it('keeps session ids from the cluster with hashIds', async () => {
+  it('hides session ids from the cluster with hashIds', async () => {
     const { store, prefix } = open({ hashIds: true, conflict: 'reject' });
     await store.set('s', data({ n: 0 }));
     await store.set('s', Object.assign(await read(store), { n: 1 }));
@@ -39,7 +39,7 @@ describe('HoldfastStore', () => {
     assert.equal(await store.length(), 0);
   });
 
-  it('keeps the values that JSON loses with a serializer, and finds out when it is not there', async () => {
+  it('preserves values that JSON loses with a serializer, and detects a missing serializer', async () => {
     const serializer = {
       stringify: (value: unknown) => JSON.stringify(value instanceof Set ? { set: [...value] } : value),
       parse: (text: string) => {
@@ -56,7 +56,7 @@ describe('HoldfastStore', () => {
     await assert.rejects(new HoldfastStore({ ...nodes.options, prefix }).get('u'), code('VALIDATION'));
   });
 
-  it('refuses options that mean nothing', () => {
+  it('refuses invalid options', () => {
     const attempts = [
       { conflict: 'maybe' },
       { timeoutMs: 0 },
@@ -90,7 +90,7 @@ describe('HoldfastStore', () => {
     assert.equal((await nodes.client.take('\u00101:key'))?.data, 1);
   });
 
-  it('destroys a session without a callback while the cluster is away, as MemoryStore does, and the process goes on', async () => {
+  it('does not crash on a destroy without a callback during an outage, like MemoryStore', async () => {
     const store = new HoldfastStore({ client: absentClient });
     const { untaken, codes } = await untakenOf([
       () => store.destroy('s'),

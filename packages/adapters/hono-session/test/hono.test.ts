@@ -41,14 +41,14 @@ describe('a Hono application', () => {
     return { browser: new Browser((path, init) => app.request(path, init)), requests };
   }
 
-  it('keeps what requests at the same time change', async () => {
+  it('keeps the changes of concurrent requests', async () => {
     const { browser, requests } = serve(open().store);
     await browser.get('/login/ada');
     await changeAtOnce(browser, requests);
     assert.deepEqual((await browser.get('/')).body, { user: 'ada', a: 1, b: 1 });
   });
 
-  it('keeps a logout, whatever a request that still runs saves', async () => {
+  it('keeps a logout, whatever a request in flight saves', async () => {
     const { browser, requests } = serve(open().store);
     await browser.get('/login/bob');
     await changeDuringLogout(browser, requests);
@@ -89,7 +89,7 @@ describe('a Hono application', () => {
     }
   });
 
-  it('ends no process when the cluster is away: the request fails', async () => {
+  it('fails the request during an outage, and does not crash', async () => {
     const sessions = new HoldfastSessions({ client: absentClient });
     const { browser } = serve(sessions);
     let reply: object | undefined;

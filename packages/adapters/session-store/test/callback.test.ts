@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { deliver, ignorable, makeSessionsIgnorable } from '../src/index.ts';
 
 describe('callbacks', () => {
-  it('a callback is called while the fake timers of a test framework let time stand still', async () => {
+  it("are called while a test framework's fake timers stop time", async () => {
     const { setImmediate } = globalThis;
     Object.assign(globalThis, { setImmediate: () => undefined });
     try {

@@ -7,14 +7,14 @@ describe('fields of a session', () => {
   const changes = (before: object, after: object, isSame?: (field: string) => boolean) =>
     changesSince(storedFields(before, undefined), storedFields(after, undefined), undefined, isSame);
 
-  it('are sent when they are new, other or gone, and not when they only stand in another order', () => {
+  it('are sent when added, changed or removed, but not when only reordered', () => {
     const before = { a: 1, deep: { x: 1, y: [1, 2] }, gone: 1, date: new Date(5) };
     const after = { date: new Date(5), deep: { y: [1, 2], x: 1 }, a: 2, b: null };
     assert.deepEqual(changes(before, after), { set: { a: 2, b: null }, unset: ['gone'] });
     assert.deepEqual(changes(before, { ...before }), { set: {}, unset: [] });
   });
 
-  it('are gone when JSON has no word for them', () => {
+  it('count as removed if JSON cannot represent them', () => {
     assert.deepEqual(changes({ a: 1, b: 1 }, { a: undefined, b: () => 1 }), { set: {}, unset: ['a', 'b'] });
   });
 
@@ -25,7 +25,7 @@ describe('fields of a session', () => {
     );
   });
 
-  it('are no inherited ones', () => {
+  it('exclude inherited properties', () => {
     assert.deepEqual(changes({}, Object.assign(Object.create({ inherited: 1 }) as object, { own: 1 })), {
       set: { own: 1 },
       unset: [],

@@ -12,7 +12,7 @@ const refusal = (names: RegExp) => (error: unknown) =>
   error.failure.hint !== '';
 
 describe('session store options', () => {
-  it('refuses options that mean nothing when the store is made, and names the value', () => {
+  it('refuses invalid options when the store is created, and names the value', () => {
     const user = () => 'ada';
     const cases: [object | undefined, RegExp][] = [
       [undefined, /client option is required/],
@@ -71,7 +71,7 @@ describe('session store options', () => {
     }
   });
 
-  it('takes text for a time where its meaning is clear', () => {
+  it('accepts an unambiguous string as a duration', () => {
     checkTtlOptions({ ttl: '30m' });
     assert.equal(ttlMsOf({}, { ttl: '30m' }), 1_800_000);
     assert.equal(ttlMsOf({}, { ttl: '90' }), 90_000);
@@ -80,7 +80,7 @@ describe('session store options', () => {
     new SessionStore({ client: absentClient, timeoutMs: '2s', lifetimeMs: '12h', touchAfterMs: '1m' }).close();
   });
 
-  it('ends no process when a call fails whose promise nobody takes', async () => {
+  it('does not crash when an unawaited call fails', async () => {
     const store = new SessionStore({ client: absentClient });
     const { untaken, codes } = await untakenOf([
       () => store.read('s'),
