@@ -108,8 +108,7 @@ describe('start', () => {
   it('prints a link to the dashboard that works, or says what is missing', async () => {
     for (const [http, line] of [
       ['127.0.0.1:8400', /see it: +http:..127.0.0.1:8400\n/],
-      ['[::]:8400', /see it: +http:..localhost:8400 .*published port.*--http-cert/],
-      ['n1:8400', /see it: +http:..n1:8400 .*--http-cert/],
+      ['n1:8400', /see it: +http:..n1:8400 .needs --token-file, --http-cert/],
     ] as const) {
       const io = new FakeIo();
       io.node = async () => ({ ...runningNode(), http });

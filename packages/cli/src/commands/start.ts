@@ -118,14 +118,10 @@ function halfASchedule(): Error {
 }
 
 /** Without TLS, the dashboard shows nothing to a caller that is not on the node's loopback interface. */
-function dashboardLink(address: string, { httpCert }: StartOptions): string {
+function dashboardLink(address: string, { httpCert, tokenFile }: StartOptions): string {
   if (httpCert !== undefined) return `https://${address}`;
-  const { host, port } = splitHostPort(address);
-  if (isLoopback(host)) return `http://${address}`;
-  const needs = 'needs --token-file, --http-cert and --http-key';
-  return /^[0.:]+$/.test(host)
-    ? `http://localhost:${port} (from another host, or through a container's published port, it ${needs})`
-    : `http://${address} (${needs})`;
+  if (isLoopback(splitHostPort(address).host)) return `http://${address}`;
+  return `http://${address} (needs ${tokenFile === undefined ? '--token-file, ' : ''}--http-cert and --http-key)`;
 }
 
 function announce(io: Io, node: StartedNode, options: StartOptions): void {
