@@ -12,10 +12,10 @@ import { FakeIo } from '../../packages/cli/test/fake-io.ts';
 import { hasPromtool, promtool } from '../../test-kit/src/promtool.ts';
 import { skip } from '../../test-kit/src/skip.ts';
 import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { block, clone } from '../src/containers/page.ts';
 import { EVERY_OPTION } from '../src/kubernetes/every-option.ts';
 import { refusalOf } from '../src/kubernetes/lookups.ts';
-import { block } from '../src/kubernetes/page.ts';
-import { chart, clone, PATH } from '../src/kubernetes/programs.ts';
+import { chart, PATH } from '../src/kubernetes/programs.ts';
 
 const options = { env: { ...process.env, PATH }, encoding: 'utf8' } as const;
 

@@ -1,13 +1,19 @@
-/** A client of the test's own API server, with all rights. */
+/** A client of the lab's API server, with all rights. */
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
+import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import { sleep } from '../../../test-kit/src/waiting.ts';
 
-export const API_PORT = 6443;
+type Fields = Readonly<Record<string, string>>;
+
+export interface Kubeconfig {
+  readonly clusters: readonly [{ readonly cluster: Fields }];
+  readonly users: readonly [{ readonly user: Fields }];
+}
 
 /** An object as the server returns it. */
 export type Stored<T> = T & { metadata: ObjectMeta & { name: string; namespace: string; uid: string } };
@@ -21,11 +27,19 @@ class ApiError extends Error {
   }
 }
 
-/** For `catch`: the object or its namespace is gone or has been replaced, which any controller must expect. */
-export function unlessGone(error: unknown): undefined {
-  if (error instanceof ApiError && [404, 409, 422].includes(error.status)) return undefined;
-  if (error instanceof ApiError && error.message.includes('is being terminated')) return undefined;
-  throw error;
+/** For the `catch` of a creation. */
+export function unlessExists(error: unknown): void {
+  if (!(error instanceof ApiError && error.status === 409)) throw error;
+}
+
+/** For the `catch` of a deletion. */
+export function unlessGone(error: unknown): void {
+  if (!(error instanceof ApiError && [404, 409].includes(error.status))) throw error;
+}
+
+export function isReady({ metadata, status }: Stored<Pod>): boolean {
+  const condition = status?.conditions?.find(({ type }) => type === 'Ready');
+  return metadata.deletionTimestamp === undefined && condition?.status === 'True';
 }
 
 export function pathOf(resource: string, { namespace, name }: { namespace: string; name: string }): string {
@@ -34,11 +48,15 @@ export function pathOf(resource: string, { namespace, name }: { namespace: strin
 
 export class Api {
   readonly #agent: Agent;
-  readonly #token: string;
+  readonly #server: string | undefined;
+  readonly #token: string | undefined;
 
-  constructor(ca: string, token: string) {
-    this.#agent = new Agent({ ca, keepAlive: true });
-    this.#token = token;
+  constructor({ clusters: [{ cluster }], users: [{ user }] }: Kubeconfig) {
+    const encoded = [cluster['certificate-authority-data'], user['client-certificate-data'], user['client-key-data']];
+    const [ca, cert, key] = encoded.map((text) => text && atob(text));
+    this.#agent = new Agent({ ca, cert, key, keepAlive: true });
+    this.#server = cluster.server;
+    this.#token = user.token;
   }
 
   async send<T>(method: string, path: string, body?: object): Promise<Stored<T>> {
@@ -71,11 +89,11 @@ export class Api {
   async #open(method: string, path: string, body?: object): Promise<IncomingMessage> {
     const payload = Buffer.from(JSON.stringify(body) ?? '');
     const headers = {
-      authorization: `Bearer ${this.#token}`,
-      'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
+      ...(this.#token !== undefined && { authorization: `Bearer ${this.#token}` }),
+      'content-type': 'application/json',
       'content-length': payload.length,
     };
-    const call = request({ host: '127.0.0.1', port: API_PORT, method, path, headers, agent: this.#agent });
+    const call = request(new URL(path, this.#server), { method, headers, agent: this.#agent });
     return (await once(call.end(payload), 'response'))[0];
   }
 }

@@ -3,23 +3,18 @@ import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
+import type { Store } from '../containers/load.ts';
+import { block, replaced } from '../containers/page.ts';
 import { Program } from '../program.ts';
 import { seconds } from '../stress-tests/output.ts';
-import type { Store } from './load.ts';
-import { GATEWAY } from './network.ts';
-import { block, replaced } from './page.ts';
+import { fill, withinMemoryLimit } from './backup-memory.ts';
 import { rclone } from './programs.ts';
+import { assertSecured, createCertificate } from './security.ts';
 import { installWithToken, untilRefused } from './tokens.ts';
 import type { Workspace } from './workspace.ts';
 
 const SESSIONS = 200;
-const BUCKET_ADDRESS = `${GATEWAY}:9000`;
-const BUCKET = {
-  ENDPOINT: `http://${BUCKET_ADDRESS}`,
-  REGION: 'eu-west-1',
-  ACCESS_KEY: 'access',
-  SECRET_KEY: 'secret',
-};
+const credentials = { REGION: 'eu-west-1', ACCESS_KEY: 'access', SECRET_KEY: 'secret' };
 
 export const BACKUP_CLAIM = JSON.stringify({
   apiVersion: 'v1',
@@ -56,7 +51,6 @@ export async function sharedVolume(user: Workspace): Promise<string> {
 
 /** Loses two of three encrypted volumes. */
 export async function lostQuorum(user: Workspace): Promise<string> {
-  const { standIn } = user.cluster;
   const step = (index: number) => {
     const commands = block('Recover from a lost quorum', index);
     const withKeys = commands.replace('recover --data', 'recover --encryption-key-file /etc/holdfast-keys/keys --data');
@@ -66,9 +60,9 @@ export async function lostQuorum(user: Workspace): Promise<string> {
   await using load = await user.startProxyLoad();
   {
     // With one node down first, the survivor has every acknowledged write.
-    using _ = await standIn.holdDown(user.namespace, 'holdfast-0');
+    using _ = await user.holdDown('holdfast-0');
     await load.check();
-    using __ = await standIn.holdDown(user.namespace, 'holdfast-1');
+    using __ = await user.holdDown('holdfast-1');
     for (const pod of ['holdfast-0', 'holdfast-1']) await user.run(replaced(block('Lose a host'), 'holdfast-2', pod));
   }
   const lostAt = performance.now();
@@ -111,13 +105,44 @@ function keepReading(
   return { counts, [Symbol.asyncDispose]: stop };
 }
 
-/** Backs up to a bucket, and then deletes the release with its volumes and Secrets, while the application keeps running. */
-export async function lostSite(user: Workspace): Promise<string> {
+/** Serves a bucket from the user's directory `served`. Its variables are those of the page. */
+async function serveBucket(user: Workspace): Promise<AsyncDisposable & { variables: Record<string, string> }> {
   const served = join(user.directory, 'served');
   await mkdir(join(served, 'my-bucket'), { recursive: true });
-  const serve = [rclone, 'serve', 's3', served, '--addr', BUCKET_ADDRESS, '--auth-key', 'access,secret'];
-  await using server = new Program(serve, { env: { HOME: user.directory } });
-  await server.printed(/Starting s3 server/);
+  const serve = [
+    rclone,
+    'serve',
+    's3',
+    served,
+    '--addr',
+    `${user.cluster.ownAddress}:0`,
+    '--auth-key',
+    'access,secret',
+  ];
+  const server = new Program(serve, { env: { HOME: user.directory } });
+  const [, ENDPOINT = ''] = await server.printed(/Starting s3 server.*(http:[^\]\s]+)\//, 60_000);
+  return { variables: { ...credentials, ENDPOINT }, [Symbol.asyncDispose]: () => server.kill() };
+}
+
+export async function failedBackup(user: Workspace): Promise<string> {
+  await using bucket = await serveBucket(user);
+  await user.run(block('Install'));
+  await user.run(block('Back up off site') + block('Back up off site', 1), {
+    ...bucket.variables,
+    SECRET_KEY: 'wrong',
+  });
+  await user.write('offsite.yaml', block('Back up off site', 2));
+  const startMs = performance.now();
+  const { code, stdout } = await user.attempt(block('Back up off site', 3));
+  assert.notEqual(code, 0);
+  // A wait that timed out would end the script before it prints the log.
+  assert.match(stdout, /error: cannot list the remote storage/);
+  return `the page's commands showed the cause and failed after ${seconds(performance.now() - startMs)}`;
+}
+
+/** Backs up to a bucket, and then deletes the release with its volumes and Secrets, while the application keeps running. */
+export async function lostSite(user: Workspace, fillers: number): Promise<string> {
+  await using bucket = await serveBucket(user);
   const manifests = async () => (await user.run('find served -name "*.manifest"')).split('\n').filter(Boolean);
 
   await installWithToken(user);
@@ -126,10 +151,12 @@ export async function lostSite(user: Workspace): Promise<string> {
   const save = (from: number) =>
     inParallel(SESSIONS / 2, 8, (index) => store.set(`shop:${from + index}`, `readable-${from + index}`));
   await save(0);
+  await fill(user, fillers);
   await using reader = keepReading(store, 'shop:0');
-  await user.run(block('Back up off site') + block('Back up off site', 1), BUCKET);
+  await user.run(block('Back up off site') + block('Back up off site', 1), bucket.variables);
   await user.write('offsite.yaml', block('Back up off site', 2));
-  assert.match(await user.run(block('Back up off site', 3)), /^uploaded \w+\/0001\.manifest$/m);
+  const [log, backupMemory] = await withinMemoryLimit(user, 'offsite-backup', block('Back up off site', 3));
+  assert.match(log, /^uploaded \w+\/0001\.manifest$/m);
   assert.deepEqual(await user.podIds(), pods, 'no node restarts');
 
   // The second half reaches the bucket only through a run that the CronJob starts.
@@ -152,18 +179,26 @@ export async function lostSite(user: Workspace): Promise<string> {
   );
   assert.equal((await user.attempt('grep -r readable- served')).code, 1, 'the bucket is encrypted');
   assert.equal(reader.counts.failed, 0);
+  const count = Number(await user.holdfast('count'));
+  assert.ok(count >= fillers + SESSIONS);
   await user.run(block('On Kubernetes'));
 
   await user.run(block('Stop and uninstall', 2));
   await user.run('kubectl delete pvc,secret --all');
   const old = await manifests();
   const lostAt = performance.now();
-  await user.run(block('Back up off site', 1) + block('Declare tokens').replace(/.*generate.*\n/, ''), BUCKET);
+  await user.run(
+    block('Back up off site', 1) + block('Declare tokens').replace(/.*generate.*\n/, ''),
+    bucket.variables,
+  );
+  await createCertificate(user);
   await user.run(block('On Kubernetes', 1));
   await untilRefused(store);
   assert.equal(await user.run('kubectl get cronjob --output name'), '');
   const CHAIN = /(\w+Z) .*\n$/.exec(await user.run(block('On Kubernetes', 2)))?.[1] ?? '';
-  await user.run(block('On Kubernetes', 3).replace(/\d{8}T\d{6}Z/, CHAIN));
+  const restore = block('On Kubernetes', 3).replace(/\d{8}T\d{6}Z/, CHAIN);
+  const [, restoreMemory] = await withinMemoryLimit(user, 'restore', restore);
+  assert.equal(Number(await user.holdfast('count')), count);
   await user.run(block('On Kubernetes', 4));
   const { found } = reader.counts;
   await untilRefused(store);
@@ -172,6 +207,7 @@ export async function lostSite(user: Workspace): Promise<string> {
   const took = seconds(performance.now() - lostAt);
   await inParallel(SESSIONS, 8, async (index) => assert.equal(await store.get(`shop:${index}`), `readable-${index}`));
   assert.match(await user.holdfast('quota list'), /shop:/);
+  await assertSecured(user);
 
   await until(
     'the backups resume',
@@ -183,5 +219,5 @@ export async function lostSite(user: Workspace): Promise<string> {
   assert.equal(await user.run('kubectl get deployment --output name'), 'deployment.apps/web\n');
   await user.assertSidecarNeverRestarted();
   assert.equal(reader.counts.missing, 0, 'the application was told that a session is missing');
-  return `${SESSIONS} sessions served again after ${took}; ${reader.counts.failed} reads failed, and none found its session missing`;
+  return `${count} sessions served again after ${took}; the backup used ${backupMemory} and the restore ${restoreMemory}; ${reader.counts.failed} reads failed, and none found its session missing`;
 }

@@ -1,5 +1,5 @@
 import { parse } from 'yaml';
-import { block } from './page.ts';
+import { block } from '../containers/page.ts';
 
 const istio = parse(block('Istio'));
 

@@ -6,33 +6,34 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { Redis } from 'ioredis';
 import { until } from '../../../test-kit/src/waiting.ts';
+import { REPOSITORY, sourceOf } from '../containers/images.ts';
+import { nativeStore } from '../containers/load.ts';
+import { block, replaced } from '../containers/page.ts';
 import { seconds } from '../stress-tests/output.ts';
-import { makeCertificate } from './control-plane.ts';
-import { BACKUP_CLAIM, lostQuorum, lostSite, sharedVolume } from './disasters.ts';
+import { BACKUP_CLAIM, failedBackup, lostQuorum, lostSite, sharedVolume } from './disasters.ts';
 import { EVERY_OPTION } from './every-option.ts';
-import { nativeStore } from './load.ts';
-import { block, replaced } from './page.ts';
-import { previousRelease } from './programs.ts';
+import { plainManifests } from './plain-manifests.ts';
 import { restartDuringStuckUpgrade } from './routine.ts';
+import { assertFilesPrivate, assertSecured, createCertificate, publicFiles, secured, sendOverTls } from './security.ts';
 import { declaredTokens } from './tokens.ts';
 import type { Workspace } from './workspace.ts';
 
-/** @returns a summary */
-export type Installation = (user: Workspace) => Promise<string>;
+/** @param sessions the size of a large backup @returns a summary */
+export type Installation = (user: Workspace, sessions: number) => Promise<string>;
 
 /** The page's commands with the files and the image of the previous release. */
-function onPreviousRelease(commands: string): string {
-  return replaced(commands, ' deploy/', ` ${previousRelease}/deploy/`);
+function onPreviousRelease(user: Workspace, commands: string): string {
+  return replaced(commands, ' deploy/', ` ${join(user.cluster.lab.directory, sourceOf('0.7.0'))}/deploy/`);
 }
 
 /** Changes an installation of the previous release's plain manifests, under the load of a native client. */
 function fromOldManifests(commands: () => string): Installation {
   return async (user) => {
     await user.run(block('Without Helm'));
-    await user.run(onPreviousRelease(block('Without Helm', 1)));
+    await user.run(onPreviousRelease(user, block('Without Helm', 1)));
     await user.assertRolledOut(3, '0.7.0');
     const token = await user.createToken();
-    await using load = user.startLoad(nativeStore(`holdfast.${user.namespace}.svc.cluster.local:7400`, token));
+    await using load = user.startLoad(nativeStore([`${user.service}:7400`], token));
     await load.progress();
     const before = await user.belongings('holdfast');
     await user.run(commands());
@@ -44,26 +45,32 @@ function fromOldManifests(commands: () => string): Installation {
 
 /** With `--reuse-values`, the new chart sees none of its own defaults. */
 async function fromOldChart(user: Workspace): Promise<string> {
-  await user.run(onPreviousRelease(replaced(block('Install'), '--set ', '--set encryption.enabled=true,')));
+  await user.run(onPreviousRelease(user, await secured(user, block('Install'))));
   await user.assertRolledOut(3, '0.7.0');
-  await using load = await user.startProxyLoad('0.7.0');
+  await using load = await user.startMixedLoad('0.7.0');
+  assert.match(await publicFiles(user), /engine/, 'that release leaves files open, which the upgrade must close');
   const before = await user.belongings('holdfast', 'holdfast-keys');
   const hold = "--set-string 'extraEnv[0].name=HOLDFAST_HOLD_UPGRADE,extraEnv[0].value=true'";
   await user.run(replaced(block('Upgrade'), '--reset-then-reuse-values', `--reuse-values ${hold}`), { TAG: '0.8.0' });
   await user.assertRolledOut(3, '0.8.0');
+  await assertFilesPrivate(user);
   await user.run(block('Roll back'));
   await user.assertRolledOut(3, '0.7.0');
+  await assertSecured(user);
   assert.deepEqual(await user.belongings('holdfast', 'holdfast-keys'), before);
   return `upgraded and rolled back: ${await load.check()}`;
 }
 
 /** The first try cannot be scheduled, and the second must replace its pods. */
 async function oneHost(user: Workspace): Promise<string> {
-  await user.run(`kubectl cordon --selector 'namespace=${user.namespace},kubernetes.io/hostname!=${user.namespace}-0'`);
-  await using helm = user.start(block('Install'));
+  const host = await user.run('kubectl get nodes --selector disk=local --output jsonpath={.items[0].metadata.name}');
+  const values = { nodeSelector: { 'kubernetes.io/hostname': host }, resources: { requests: { cpu: '100m' } } };
+  await user.write('host.json', JSON.stringify(values));
+  const install = replaced(block('Install'), '--set', '--values host.json --set');
+  await using helm = user.start(install);
   await user.untilRolloutSays(helm, /holdfast-\d \(Pending: .*didn't match pod anti-affinity rules/);
   await helm.stop('SIGINT');
-  await user.run(replaced(block('Install'), '--set', '--set podAntiAffinity=preferred --set'));
+  await user.run(replaced(install, '--set', '--set podAntiAffinity=preferred --set'));
   await user.assertRolledOut();
   assert.equal(new Set((await user.pods()).map(({ spec }) => spec?.nodeName)).size, 1);
   return "the log gave the scheduler's reason, and the second try succeeded";
@@ -83,27 +90,17 @@ async function cpuQuota(user: Workspace): Promise<string> {
   return await restartDuringStuckUpgrade(user, load, 'resources.limits.cpu=6', /holdfast-\d \(missing: /);
 }
 
-/** Shows that the load and the stand-in notice the fault that the rollout avoids. */
+/** Shows that the load notices the fault that the rollout avoids. */
 async function control(user: Workspace): Promise<string> {
   await user.run(block('Without Helm'));
   await user.run(block('Without Helm', 1));
   await user.run(`kubectl patch statefulset holdfast --patch '{"spec":{"updateStrategy":{"type":"RollingUpdate"}}}'`);
   await using load = await user.startProxyLoad();
-  using _ = await user.cluster.standIn.holdDown(user.namespace, 'holdfast-0');
+  using _ = await user.holdDown('holdfast-0');
   await load.check();
   await user.run('kubectl set image statefulset/holdfast holdfast="$REPOSITORY:0.8.0-1"');
   const failure = await until('the load notices an outage', async () => load.failures[0], 120_000);
   return `as expected, a rolling update caused an outage: ${failure}`;
-}
-
-async function plainManifests(user: Workspace): Promise<string> {
-  await user.run(block('Without Helm'));
-  await user.run(block('Without Helm', 1));
-  await user.assertRolledOut(3, '0.8.0');
-  const before = await user.podIds();
-  await user.run(block('Without Helm', 1));
-  assert.deepEqual(await user.podIds(), before);
-  return 'installed; a second run restarts no pod';
 }
 
 function definitionOf(kind: string): string {
@@ -132,21 +129,27 @@ function serviceMonitorFields(open: object): object {
 
 /** A strict dry run, and then a real release with every option, beside a second one. It is stopped and uninstalled. */
 async function everyOption(user: Workspace): Promise<string> {
-  const service = `holdfast.${user.namespace}.svc.cluster.local`;
   const nodes = `holdfast-nodes.${user.namespace}.svc.cluster.local`;
-  const { cert: ca } = await makeCertificate(join(user.directory, 'tls'), `DNS:${service},DNS:*.${nodes}`);
+  await createCertificate(user);
+  const ca = await user.run('cat tls.crt');
+  // The lab has no registry, and this process is no pod.
+  const { networkPolicy } = EVERY_OPTION;
+  const extraIngress = [
+    ...networkPolicy.extraIngress,
+    { from: [{ ipBlock: { cidr: `${user.cluster.ownAddress}/32` } }] },
+  ];
+  const image = { repository: REPOSITORY, pullPolicy: 'Never' };
   for (const kind of ['ServiceMonitor', 'PrometheusRule']) await user.apply(definitionOf(kind));
   await user.apply(BACKUP_CLAIM);
   await user.run(
     `printf %s "$VALUES" > values.json
     kubectl wait --for=condition=established crd --all
-    kubectl create secret generic certificate --from-file=tls.crt --from-file=tls.key --from-file=ca.crt=tls.crt
     holdfast token generate shop-a | kubectl create secret generic declared --from-file=shop=/dev/stdin
     for release in holdfast shop; do
       helm template $release deploy/helm/holdfast --values values.json |
         kubectl apply --server-side --dry-run=server --validate=strict --warnings-as-errors -f -
     done`,
-    { VALUES: JSON.stringify(EVERY_OPTION) },
+    { VALUES: JSON.stringify({ ...EVERY_OPTION, image, networkPolicy: { ...networkPolicy, extraIngress } }) },
   );
   const install = replaced(block('Install'), '--set', '--values values.json --set');
   await user.run(install);
@@ -158,11 +161,7 @@ async function everyOption(user: Workspace): Promise<string> {
   const scrape = get(`${scheme}://${host}:8400/metrics`, { ca, servername: tlsConfig.serverName });
   assert.match(await text((await once(scrape, 'response'))[0]), /^holdfast_has_leader\S* 1/m);
   const password = await user.createToken();
-  const send = async (command: string, ...words: string[]) => {
-    const redis = new Redis({ host: service, password, tls: { ca }, retryStrategy: null });
-    return redis.call(command, ...words).finally(() => redis.disconnect());
-  };
-  await send('SET', 'kept', 'yes');
+  await sendOverTls(user, 'SET', 'kept', 'yes');
   const sentinel = new Redis({
     host: `holdfast-0.${nodes}`,
     port: 26_379,
@@ -204,7 +203,7 @@ async function everyOption(user: Workspace): Promise<string> {
   const uninstalled = await stop(block('Stop and uninstall', 2));
   await user.run(install);
   assert.deepEqual(await belongings(), kept);
-  assert.equal(await send('GET', 'kept'), 'yes');
+  assert.equal(await sendOverTls(user, 'GET', 'kept'), 'yes');
 
   // A tool that only renders cannot see that the Secrets exist.
   await user.run(`helm template holdfast deploy/helm/holdfast --values values.json \\
@@ -220,6 +219,7 @@ export const installations: Readonly<Record<string, Installation>> = {
   'old-chart': fromOldChart,
   'every-option': everyOption,
   tokens: declaredTokens,
+  'failed-backup': failedBackup,
   backups: sharedVolume,
   'one-host': oneHost,
   'lost-quorum': lostQuorum,

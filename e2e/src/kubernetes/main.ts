@@ -1,98 +1,85 @@
-// npm run prove -- kubernetes [--only NAME,...] [--lanes N] | --serve
+// npm run prove -- kubernetes LAB [--only NAME,...] [--reuse-image] [--lanes N] [--sessions N]
 import assert from 'node:assert/strict';
-import { parseArgs } from 'node:util';
 import { sleep } from '../../../test-kit/src/waiting.ts';
-import { isolated } from '../networks/isolation.ts';
-import { print } from '../stress-tests/output.ts';
-import { type Cluster, startCluster } from './cluster.ts';
+import { buildClone, buildPreviousRelease } from '../containers/images.ts';
+import { exitIfRefused } from '../containers/lab.ts';
+import type { Load } from '../containers/load.ts';
+import { block } from '../containers/page.ts';
+import { Report, readOptions } from '../containers/scenarios.ts';
+import { Cluster, SPARE_TAGS } from './cluster.ts';
 import { installations, NEED_PREVIOUS_RELEASE } from './installations.ts';
-import { type Load, RequestsFailed } from './load.ts';
-import { block } from './page.ts';
 import { install } from './programs.ts';
 import { routines } from './routine.ts';
-import { serve } from './serve.ts';
+import { assertFilesPrivate, assertSecured, secured } from './security.ts';
 import { Workspace } from './workspace.ts';
 
 /** Starting nodes is what costs the most CPU time. */
 const STAGGER_MS = 20_000;
+const CLUSTER_DNS = '10.96.0.10';
+/** These take hosts away or use all CPU time, which would disturb the other lanes. */
+const exclusive = ['power-loss', 'lost-host', 'evictions', 'lost-site'];
 const [firstRoutine = '', ...laterRoutines] = Object.keys(routines);
 /** One lane works through the routines. The others join it when they have run the rest. */
 const known = [firstRoutine, ...Object.keys(installations), ...laterRoutines];
-const { values } = parseArgs({
-  options: { only: { type: 'string' }, lanes: { type: 'string', default: '2' }, serve: { type: 'boolean' } },
-});
-const queue = values.serve ? [] : (values.only?.split(',') ?? [...known]);
-const lanes = Number(values.lanes);
-if (!queue.every((name) => known.includes(name)) || !Number.isInteger(lanes) || lanes < 1) {
-  console.error(`usage: kubernetes [--only NAME,...] [--lanes N] | --serve\n  NAME  one of ${known.join(', ')}`);
-  process.exit(2);
-}
-const needsPreviousRelease = queue.some((name) => NEED_PREVIOUS_RELEASE.includes(name));
-const failed: string[] = [];
+const { lab, names, mayReuseImage, counts } = await readOptions('kubernetes', known, { lanes: 1, sessions: 500_000 });
+const needsPreviousRelease = names.some((name) => NEED_PREVIOUS_RELEASE.includes(name));
+const report = new Report();
+const removals: Promise<void>[] = [];
+const queue = [...names];
+let lanes = Math.min(counts.lanes, queue.length);
 let releases = 0;
 
-/** @returns whether the namespace is fit for another scenario */
-async function report(name: string, user: Workspace, scenario: () => Promise<string>): Promise<boolean> {
-  const startMs = performance.now();
-  try {
-    const summary = await scenario();
-    print(`${name} (${Math.round((performance.now() - startMs) / 1_000)} s): ${summary}`);
-    return true;
-  } catch (error) {
-    failed.push(name);
-    print(`${name} FAILED: ${(error as Error).stack}\n${user.cluster.standIn.describe(user.namespace)}`);
-    return error instanceof RequestsFailed;
-  }
-}
-
-function remove({ api, namespace }: Workspace): Promise<unknown> {
-  return api.send('DELETE', `/api/v1/namespaces/${namespace}`);
-}
-
-function takeRoutine(): string | undefined {
-  const index = queue.findIndex((name) => name in routines);
+/** Only the last lane that still runs takes the exclusive scenarios. */
+function take(isSuitable: (name: string) => boolean = () => true): string | undefined {
+  const index = queue.findIndex((name) => isSuitable(name) && (lanes === 1 || !exclusive.includes(name)));
   return index < 0 ? undefined : queue.splice(index, 1)[0];
 }
 
 /** Installs a release, and runs routines on it until none is left or one breaks it. */
-async function runRoutines(cluster: Cluster, first: string): Promise<void> {
-  const user = await Workspace.create(cluster, `release-${++releases}`);
+async function runRoutines(user: Workspace, first: string): Promise<void> {
   let started: Load | undefined;
-  await report('install', user, async () => {
-    await user.run(block('Install'));
+  const installation = async () => {
+    await user.run(await secured(user, block('Install')));
     await user.assertRolledOut(3, '0.8.0');
-    started = await user.startProxyLoad();
+    started = await user.startMixedLoad();
+    await assertSecured(user);
+    await assertFilesPrivate(user);
     return started.check();
-  });
-  if (started !== undefined) {
-    await using load = started;
-    for (let name: string | undefined = first; name !== undefined; name = takeRoutine()) {
-      const routine = routines[name];
-      assert.ok(routine !== undefined);
-      if (!(await report(name, user, () => routine(user, load)))) break;
-    }
+  };
+  await report.run('install', installation, () => user.describe());
+  if (started === undefined) return;
+  await using load = started;
+  for (let name: string | undefined = first; name !== undefined; name = take((each) => each in routines)) {
+    const routine = routines[name];
+    assert.ok(routine !== undefined);
+    const scenario = () => routine(user, load);
+    if (!(await report.run(name, scenario, () => user.describe()))) break;
   }
-  await remove(user);
 }
 
-/** Scenarios mostly wait for probes and pauses, so several run at a time, each in its own namespace. */
+/** Scenarios mostly wait for probes and pauses, so with a core for each lane, several can run at a time, each in its own namespace. */
 async function runLane(cluster: Cluster): Promise<void> {
-  for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
+  for (let name = take(); name !== undefined; name = take()) {
     const installation = installations[name];
-    if (installation === undefined) await runRoutines(cluster, name);
+    const user = await Workspace.create(cluster, installation === undefined ? `release-${++releases}` : name);
+    if (installation === undefined) await runRoutines(user, name);
     else {
-      const user = await Workspace.create(cluster, name);
-      await report(name, user, () => installation(user));
-      await remove(user);
+      const scenario = () => installation(user, counts.sessions);
+      await report.run(name, scenario, () => user.describe());
     }
+    removals.push(cluster.removeNamespace(user.namespace));
   }
+  lanes -= 1;
 }
 
-// Within the namespaces, nothing can be downloaded.
-if (process.pid !== 1) await install(needsPreviousRelease);
-await isolated(undefined, async ({ directory }) => {
-  const cluster = await startCluster(directory, needsPreviousRelease);
-  if (values.serve) await serve(cluster);
-  await Promise.all(Array.from({ length: lanes }, (_, lane) => sleep(lane * STAGGER_MS).then(() => runLane(cluster))));
-  assert.deepEqual(failed, [], 'scenarios failed');
+await lab.enter('kubernetes', CLUSTER_DNS, async () => {
+  await install();
+  await buildClone(lab, mayReuseImage);
+  if (needsPreviousRelease) await buildPreviousRelease(lab);
 });
+const cluster = await Cluster.open(lab).catch(exitIfRefused);
+await cluster.push('0.8.0', SPARE_TAGS);
+if (needsPreviousRelease) await cluster.push('0.7.0');
+await Promise.all(Array.from({ length: lanes }, (_, lane) => sleep(lane * STAGGER_MS).then(() => runLane(cluster))));
+await Promise.all(removals);
+report.exit();

@@ -1,10 +1,12 @@
 /** What operators do to a running release. Each scenario leaves three healthy nodes to the next. */
 import assert from 'node:assert/strict';
 import { sleep, until } from '../../../test-kit/src/waiting.ts';
+import type { Load } from '../containers/load.ts';
+import { block, replaced } from '../containers/page.ts';
+import { isReady } from './api.ts';
 import { SPARE_TAGS } from './cluster.ts';
-import type { Load } from './load.ts';
-import { block, replaced } from './page.ts';
-import { isReady, type Workspace } from './workspace.ts';
+import { assertFilesPrivate } from './security.ts';
+import type { Workspace } from './workspace.ts';
 
 /** Long enough for a rollout that did not wait to evict a second pod. */
 const DOWN_MS = 15_000;
@@ -33,7 +35,7 @@ function updateWithPodDown(name: string, outlastsGrace = false): Routine {
     const { spec } = await user.statefulSet();
     const graceMs = Number(spec?.template.spec?.terminationGracePeriodSeconds) * 1_000;
     const { [name]: _, ...others } = await user.podIds();
-    const hold = await user.cluster.standIn.holdDown(user.namespace, name);
+    const hold = await user.holdDown(name);
     const updated = update(user, load);
     const outage = async () => {
       using _ = hold;
@@ -42,6 +44,11 @@ function updateWithPodDown(name: string, outlastsGrace = false): Routine {
         return stdout.includes(`waiting: not ready: ${name}`);
       };
       await until(`the rollout says that it waits for ${name}`, isWaiting, 120_000, 2_000);
+      assert.doesNotMatch(
+        await user.run('kubectl exec job/holdfast-rollout -- cat /proc/1/cmdline'),
+        /rollout/,
+        'as process 1, it would lose an early signal',
+      );
       await sleep(DOWN_MS + (outlastsGrace ? graceMs : 0));
       const { [name]: __, ...left } = await user.podIds();
       assert.deepEqual(left, others, 'a healthy pod was deleted while another was down');
@@ -58,7 +65,7 @@ async function badImage(user: Workspace, load: Load): Promise<string> {
   assert.deepEqual(await user.podIds(), before, 'an image that cannot be pulled must not reach a node');
 
   // Here the Jobs run, but no node can start.
-  const failed = await user.attempt(upgrade("'extraEnv[0].name=HOLDFAST_LOG_LEVEL,extraEnv[0].value=wrong'", '45s'));
+  const failed = await user.attempt(upgrade("'extraEnv[0].name=HOLDFAST_LOG_LEVEL,extraEnv[0].value=wrong'", '60s'));
   assert.notEqual(failed.code, 0);
   const pods = await user.pods();
   assert.equal(pods.filter(({ metadata }) => before[metadata.name] === metadata.uid).length, 2);
@@ -87,7 +94,7 @@ export async function restartDuringStuckUpgrade(
   assert.equal(old.length, 2);
   const name = old[0]?.[0] ?? '';
   {
-    using _ = await user.cluster.standIn.holdDown(user.namespace, name);
+    using _ = await user.holdDown(name);
     await sleep(SILENCE_MS + DOWN_MS);
     assert.deepEqual(await oldPods(), old, 'an old pod was given up for a revision that cannot run');
   }
@@ -109,16 +116,23 @@ async function evictions(user: Workspace, load: Load): Promise<string> {
   return load.check();
 }
 
+async function resize(user: Workspace, count: number): Promise<void> {
+  await user.run(replaced(block('Scale'), 'replicas=5', `replicas=${count}`));
+  await user.assertRolledOut(count);
+}
+
 async function scale(user: Workspace, load: Load): Promise<string> {
   const before = await user.belongings('holdfast');
-  const resize = async (count: number, options = '') => {
-    await user.run(replaced(block('Scale'), 'replicas=5', `replicas=${count}${options}`));
-    await user.assertRolledOut(count);
-  };
-  await resize(5);
-  await resize(3);
+  await resize(user, 5);
+  await resize(user, 3);
   assert.deepEqual(await user.belongings('holdfast'), before, 'only the claims of the removed members are deleted');
-  await resize(5);
+  return load.check();
+}
+
+/** The second time, the new pods have the names of removed members. */
+async function scaleTwice(user: Workspace, load: Load): Promise<string> {
+  await scale(user, load);
+  await resize(user, 5);
 
   // Lowering the count alone leaves three of five voters, none of which may then be evicted.
   await user.run('kubectl scale statefulset holdfast --replicas=3');
@@ -126,22 +140,51 @@ async function scale(user: Workspace, load: Load): Promise<string> {
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'holdfast-0' } };
   const path = `/api/v1/namespaces/${user.namespace}/pods/holdfast-0/eviction`;
   await assert.rejects(user.api.send('POST', path, eviction), /disruption budget/);
-  await resize(3);
+  await resize(user, 3);
   return load.check();
 }
 
 async function lostVolume(user: Workspace, load: Load): Promise<string> {
   const before = await user.belongings();
   {
-    using _ = await user.cluster.standIn.holdDown(user.namespace, 'holdfast-2');
+    using _ = await user.holdDown('holdfast-2');
     await user.run(block('Lose a host'));
   }
-  await user.untilReady();
-  const hasReplaced = async () => (await user.members()).join() === 'holdfast-0,holdfast-1,holdfast-2';
-  await until('the new node has replaced the lost member', hasReplaced, 60_000, 1_000);
+  await user.untilReplaced();
   assert.notEqual((await user.belongings())[2], before[2]);
   await user.run('kubectl exec holdfast-2 -- holdfast check');
   await user.assertRolledOut();
+  return load.check();
+}
+
+/** Cuts the power of the leader's host. @param isFinal the pod and its volume are replaced on another host */
+function powerLoss(isFinal: boolean): Routine {
+  return async (user, load) => {
+    const { metadata, spec } = await user.leader();
+    {
+      await using _ = await user.cluster.lab.powerOff(spec?.nodeName ?? '');
+      await user.run(`kubectl wait --for=condition=ready=false pod/${metadata.name} --timeout=3m`);
+      await load.progress();
+      if (isFinal) {
+        await user.run(replaced(block('Lose a host'), 'holdfast-2', metadata.name));
+        await user.untilReplaced();
+      }
+    }
+    await user.run(`kubectl wait --for=condition=ready node/${spec?.nodeName} --timeout=3m`);
+    await user.untilReady();
+    await user.run(`kubectl exec ${metadata.name} -- holdfast check`);
+    await user.assertRolledOut();
+    return load.check();
+  };
+}
+
+/** The new user owns none of the files, and has only the access that the kubelet gives its group. */
+async function newUser(user: Workspace, load: Load): Promise<string> {
+  const values = ['runAsUser=2000', 'runAsGroup=2000', 'fsGroup=2000', 'fsGroupChangePolicy=Always'];
+  await user.run(upgrade(values.map((value) => `podSecurityContext.${value}`).join()));
+  await user.assertRolledOut();
+  assert.equal(await user.run('kubectl exec holdfast-0 -- id -u'), '2000\n');
+  await assertFilesPrivate(user);
   return load.check();
 }
 
@@ -172,7 +215,11 @@ export const routines: Readonly<Record<string, Routine>> = {
   evictions,
   'grow-volume': growVolume,
   scale,
+  'scale-twice': scaleTwice,
   'pod-1-down': updateWithPodDown('holdfast-1'),
   'pod-2-down': updateWithPodDown('holdfast-2'),
   update,
+  'new-user': newUser,
+  'power-loss': powerLoss(false),
+  'lost-host': powerLoss(true),
 };

@@ -1,15 +1,17 @@
 /** Tokens that the chart's values declare. */
 import assert from 'node:assert/strict';
 import { until } from '../../../test-kit/src/waiting.ts';
-import type { Store } from './load.ts';
-import { block, replaced } from './page.ts';
+import type { Store } from '../containers/load.ts';
+import { block, replaced } from '../containers/page.ts';
+import { secured } from './security.ts';
 import type { Workspace } from './workspace.ts';
 
 /** Installs with the page's declared token, and so without `kubectl exec`. */
 export async function installWithToken(user: Workspace): Promise<void> {
   await user.run(block('Declare tokens'));
   await user.write('tokens.yaml', block('Declare tokens', 1));
-  await user.run(replaced(block('Install').replace(/\n.*/s, ''), '--set', '--values tokens.yaml --set'));
+  const install = await secured(user, block('Install').replace(/\n.*/s, ''));
+  await user.run(replaced(install, '--set', '--values tokens.yaml --set'));
 }
 
 export async function untilRefused(store: Store): Promise<void> {

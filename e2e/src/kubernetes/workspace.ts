@@ -1,16 +1,18 @@
-/** A user's shell with hosts and a namespace of its own, which enforces the `restricted` level. */
+/** A user's shell with a namespace of its own, which enforces the `restricted` level. */
 import assert from 'node:assert/strict';
-import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { Pod, Secret } from 'kubernetes-types/core/v1.js';
 import { until } from '../../../test-kit/src/waiting.ts';
+import { REPOSITORY } from '../containers/images.ts';
+import { LAB_LABEL, outputOf } from '../containers/lab.ts';
+import { Load, mixedStore, nativeStore, redisStore, type Store } from '../containers/load.ts';
+import { block, clone, replaced } from '../containers/page.ts';
 import { type CommandResult, Program, runProgram } from '../program.ts';
-import { type Api, pathOf, type Stored } from './api.ts';
-import { APPLICATION_IMAGE, type Cluster, REPOSITORY } from './cluster.ts';
-import { Load, redisStore, type Store } from './load.ts';
-import { block, replaced } from './page.ts';
-import { clone, PATH } from './programs.ts';
+import { type Api, isReady, pathOf, type Stored } from './api.ts';
+import type { Cluster } from './cluster.ts';
+import { PATH } from './programs.ts';
 
 const FORWARDED_PORT = 7000;
 /** The application only lets the test reach the sidecar, which listens on the pod's loopback address. */
@@ -19,17 +21,10 @@ const FORWARDER = `const { hostname, port } = new URL(process.env.REDIS_URL);
     stream.pipeline(socket, net.connect({ host: hostname, port, noDelay: true }), socket, () => {})).listen(${FORWARDED_PORT});
   process.on('SIGTERM', () => process.exit());`;
 
-/** Enough for five nodes. The application has a further one, which no scenario drains. */
-const HOSTS = 5;
 /** Unlike a pipe, the socket that Node.js provides as standard input would make Bash read a start-up file. */
 const SHELL = ['bash', '--norc', '-euo', 'pipefail', '-c'];
 
 type Variables = Readonly<Record<string, string>>;
-
-export function isReady({ metadata, status }: Stored<Pod>): boolean {
-  const condition = status?.conditions?.find(({ type }) => type === 'Ready');
-  return metadata.deletionTimestamp === undefined && condition?.status === 'True';
-}
 
 export class Workspace {
   readonly cluster: Cluster;
@@ -37,29 +32,45 @@ export class Workspace {
   readonly directory: string;
   readonly env: Variables;
 
-  private constructor(cluster: Cluster, namespace: string, KUBECONFIG: string) {
+  private constructor(cluster: Cluster, namespace: string) {
     this.cluster = cluster;
     this.namespace = namespace;
-    this.directory = join(cluster.directory, `home-${namespace}`);
-    this.env = { PATH, HOME: this.directory, KUBECONFIG, REPOSITORY };
+    this.directory = join(cluster.lab.directory, 'homes', namespace);
+    this.env = { PATH, HOME: this.directory, KUBECONFIG: join(this.directory, 'kubeconfig'), REPOSITORY };
   }
 
-  static async create(cluster: Cluster, name: string, hosts = HOSTS): Promise<Workspace> {
-    const { plane, standIn } = cluster;
-    const workspace = new Workspace(cluster, name, await plane.kubeconfig(name));
-    await mkdir(workspace.directory);
-    await symlink(join(clone, 'deploy'), join(workspace.directory, 'deploy'));
-    const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
-    const annotations = { 'scheduler.alpha.kubernetes.io/node-selector': `namespace=${name}` };
-    await plane.api.send('POST', '/api/v1/namespaces', { metadata: { name, labels, annotations } });
-    for (let index = 0; index < hosts; index++)
-      await standIn.addHost(`${name}-${index}`, { namespace: name, disk: 'local' });
-    await standIn.addHost(`${name}-web`, { namespace: name, app: 'web' }, [{ key: 'web', effect: 'NoSchedule' }]);
+  static async create(cluster: Cluster, name: string): Promise<Workspace> {
+    const { api, lab } = cluster;
+    const workspace = new Workspace(cluster, name);
+    const { directory } = workspace;
+    await rm(directory, { recursive: true, force: true });
+    await mkdir(directory, { recursive: true });
+    await symlink(join(clone, 'deploy'), join(directory, 'deploy'));
+    await copyFile(join(lab.directory, 'kubeconfig'), join(directory, 'kubeconfig'));
+    await workspace.run(`kubectl config set-context --current --namespace ${name}`);
+    const labels = { 'pod-security.kubernetes.io/enforce': 'restricted', [LAB_LABEL]: lab.id };
+    await api.send('POST', '/api/v1/namespaces', { metadata: { name, labels } });
     return workspace;
   }
 
   get api(): Api {
-    return this.cluster.plane.api;
+    return this.cluster.api;
+  }
+
+  get service(): string {
+    return `holdfast.${this.namespace}.svc.cluster.local`;
+  }
+
+  holdDown(pod: string): Promise<Disposable> {
+    return this.cluster.holdDown(this.namespace, pod);
+  }
+
+  /** The state and the last output of every pod. */
+  async describe(): Promise<string> {
+    const { stdout, stderr } = await this.attempt(`kubectl get pods --output wide
+      kubectl events --types Warning | tail
+      kubectl get pods --output name | xargs -rn 1 kubectl logs --all-containers --prefix --tail 20 --request-timeout 5s`);
+    return stdout + stderr;
   }
 
   attempt(script: string, variables: Variables = {}): Promise<CommandResult> {
@@ -88,9 +99,7 @@ export class Workspace {
 
   /** @returns the output of a script, which must succeed */
   async run(script: string, variables: Variables = {}): Promise<string> {
-    const { code, stdout, stderr } = await this.attempt(script, variables);
-    assert.equal(code, 0, `${script}\n${stdout}${stderr}`);
-    return stdout;
+    return outputOf(script, await this.attempt(script, variables));
   }
 
   apply(manifest: string): Promise<string> {
@@ -133,6 +142,19 @@ export class Workspace {
     return items.map(({ name, role }: Variables) => (role === 'voter' ? name : `${name} (${role})`)).sort();
   }
 
+  leader(): Promise<Stored<Pod>> {
+    return until('a pod leads', async () => {
+      const { leader } = JSON.parse(await this.holdfast('status --json'));
+      return (await this.pods()).find(({ metadata }) => metadata.name === leader);
+    });
+  }
+
+  async untilReplaced(): Promise<void> {
+    await this.untilReady();
+    const hasReplaced = async () => (await this.members()).join() === 'holdfast-0,holdfast-1,holdfast-2';
+    await until('the new node has replaced the lost member', hasReplaced, 60_000, 1_000);
+  }
+
   /** Without waiting: exactly so many pods are ready, on the newest revision, and the only members. */
   async assertRolledOut(count = 3, tag?: string): Promise<void> {
     const revision = (await this.statefulSet()).status?.updateRevision;
@@ -160,14 +182,14 @@ export class Workspace {
 
   /** Deploys the page's application. @returns a function that connects to its sidecar with a token */
   async deployApplication(tag = '0.8.0'): Promise<(token: string) => Store> {
-    const application = `${APPLICATION_IMAGE}
+    const application = `${REPOSITORY}:0.8.0
           command: ${JSON.stringify(['node', '-e', FORWARDER])}
-          resources: { limits: { cpu: 100m } }`;
+          resources: { requests: { cpu: 50m }, limits: { cpu: 300m } }`;
     const placement = `nodeSelector: { app: web }
-      tolerations: [{ key: web, operator: Exists }]
+      tolerations: [{ effect: NoSchedule, operator: Exists }]
       initContainers:`;
     let manifest = replaced(block('The proxy as sidecar'), 'REPOSITORY:0.8.0', `${REPOSITORY}:${tag}`);
-    manifest = replaced(manifest, 'limits: { ', 'limits: { cpu: 100m, ');
+    manifest = replaced(manifest, 'limits: { ', 'limits: { cpu: 700m, ');
     await this.apply(replaced(replaced(manifest, 'YOUR-APPLICATION', application), 'initContainers:', placement));
     const [pod] = await this.untilReady(1, 'app=web');
     const connect = (token: string) => redisStore(pod?.status?.podIP ?? '', FORWARDED_PORT, token);
@@ -178,9 +200,16 @@ export class Workspace {
   }
 
   /** Creates a token, and starts a load through the application's sidecar. */
-  async startProxyLoad(tag?: string): Promise<Load> {
+  async startProxyLoad(): Promise<Load> {
     const token = await this.createToken();
-    return this.startLoad((await this.deployApplication(tag))(token));
+    return this.startLoad((await this.deployApplication())(token));
+  }
+
+  /** As `startProxyLoad`, but half of the keys go through a native client that knows only the Service. */
+  async startMixedLoad(tag?: string): Promise<Load> {
+    const token = await this.createToken();
+    const connect = await this.deployApplication(tag);
+    return this.startLoad(mixedStore(connect(token), nativeStore([`${this.service}:7400`], token)));
   }
 
   async assertSidecarNeverRestarted(): Promise<void> {
@@ -190,6 +219,6 @@ export class Workspace {
   }
 
   startLoad(store: Store): Load {
-    return new Load(store, () => this.cluster.standIn.runningNodes(this.namespace));
+    return new Load(store, () => this.cluster.runningNodes(this.namespace));
   }
 }

@@ -34,11 +34,20 @@ export const installationTests: StressTests = {
     program: 'e2e/src/debian-package/main.ts',
   },
   kubernetes: {
-    does: 'Runs the commands of the Kubernetes pages against a real control plane, with real nodes under load. Needs root and micromamba. Options: --only, --lanes, --serve.',
+    does: 'Runs the commands of the Kubernetes pages on real kubelets, under load, in a lab from e2e/lab. Needs root and micromamba. Options: --only, --reuse-image, --lanes, --sessions.',
     passesIf:
-      'every update completes, no acknowledged write is lost, no request fails while a quorum can run, every recovery brings the sessions back, and a plain rolling update causes an outage',
-    minutes: 30,
+      'every update completes, no acknowledged write is lost, no request fails while a quorum can run, every recovery brings the sessions back, the backup job stays within its memory limit, and a plain rolling update causes an outage',
+    minutes: 60,
     program: 'e2e/src/kubernetes/main.ts',
+    requires: 'LAB',
+  },
+  compose: {
+    does: 'Builds the image, and stops, kills and moves the nodes of the Compose file under load, in a lab from e2e/lab. Needs root. Options: --only, --reuse-image.',
+    passesIf:
+      'no request fails while a quorum runs, data and backups survive `down`, and containers end at their first signal',
+    minutes: 6,
+    program: 'e2e/src/compose/main.ts',
+    requires: 'LAB',
   },
   upgrade: {
     does: 'Upgrades from 0.7.0, built in DIR, at versions 7 to 3: holds, catches up, rolls back and switches, under load; also without a hold, and with proxies of both releases, which needs systemd-socket-activate.',

@@ -6,7 +6,7 @@ import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { seconds } from '../stress-tests/output.ts';
 
 const WRITERS = 2;
-const PAUSE_MS = 200;
+const PAUSE_MS = 500;
 const DELETION_EVERY = 4;
 const QUORUM = 2;
 
@@ -36,13 +36,24 @@ export function redisStore(host: string, port: number, password: string): Store 
 }
 
 /** With the client's default timeout. */
-export function nativeStore(address: string, token: string): Store {
-  const client = new Client({ nodes: [address], token });
+export function nativeStore(nodes: readonly string[], token: string): Store {
+  const client = new Client({ nodes, token });
   return {
     set: (key, value) => client.store(key, value),
     get: async (key) => (await client.get(key))?.data ?? null,
     del: (key) => client.delete(key),
     close: () => client.close(),
+  };
+}
+
+/** Divides the load's keys between two stores, so that each gets writes and deletions. */
+export function mixedStore(first: Store, second: Store): Store {
+  const storeOf = (key: string) => (/[0-4]$/.test(key) ? first : second);
+  return {
+    set: (key, value) => storeOf(key).set(key, value),
+    get: (key) => storeOf(key).get(key),
+    del: (key) => storeOf(key).del(key),
+    close: () => Promise.all([first.close(), second.close()]),
   };
 }
 
@@ -67,7 +78,7 @@ export class Load implements AsyncDisposable {
    * @param runningNodes Fewer than a quorum count as a failure. Pods start within seconds here, and clients wait that long, so
    * the requests alone could hide an outage that lasts much longer on real hosts.
    */
-  constructor(store: Store, runningNodes: () => number) {
+  constructor(store: Store, runningNodes: () => number = () => QUORUM) {
     this.#store = store;
     let hadQuorum = true;
     this.#quorumWatch = setInterval(() => {

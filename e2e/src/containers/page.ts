@@ -1,10 +1,18 @@
-/** The code blocks of the manual's Kubernetes pages. */
+/** The code blocks of the manual's pages on containers. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clone } from './programs.ts';
+import { fileURLToPath } from 'node:url';
 
-const PAGES = ['kubernetes', 'kubernetes-backups', 'kubernetes-maintenance', 'kubernetes-platforms', 'lost-site'];
+export const clone = fileURLToPath(new URL('../../../', import.meta.url));
+const PAGES = [
+  'kubernetes',
+  'kubernetes-backups',
+  'kubernetes-maintenance',
+  'kubernetes-platforms',
+  'lost-site',
+  'other-deployments',
+];
 const sections = PAGES.flatMap((page) =>
   readFileSync(join(clone, `docs/operating/${page}.md`), 'utf8').split(/^##+ /m),
 );
