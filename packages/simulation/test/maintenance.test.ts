@@ -17,6 +17,8 @@ describe('maintenance procedures', function () {
   this.timeout(180_000);
   let cluster: ScriptedCluster;
   let reports: string[];
+  /** The number of the node that commands connect to. */
+  let entry: number;
   /** Changes what a drain gets from the node at an address. */
   let adapt: (client: AdminClient, address: string) => AdminClient;
 
@@ -24,12 +26,13 @@ describe('maintenance procedures', function () {
     cluster = await new ScriptedCluster(options).grow(size);
     await cluster.run(3_000);
     reports = [];
+    entry = 1;
     adapt = (client) => client;
   }
 
-  /** Runs a command on m1. Resolves to `ok`, or to its error. */
+  /** Runs a command. Resolves to `ok`, or to its error. */
   async function command(procedure: (ports: ProcedurePorts) => Promise<unknown>): Promise<string> {
-    const outcome = await runCommand({ world: cluster.world, cluster }, cluster.node(1).machine, procedure);
+    const outcome = await runCommand({ world: cluster.world, cluster }, cluster.node(entry).machine, procedure);
     return outcome.ok ? 'ok' : describeFailure(outcome.failure);
   }
 
@@ -131,6 +134,24 @@ describe('maintenance procedures', function () {
       assert.match(await drain('m2', { isDryRun: true }), new RegExp(`no quorum.*m${hung} `));
     });
   }
+
+  it('notice hung disks through a node that learns of commits late', async () => {
+    await start(5);
+    entry = 5;
+    for (const hung of [3, 4]) cluster.node(hung).machine.diskHealth.hang();
+    cluster.world.network.link('m1', 'm5').lagMs = () => 1_500;
+    await cluster.run(1_000);
+    assert.match(await drain('m2', { timeoutMs: 1 }), /no quorum.*m3 .*m4 /);
+  });
+
+  it('notice a hung disk although the node to stop cannot be marked', async () => {
+    await start();
+    entry = 2;
+    cluster.node(3).machine.diskHealth.hang();
+    cluster.cut(cluster.node(1), cluster.node(2));
+    await cluster.run(1_000);
+    assert.match(await drain('m2', { timeoutMs: 1 }), /no quorum/);
+  });
 
   it('refuse the stop if a voter does not follow the new leader', async () => {
     await start();

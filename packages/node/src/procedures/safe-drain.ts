@@ -10,7 +10,8 @@ import type { ProcedurePorts } from './ports.ts';
 import { has, type Survey, type SurveyedNode, survey } from './survey.ts';
 
 const RETRY_MS = 500;
-const PROBE_MS = 1_000;
+/** If the probe cannot commit, no voter lags. It must then outlast the two seconds after which a node reports a hung disk. */
+const PROBE_MS = 3_000;
 /**
  * How long to wait for concurrent drains to back off. A node disconnects its Redis clients 5 s after it is marked as
  * drained, so a drain that gives up must remove its mark before then.
@@ -109,6 +110,7 @@ export class SafeDrain {
     const isListed = seen.target.isUp;
     const isMarked = isRunning(seen.target) && (await this.#mark(seen.target, waits && isListed));
     if (isMarked) seen = this.#requireSafe(await this.#breakTie(look));
+    else if (!waits) seen = this.#requireSafe(await look());
     if (seen.target.isLeader) seen = await this.#handOver(seen, look);
     if (isMarked && waits && isListed && !has(seen.target, 'node-drained')) {
       throw new RequestError({ code: 'NOT_READY', problem: `${member.name} has not confirmed that it is drained` });

@@ -64,15 +64,19 @@ export async function survey(ports: ProcedurePorts, target: MemberInfo, sinceMs:
   const others = voters.filter(({ nodeId }) => nodeId !== target.nodeId);
   // Skip nodes that are reported as down, except the one to drain: if it is in fact running, it needs draining.
   let asked = [target, ...others.filter((member) => isUp(member, before))];
+  let committed: number | undefined;
   for (; ; await sleep(POLL_MS)) {
     const roundAtMs = monotonicMs();
     const ask = async (member: MemberInfo) => [member, await queryDirectly(ports, member, before.clusterId)] as const;
     const views = new Map(await Promise.all(asked.map(ask)));
     asked = asked.filter((member) => views.get(member) !== undefined);
+    // The node that answered first may itself be behind. Later rounds keep the index, so that a busy voter can reach it.
+    committed ??= highestCommit([before, ...[...views.values()].flatMap((view) => view?.status ?? [])]);
     const shared = await viewOf(ports, client);
     const statuses = [shared, ...views.values()].flatMap((view) => view?.status ?? []);
     const term = Math.max(0, ...statuses.filter(({ leader }) => leader !== null).map((status) => status.term));
-    const examine = (member: MemberInfo) => nodeOf(member, views.get(member), shared, { before, term, sinceMs });
+    const required = { committed, term, sinceMs };
+    const examine = (member: MemberInfo) => nodeOf(member, views.get(member), shared, required);
     const otherVoters = others.map(examine);
     const running = otherVoters.filter((node) => node.isUp && !has(node, 'node-drained'));
     const awaitsEntries = running.some(({ isCurrent }) => !isCurrent) && roundAtMs < startedAtMs + CATCH_UP_MS;
@@ -98,6 +102,11 @@ export function pairsOf<T>(items: readonly T[]): (readonly [T, T])[] {
   return items.flatMap((left, index) => items.slice(index + 1).map((right) => [left, right] as const));
 }
 
+function highestCommit(statuses: readonly ClusterStatus[]): number {
+  const applied = statuses.flatMap(({ nodes }) => nodes.map(({ appliedIndex }) => appliedIndex ?? 0));
+  return Math.max(...statuses.map(({ commitIndex }) => commitIndex), ...applied);
+}
+
 function findingsAbout({ nodeId, name }: MemberInfo, overview: Overview | undefined): Finding[] {
   // Before 0.8.0, an overview has no `reporter`, and a finding identifies its member only in its text.
   return (overview?.verdict.findings ?? []).filter((finding) =>
@@ -110,12 +119,10 @@ function nodeOf(
   member: MemberInfo,
   own: View | undefined,
   shared: View,
-  { before, term, sinceMs }: { readonly before: ClusterStatus; readonly term: number; readonly sinceMs: number },
+  { committed, term, sinceMs }: { readonly committed: number; readonly term: number; readonly sinceMs: number },
 ): SurveyedNode {
   const { status, overview, askedAtMs } = own ?? shared;
   const row = status.nodes.find(({ peerId, state }) => peerId === member.peerId && state === 'up');
-  // Use the highest index known, because the node that reported the commit index may itself be behind.
-  const committed = Math.max(before.commitIndex, ...before.nodes.map(({ appliedIndex }) => appliedIndex ?? 0));
   const reporter = own?.overview?.reporter;
   const findings = findingsAbout(member, overview);
   return {
