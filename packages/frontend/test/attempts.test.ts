@@ -169,7 +169,7 @@ describe("the attempts of a listener's request", () => {
   it('are timed by the size of the values that they carry', () => {
     const parts = [store(1), store(2), { type: 'delete', ids: ['a'] }];
     const requests = [
-      { type: 'txn', thenDo: parts },
+      { type: 'txn', guards: [], thenDo: parts, elseDo: [] },
       { type: 'effects', operations: parts },
       { type: 'execute', input: new Uint8Array(4) },
     ];

@@ -47,6 +47,21 @@ describe('large writes of a node', () => {
     }
   });
 
+  it('include large fields for small sessions, and large values in either branch of a transaction', () => {
+    const { service, proposed, native, http } = newNode();
+    native(touch);
+    service.attach({ ...service.member, state: { ...service.state, storedBytes: () => 0 } });
+    const set = { field: 'v'.repeat(4_000_000) };
+    http((requester) => requester.patch('s', { set }));
+    http((requester) => requester.save('s', 1, { set }));
+    http((requester) => requester.txn({ elseDo: [{ type: 'store', id: 's', data: set }] }));
+    http((requester) => requester.txn({ guards: [{ type: 'field', id: 's', field: 'f', value: set.field }] }));
+    for (let turn = 0; turn < 5; turn += 1) {
+      assert.equal(proposed.length, 1);
+      proposed.shift()?.fail(0, { code: 'NOT_FOUND', id: '' });
+    }
+  });
+
   it('are refused before their timeout and never start, but a retry by request ID stays unknown', async () => {
     const { clock, proposed, failures, native, http } = newNode();
     native(touch);

@@ -51,6 +51,32 @@ describe('a write with a sender', () => {
     assert.equal(validity(), startMs + 950);
   });
 
+  for (const [sizeBytes, lastsMs] of [
+    [1, 950],
+    [2 * 1_048_576, 1_950],
+  ] as const) {
+    it(`of ${sizeBytes} bytes is not renewed for a client that is being disconnected, and delays the close until it expires`, async () => {
+      const sender = new Sender(service.pauses, now());
+      const stored = new Requester(service, localPrincipal('test'), 600_000, sender).store('k', 'v'.repeat(sizeBytes));
+      const code = stored.catch((error) => failureOf(error).code);
+      const untilMs = validity();
+      let isClosed = false;
+      sender.disconnect(() => {
+        isClosed = true;
+      });
+      await timers.pass(500);
+      assert.equal(validity(), untilMs);
+      await timers.pass(lastsMs - 501);
+      assert.deepEqual([validity(), isClosed], [sizeBytes === 1 ? untilMs : 'later', false]);
+      await timers.pass(1);
+      assert.equal(validity(), 'never');
+      attempts[0]?.target.fail(0, { code: 'TIMEOUT', timeoutMs: 0 });
+      await timers.pass(200);
+      assert.deepEqual([isClosed, attempts.length], [true, 1]);
+      assert.equal(await code, 'OUTCOME_UNKNOWN');
+    });
+  }
+
   it('is never retried once its client has given up', async () => {
     const { close, code } = write();
     await timers.pass(1_000);

@@ -100,6 +100,21 @@ describe('a write whose client gives up', () => {
     });
   }
 
+  it('because the server has disconnected it is not applied when a partition ends', async () => {
+    await start(4_000);
+    const client = connectRedis(follower.machine);
+    const id = await cluster.complete(client.send('CLIENT', 'ID'));
+    cluster.isolate(follower);
+    void client.send('SET', 's', 'ann');
+    await cluster.run(10);
+    assert.equal(await sendCommand(follower.machine, 'CLIENT', 'KILL', 'ID', String(id)), 1);
+    await cluster.run(1_800);
+    const { isClosed } = client;
+    cluster.heal();
+    await cluster.run(6_000);
+    assert.deepEqual([isClosed, await sendCommand(leader.machine, 'EXISTS', 's')], [true, 0]);
+  });
+
   it('because its node has crashed is not proposed again by the peer that it was forwarded to', async () => {
     await start(500);
     const peer = cluster.followers[1] ?? assert.fail();

@@ -36,6 +36,8 @@ export class Sender implements WriteSender {
    * through another proxy or node.
    */
   onGiveUp: (() => void) | undefined;
+  /** For how long a proposal can outlast its `validity`, as a large one does. A proxy cannot tell, because nodes propose for it. */
+  graceMs = Number.POSITIVE_INFINITY;
   readonly #pauses: PauseWatch;
   /** When the node last saw a new request of this client, or progress on one. */
   #seenAtMs = 0;
@@ -50,6 +52,8 @@ export class Sender implements WriteSender {
   /** How long the request may have waited in its socket, while this process was paused and the client's timeout ran. */
   #unreadMs = 0;
   #firstUntilMs: number | undefined;
+  /** The latest time that `validity` has returned. */
+  #validUntilMs = 0;
   #writesInFlight = 0;
   #afterWrites: (() => void) | undefined;
 
@@ -110,6 +114,7 @@ export class Sender implements WriteSender {
   /**
    * Calls `close` as soon as none of the client's writes is in flight, and drops its later ones. A proposal cannot be
    * recalled. If the client saw the close earlier, it could fail over and log out before that proposal arrives.
+   * Proposals are not renewed meanwhile, or the write of a revoked token could be retried for its whole timeout.
    */
   disconnect(close: () => void): void {
     this.#afterWrites = this.#writesInFlight > 0 ? close : undefined;
@@ -126,6 +131,7 @@ export class Sender implements WriteSender {
   }
 
   isLate(nowMs: number): boolean {
+    if (this.#afterWrites !== undefined && nowMs >= this.#validUntilMs + this.graceMs) this.onDisconnected();
     return this.#state === 'gave up' || (this.#state !== 'open' && lateMs.isExceededBy(nowMs - this.#seenAtMs));
   }
 
@@ -137,6 +143,13 @@ export class Sender implements WriteSender {
   validity(nowMs: number, leaderSinceMs = Number.NEGATIVE_INFINITY): WriteValidity {
     if (this.isLate(nowMs)) return 'never';
     if (this.awaitsCatchUp(nowMs)) return 'later';
+    if (this.#afterWrites !== undefined) return nowMs < this.#validUntilMs ? this.#validUntilMs : 'later';
+    const validity = this.#renewedValidity(nowMs, leaderSinceMs);
+    if (validity !== 'later') this.#validUntilMs = Math.max(this.#validUntilMs, validity);
+    return validity;
+  }
+
+  #renewedValidity(nowMs: number, leaderSinceMs: number): number | 'later' {
     const validity = this.lessUnreadTime(proposalValidity(this.#seenAtMs, nowMs), nowMs);
     if (validity === 'later' || nowMs - this.#seenAtMs < timeouts.shortClientMs) return validity;
     // Keep the proposal valid for at least `firstValidityMs` after a leader change. A new leader must commit an entry

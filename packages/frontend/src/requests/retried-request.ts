@@ -11,7 +11,6 @@ import {
   nextStep,
   type Operation,
   type ReplyTarget,
-  type Request,
   sessionEffect,
   timeouts,
   transferMs,
@@ -141,14 +140,16 @@ class RetriedRequest implements ReplyTarget {
 
   #write(request: ListenerWrite, nowMs: number): void {
     const service = this.#service;
-    const { principal } = this.#outgoing;
+    const { principal, senders } = this.#outgoing;
+    const graceMs = transferMs(payloadBytes(request));
+    for (const sender of senders) sender.graceMs = graceMs;
     const isLate = this.#outgoing.isLate(nowMs);
     if (isLate) service.noteLateWrite(nowMs);
     if (isLate || nowMs > this.#deadlineMs) {
       this.#finish(isLate ? lateWrite : expired);
       return;
     }
-    const attemptMs = timeouts.attemptMsMax + transferMs(payloadBytes(request));
+    const attemptMs = timeouts.attemptMsMax + graceMs;
     const leftMs = Math.max(1, Math.min(this.#deadlineMs - nowMs, this.sender ? attemptMs : Number.POSITIVE_INFINITY));
     this.#ticket ??= service.identities.begin(principal.name, cachedBytesMaxOf(request), nowMs);
     if (this.#ticket === undefined) {
@@ -207,10 +208,26 @@ class RetriedRequest implements ReplyTarget {
   }
 }
 
+/** The size of the values that a request carries. */
 export function payloadBytes(request: ListenerRequest): number {
-  if (request.type === 'store') return request.data.length;
-  if (request.type === 'execute') return request.input.length;
-  if (request.type !== 'effects' && request.type !== 'txn') return 0;
-  const parts: readonly Request[] = request.type === 'txn' ? request.thenDo : request.operations.map(sessionEffect);
-  return parts.reduce((sum, part) => sum + payloadBytes(part), 0);
+  switch (request.type) {
+    case 'store':
+      return request.data.length;
+    case 'execute':
+      return request.input.length;
+    case 'patch':
+    case 'save':
+      return request.set.reduce((sum, { value }) => sum + value.length, 0);
+    case 'effects':
+      return request.operations.reduce((sum, effect) => sum + payloadBytes(sessionEffect(effect)), 0);
+    case 'txn': {
+      const guardBytes = request.guards.reduce(
+        (sum, guard) => sum + (guard.type === 'field' ? guard.value.length : 0),
+        0,
+      );
+      return [...request.thenDo, ...request.elseDo].reduce((sum, part) => sum + payloadBytes(part), guardBytes);
+    }
+    default:
+      return 0;
+  }
 }
