@@ -161,6 +161,13 @@ describe('several abandoned writes', () => {
     assert.deepEqual([writes.creations, fence({ type: 'delete', ids: ['a'] }, new Uint8Array(1))], [1, 1]);
   });
 
+  it('are fenced by a login if any of its limits covers any of their sessions', () => {
+    const login = (prefix: string) =>
+      store(prefix, { user: 'ann', userLimit: { sessions: 1, whenFull: 'drop-oldest', prefix } });
+    abandon(txn(store('a', { keepTtl: true }), store('b', { keepTtl: true })));
+    assert.deepEqual([writes.creations, fence(txn(login('b'), login('c')))], [1, 2]);
+  });
+
   it('are fenced by any write of a proxy', () => {
     writes = new AbandonedWrites(true);
     abandon(store('a'));

@@ -74,7 +74,11 @@ describe('a client in virtual time', () => {
     for (const [name, script, outcome, trace] of cases) {
       it(`a ${name} that meets ${script.map((step) => Object(step).code ?? step)} until it ends with ${outcome}`, async () => {
         test.script.push(...script);
-        assert.deepEqual([await test.outcome(calls[name](test.client)), test.trace.join(', ')], [outcome, trace]);
+        const lastsToDeadline = script.includes('silence') || outcome === 'NOT_READY';
+        assert.deepEqual(
+          [await test.outcome(calls[name](test.client), lastsToDeadline ? 80 : 60), test.trace.join(', ')],
+          [outcome, trace],
+        );
       });
     }
 
@@ -148,6 +152,15 @@ describe('a client in virtual time', () => {
       assert.equal(test.got[3]?.hello.createdMs, test.a.logTimeMs - 400);
       assert.equal(await test.outcome(doubtful, 20), 'OUTCOME_UNKNOWN after TIMEOUT');
       await assert.rejects(doubtful, { failure: { code: 'OUTCOME_UNKNOWN', requestId: firstRequestId() } });
+    });
+
+    it("without turning its caller's retry into a new write", async () => {
+      test.script.push('silence', overloaded, createdInFuture(1));
+      await test.outcome(write());
+      assert.equal(
+        await test.outcome(Promise.all([write('k', { requestId: firstRequestId() }), write('x')]), 20),
+        'OUTCOME_UNKNOWN after OVERLOADED',
+      );
     });
 
     it('on the connection to the leader too', async () => {

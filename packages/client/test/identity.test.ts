@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { limits } from '@holdfast/protocol';
+import { EpochFence } from '../src/epoch-fence.ts';
 import { Epochs } from '../src/epochs.ts';
 import { ClientIdentity, EarlierIdentity, formatRequestId, parseRequestId } from '../src/identity.ts';
 
@@ -90,5 +91,23 @@ describe('the known recovery epoch', () => {
     stop();
     epochs.observe('a', 4);
     assert.deepEqual([seen, epochs.of('b')], [[2, 3], 0]);
+  });
+
+  it('makes a client leave the open connections to former members, and close new ones', () => {
+    const events: string[] = [];
+    const fence = new EpochFence(new Epochs(), ({ address }) => events.push(`left ${address}`));
+    const admit = (address: string, clusterId: string, epoch?: number, hasEnded = false) =>
+      fence.admit({
+        address,
+        hasEnded,
+        welcome: { clusterId, extensions: { epoch } },
+        close: () => events.push(`closed ${address}`),
+      } as never);
+    admit('old', 'a');
+    admit('ended', 'a', 0, true);
+    admit('unrelated', 'b');
+    admit('new', 'a', 1);
+    assert.throws(() => admit('late', 'a'), { code: 'NOT_READY' });
+    assert.deepEqual(events, ['left old', 'closed late']);
   });
 });

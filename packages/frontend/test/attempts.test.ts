@@ -92,6 +92,7 @@ describe("the attempts of a listener's request", () => {
       assert.equal(attempts.length, index + 1);
       end();
     }
+    assert.equal(attempts.length, 4);
     await clock.pass(10);
     fail(invalid);
     await clock.pass(190);

@@ -176,6 +176,17 @@ describe('authenticator', () => {
     await assert.rejects(async () => authenticator.authenticate(local, credentials), refused);
   });
 
+  it("syncs the table for a token's idle connection, but not for the root's", async () => {
+    const token = create('web');
+    await connect(root);
+    await clock.pass(200);
+    assert.equal(applied.size, 0);
+    await connect(token);
+    committed.clear();
+    await clock.pass(2_400);
+    assert.deepEqual(ended, ['web NOT_AUTHORISED']);
+  });
+
   it('polls with one timer, and only while it watches a credential', async () => {
     await connect();
     assert.equal(clock.pending, 0);

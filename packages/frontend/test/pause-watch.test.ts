@@ -101,6 +101,17 @@ describe('a pause of the process', () => {
     assert.deepEqual([node.block(20_000), await node.catchUpMs(16_000)], [30_000, 15_000]);
   });
 
+  it('adds only its own length to a running catch-up, and brief work counts as none', async () => {
+    const node = new Process();
+    node.pauses.waitFor(() => true);
+    node.block(100, 100);
+    assert.equal(node.pauses.computedMs, 0);
+    node.block(20_000);
+    await node.timers.pass(14_000);
+    node.block(20_000);
+    assert.equal(await node.catchUpMs(), 1_000);
+  });
+
   it('holds no write and is no longer detected once the node stops', () => {
     const node = new Process();
     const refusals: boolean[] = [];

@@ -32,7 +32,7 @@ function admissionOn(raft = { isLeader: true, lead: 1 }, leadersRefusal?: Failur
   } as unknown as MemberAdmissionPorts);
   const joiner = { peerId: 'new', nonce: 'nonce', name: 'new', address: 'new', machineVersion: 5 };
   const join = async (request: Partial<JoinRequest> = {}) => admission.admit({ ...joiner, ...request });
-  return { state, join, receive: () => onForwarded(joiner) };
+  return { state, members, join, receive: () => onForwarded(joiner) };
 }
 
 describe('a node that joins through the leader', () => {
@@ -73,6 +73,14 @@ describe('a node that joins through the leader', () => {
     const joining = join({ peerId: 'p3' });
     state.running.push(3);
     await assert.rejects(joining, /in use/);
+  });
+
+  it('may keep a name that its key shares with another stopped member', async () => {
+    const { join, state, members } = admissionOn();
+    Object.assign(members[1] ?? {}, { name: 'n3' });
+    state.running = [1];
+    await join({ peerId: 'p3', name: 'n3' });
+    assert.equal(state.steps.at(-1), 'add');
   });
 
   it('has its name to itself for three seconds', async () => {

@@ -8,12 +8,14 @@ import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { skip } from '../../../test-kit/src/skip.ts';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { DATA_DIRECTORY } from '../../simulation/src/cluster/platform.ts';
+import { replaceJsonFile } from '../../storage/src/directory/json-file.ts';
 import { readWholeFile } from '../../storage/src/directory/whole-file.ts';
 import { MemberDirectory } from '../src/membership/member-directory.ts';
 import { compareEpoch, qualifiedClusterId } from '../src/recovery/epoch.ts';
 import { refuseRivalRecovery } from '../src/recovery/rivals.ts';
 import { recoverNode } from '../src/recovery/stopped-node.ts';
 import { PeerQueries } from '../src/rpc/peer-query.ts';
+import { systemPlatform } from '../src/system-platform.ts';
 import { silentLog } from './silent-log.ts';
 import { TestNetwork } from './test-network.ts';
 
@@ -50,8 +52,11 @@ describe('a recovered node', () => {
       async function start(id: string, address: string, fields?: object): Promise<string | undefined> {
         const record = { clusterId: 'c', members: [{}], recovery, ...fields } as unknown as NodeRecord;
         const started = refuseRivalRecovery(clock, record, [], network.host(id, address), directory);
-        const [error] = await Promise.all([started.catch(String), clock.pass(10_000)]);
-        return error?.replace(/.*node at (\S+) was also recovered.*/, '$1');
+        const [error] = await Promise.all([
+          started.catch(({ failure }) => JSON.stringify(failure)),
+          clock.pass(10_000),
+        ]);
+        return error?.replace(/.*node at (\S+) was also recovered.*--join \1.*/, '$1');
       }
       assert.equal(await start(peerId, 'b:1', { ...other, members: [{}, {}] }), undefined);
       assert.equal(await start('a', 'a:1', own), rival);
@@ -120,9 +125,21 @@ describe('the recovery of a data directory', () => {
     }
   });
 
+  it('first completes an interrupted one, and says so', async () => {
+    await replaceJsonFile(systemPlatform.disk, path, 'recovery.json', { record, isArchived: true });
+    const logged: string[] = [];
+    await recover({ log: (_level, text) => logged.push(text), confirm: async () => false });
+    assert.ok(logged.includes('completed an interrupted recovery'));
+  });
+
   it('is refused if a member starts while the operator reads the plan', async () => {
     const respond = await addPeer('');
     await assert.rejects(recover({ confirm: async () => respond() === undefined }), /still running at 127/);
+  });
+
+  it('goes ahead, without a warning, beside a node of another cluster', async () => {
+    (await addPeer('-other'))();
+    assert.ok((await recover({ log: (level) => assert.notEqual(level, 'warn') })).isRecovered);
   });
 
   it('is refused before the plan if the cluster was recovered elsewhere', async () => {

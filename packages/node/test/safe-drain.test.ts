@@ -211,6 +211,24 @@ describe('a drain', () => {
     assert.deepEqual([(await drain(cluster, { waits })).result?.isMarked, asked], [false, 2]);
   });
 
+  it('names the leader of the latest term, or the one that a transfer has confirmed', async () => {
+    for (const behind of [{ term: 4, leader: 'n3' }, { leader: null }]) {
+      const cluster = Object.assign(new FakeCluster({ 1: behind }), { leader: 'n2' });
+      assert.equal((await drain(cluster, { name: 'n1' })).result?.leader, 'n2');
+    }
+    assert.equal((await drain(new FakeCluster({ 1: { leader: 'n1' } }), { name: 'n1' })).result?.leader, 'n2');
+  });
+
+  it('reports null for no leader, and names no successor if none can stay', async () => {
+    assert.equal(
+      (await drain(new FakeCluster({ 1: { leader: null } }, 1), { name: 'n1', isForced })).result?.leader,
+      null,
+    );
+    const cluster = new FakeCluster({}, 1);
+    cluster.onRequest = (request) => request.type === 'step-down' && request.to !== null && 'VALIDATION';
+    assert.doesNotMatch((await drain(cluster, { name: 'n1', isForced })).text, /still be the leader/);
+  });
+
   it('never takes a bug for a refusal', async () => {
     for (const [failing, at, options] of [
       ['txn', 1, { waits }],

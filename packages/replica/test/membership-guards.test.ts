@@ -90,6 +90,13 @@ describe('the guards of a membership change', () => {
     await assert.rejects(membership.promote(3, 0), { code: 'TIMEOUT' });
   });
 
+  it('let a sole voter promote its replacement, which cannot lead yet', () => {
+    const { membership, progress, proposed } = clusterOf({ voters: [1] });
+    for (const peer of progress.values()) Object.assign(peer, { isLearner: true });
+    void membership.replace(1, 4, 9);
+    assert.equal(proposed.length, 1);
+  });
+
   it('repeat an automatic promotion every 250 ms', async () => {
     const { membership, clock, proposed } = clusterOf({});
     for (const passedMs of [1_000, 249, 1]) await clock.pass(passedMs).then(() => membership.onTick());

@@ -109,6 +109,43 @@ describe('recovery from one survivor', function () {
     });
   }
 
+  it('remembers the retired members through a repeated recovery, until it retires others', async () => {
+    const disk = new MemoryDisk();
+    disk.restore(original);
+    const { retired } = planRecovery(await open(disk), { wallMs, dropSessions: false });
+    for (const [count, expected] of [
+      [2, [2, 3]],
+      [0, [2, 3]],
+      [1, [2]],
+    ] as const) {
+      const survivor = await open(disk);
+      const plan = planRecovery(survivor, { wallMs, dropSessions: false });
+      await recover(survivor.ports, survivor, { ...plan, retired: retired.slice(0, count) });
+      const { record, machine } = await open(disk);
+      assert.deepEqual(
+        record.recovery?.retired.map(({ nodeId }) => nodeId),
+        expected,
+      );
+      const next = survivor.machine.appliedIndex + 1;
+      assert.deepEqual([record.configurationIndex, machine.appliedIndex, machine.conf.autoLeave], [next, next, false]);
+    }
+  });
+
+  it('refuses a node that is no member, and leaves no files after a failure', async () => {
+    const disk = new MemoryDisk();
+    disk.restore(original);
+    const [survivor, options] = [await open(disk), { wallMs, dropSessions: false }];
+    assert.throws(
+      () => planRecovery({ ...survivor, record: { ...survivor.record, nodeId: 9 } }, options),
+      /not a member/,
+    );
+    const files = await survivor.ports.disk.list(path);
+    await assert.rejects(
+      recover(survivor.ports, { ...survivor, close: () => assert.fail() }, planRecovery(survivor, options)),
+    );
+    assert.deepEqual(await survivor.ports.disk.list(path), files);
+  });
+
   it('drops all sessions on request, also in a second recovery', async () => {
     const disk = new MemoryDisk();
     disk.restore(original);

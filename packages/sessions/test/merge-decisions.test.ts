@@ -26,6 +26,8 @@ describe('a session that was created at time 50 and backed up at revision 10', (
     readonly tombstone?: object;
     /** Recorded since revision 20. The restore began at index 30. */
     readonly missed?: object;
+    /** A deletion of its user's sessions, as version 5 records it. */
+    readonly mark?: object;
     readonly includesDeleted?: boolean;
   }
   const expired = { expiresAt: 1, revision: 10 };
@@ -41,6 +43,7 @@ describe('a session that was created at time 50 and backed up at revision 10', (
     [{ missed: { index: 30 }, includesDeleted: true }, 'deleted with a tombstone'],
     [{ missed: {}, includesDeleted: true }, 'restored'],
     [{ missed: { revision: 10 } }, 'restored'],
+    [{ session: { user: 'ann' }, mark: { revision: 10 } }, 'restored'],
     [{ missed: {}, version: 5 }, 'deleted'],
     [{ missed: {}, existing: { ...expired, createdRevision: 20 } }, 'deleted with a tombstone'],
     [{ missed: {}, existing: { createdRevision: 20 } }, 'skipped'],
@@ -57,10 +60,11 @@ describe('a session that was created at time 50 and backed up at revision 10', (
   ];
   for (const [given, outcome] of cases) {
     it(`is ${outcome} given ${JSON.stringify(given)}`, () => {
-      const { version = 6, session, existing, restore, tombstone, missed, includesDeleted } = given;
+      const { version = 6, session, existing, restore, tombstone, missed, mark, includesDeleted } = given;
       const written: string[] = [];
       const ports = {
         state: { version, misses: { sinceRevision: 20, registeredIndex: 30, includesDeleted } },
+        marks: { revocationsOf: () => [mark] },
         tombstones: { get: () => tombstone, removed: () => written.push('with a tombstone') },
         misses: {
           ofId: () => (missed ? [{ ...everywhere, revision: 21, index: 29, ...missed }] : []),
@@ -135,10 +139,21 @@ describe('missed deletions during a restore', () => {
     assert.deepEqual([misses.ofId('10').length, misses.ofId('11').length, state.misses.sizeBytes], [0, 1, 33]);
   });
 
-  it('may be repeated in a full row', () => {
-    const reach = { ...everywhere, prefix: 'x'.repeat(16_384) };
-    for (const each of [reach, reach]) misses.addMany(null, each);
+  it('are recorded again by the restore after an overflow, but never before version 6', () => {
+    state.misses.hasOverflowed = true;
+    misses.beginRestore(false);
     assert.equal(misses.isRecording, true);
+    state.version = 5;
+    assert.equal(misses.isRecording, false);
+  });
+
+  it('overflow a row of over 16 KiB, unless they repeat one in it', () => {
+    // A deletion takes 9 bytes besides its prefix.
+    const prefixes = ['x'.repeat(16_384 - 9), 'a', 'a', 'b'];
+    for (const prefix of prefixes) {
+      misses.addMany(null, { ...everywhere, prefix });
+      assert.equal(misses.isRecording, prefix !== 'b');
+    }
   });
 
   it('end at their limit, which puts every backup so far in doubt', () =>
@@ -199,7 +214,8 @@ describe('a write during a restore', () => {
     ['fails to do so', effects(deletion('live')), 'CONFLICT', '', ''],
     ['does so in its else branch', txn, { succeeded: false }, 'live', ''],
     ['is a failed transaction', txn, 'CONFLICT', '', ''],
-    ['is a login that evicts', login('drop-oldest'), {}, 'ann', 'uploaded,ann'],
+    ['is a login that evicts', login('drop-oldest'), {}, 'login of ann', 'uploaded,ann'],
+    ['is a flush', { type: 'flush', scope: null }, {}, 'null', ''],
     ['is a failed login', login('drop-oldest'), 'CONFLICT', '', ''],
     ['is a login that evicts nothing', login('reject'), {}, '', ''],
     ['revokes another prefix', { type: 'revoke-sessions', user: 'ann', prefix: 'x' }, {}, 'ann', 'ann'],
@@ -210,7 +226,8 @@ describe('a write during a restore', () => {
         typeof result === 'string' ? { ok: false, failure: { code: result } } : { ok: true, answer: result };
       const recordedAt = (version: number): string => {
         const recorded: string[] = [];
-        const add = (name: string) => recorded.push(name);
+        const add = (name: string | null, reach = everywhere) =>
+          recorded.push(reach.isLogin ? `login of ${name}` : `${name}`);
         const context = {
           state: { revision: 1, counters: { changedIds: new Set() } },
           times: {},

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
 import { untakenDuring } from '../../../../test-kit/src/stores/absent-client.ts';
 import { ScriptedClient } from '../../../../test-kit/src/stores/scripted-client.ts';
 import { HoldfastStore } from '../src/index.ts';
@@ -37,6 +38,17 @@ describe('the requests of the Fastify store', () => {
     });
   }
 
+  it('stay in order while a session object is saved repeatedly', async () => {
+    const client = new ScriptedClient();
+    const store = new HoldfastStore(client.options);
+    const session = (await store.get('s')) ?? assert.fail();
+    const save = (n: number) => store.compareAndSet('s', 's', Object.assign(session, { n }));
+    client.script.push('ok', client.delayed(10));
+    await Promise.race([save(2), save(3)]);
+    void save(4);
+    assert.equal(client.sent, 'getRaw, save, save');
+  });
+
   it('write nothing over another generation', async () => {
     const client = new ScriptedClient();
     await assert.rejects(new HoldfastStore(client.options).compareAndSet('s', 't', generationOf('t') as never), {
@@ -54,6 +66,25 @@ describe('the requests of the Fastify store', () => {
       new Date(clock.wallMs() + 60_000).toISOString(),
     );
     assert.throws(() => new HoldfastStore({ ...options, ttl: 0 }), { code: 'VALIDATION' });
+  });
+
+  it("may fail unawaited in the process's first request", async () => {
+    const require = createRequire(import.meta.url);
+    const path = require.resolve('@fastify/session/lib/session.js');
+    const loaded = require.cache[path];
+    const prototype = { destroy: async () => store.destroy('s') };
+    const { options, script, clock } = new ScriptedClient();
+    require.cache[path] = { exports: { prototype }, loaded: true } as NodeJS.Module;
+    const store = new HoldfastStore(options);
+    require.cache[path] = loaded;
+    script.push('NO_QUORUM');
+    assert.deepEqual(
+      await untakenDuring(() => {
+        void prototype.destroy();
+        return clock.pass(0);
+      }),
+      [],
+    );
   });
 
   it('may fail unawaited in a bundled session class, and end when the store is closed', async () => {

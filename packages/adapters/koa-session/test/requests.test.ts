@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
 import { mock } from 'node:test';
 import { untakenDuring } from '../../../../test-kit/src/stores/absent-client.ts';
 import { ScriptedClient } from '../../../../test-kit/src/stores/scripted-client.ts';
@@ -41,6 +42,26 @@ describe('the requests of the Koa store', () => {
     });
     warnings.restore();
     assert.deepEqual(counts, [0, 0, 1, 1]);
+  });
+
+  it("may fail unawaited in the process's first request", async () => {
+    const require = createRequire(import.meta.url);
+    const path = require.resolve('koa-session');
+    const loaded = require.cache[path];
+    const session = Object.create({ regenerate: async () => store.destroy('s') });
+    const createSession = (_options: object, { context }: { context: object }) => Object.assign(context, { session });
+    require.cache[path] = { exports: { createSession }, loaded: true } as NodeJS.Module;
+    store = new HoldfastStore(client.options);
+    require.cache[path] = loaded;
+    await client.clock.pass(0);
+    client.script.push('NO_QUORUM');
+    assert.deepEqual(
+      await untakenDuring(() => {
+        void session.regenerate();
+        return client.clock.pass(0);
+      }),
+      [],
+    );
   });
 
   it('may fail unawaited in a bundled session class, and end when the store is closed', async () => {

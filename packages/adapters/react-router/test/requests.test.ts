@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createSession } from 'react-router';
+import { createCookie, createSession } from 'react-router';
 import { ScriptedClient } from '../../../../test-kit/src/stores/scripted-client.ts';
 import { createHoldfastSessionStorage } from '../src/index.ts';
 
@@ -11,9 +11,10 @@ describe('the requests of the React Router storage', () => {
   const open = (options = {}) => createHoldfastSessionStorage({ ...client.options, ttlMs: 60_000, ...options });
 
   it('name only the session of a correctly signed cookie', async () => {
-    const { commitSession, getSession, destroySession } = open({ cookie: { name: 'id', secrets: ['secret'] } });
+    const { commitSession, getSession, destroySession } = open({ cookie: createCookie('id', { secrets: ['secret'] }) });
     const header = await commitSession(createSession());
-    assert.match(header, /^id=/);
+    assert.match(header, /^id=[^;]+\./);
+    assert.match(await open({ cookie: { name: 'other' } }).destroySession(createSession()), /^other=/);
     await destroySession(await getSession(header.replace('id=', 'id=x')));
     await getSession(await destroySession(createSession()));
     assert.deepEqual([(await getSession(header)).data, client.sent], [{ n: 1 }, 'store, getRaw']);

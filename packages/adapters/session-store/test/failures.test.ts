@@ -79,6 +79,23 @@ describe('consecutive saves', () => {
     }
   });
 
+  it('of several new objects with one ID all end at its logout, and are then forgotten', async () => {
+    const [creations, failed, pending] = [new Creations(), Promise.reject(), new Promise(() => {})];
+    const all = [Promise.resolve(), failed, pending].map((save) => {
+      const creation = new Creation('s');
+      creations.track(creation, save);
+      return creation;
+    });
+    await all[1]?.saving;
+    creations.endSession('s');
+    assert.deepEqual(
+      all.map(({ isEnded }) => isEnded),
+      [false, true, true],
+    );
+    for (const creation of all) creation.isEnded = false;
+    assert.deepEqual([creations.endAll().length, all.map(({ isEnded }) => isEnded)], [1, [false, false, true]]);
+  });
+
   it('of the oldest new session are dropped once 10,000 others have failed', async () => {
     const [creations, failed, saved] = [new Creations(), Promise.reject(), new Creation('saved')];
     const all = Array.from({ length: 10_001 }, (_, index) => new Creation(`${index}`));
@@ -172,9 +189,10 @@ describe('a login with a limit of two sessions, on a cluster that counts all pre
   it('writes and evicts nothing after its logout', async () => {
     for (const [first, outcome, sent] of [
       [inDoubt, UNKNOWN, 'store, delete'],
+      ['NOT_SUPPORTED', 'dropped', 'store, delete'],
       ['USER_LIMIT', 'dropped', 'store, delete, listAll'],
     ] as const) {
-      const test = open('drop-oldest', first === inDoubt);
+      const test = open('drop-oldest', first !== 'USER_LIMIT');
       test.script.push(first, 'ok', full[1]);
       const [ended] = await Promise.all([test.save({ user: 'ann' }), test.store.destroy('s')]);
       assert.deepEqual([ended, test.sent], [outcome, sent]);
@@ -189,7 +207,10 @@ describe('a login with a limit of two sessions, on a cluster that counts all pre
     await test.clock.pass(0);
     void Promise.all([test.store.read('s'), test.store.destroyByUser('ann'), test.store.destroyByUser('bob')]);
     await test.clock.pass(0);
-    assert.equal(test.sent, 'store, getRaw, deleteMatching');
+    assert.deepEqual(
+      [test.sent, test.calls[2]?.args],
+      ['store, getRaw, deleteMatching', [{ prefix: 'sess:', user: 'bob' }]],
+    );
     await test.clock.pass(10);
     assert.equal(test.calls.findLast(({ method }) => method === 'getRaw')?.options.timeoutMs, 2_990);
   });
@@ -207,6 +228,17 @@ describe('other calls', () => {
     text.script.push(undefined);
     await text.touch(5, 2);
     assert.equal(text.sent, 'getRaw');
+  });
+
+  it('skip a touch that an outage has crowded out, but not one that is forbidden', async () => {
+    const test = new ScriptedStore({ onUnavailable: 'stale-read' });
+    test.script.push('OVERLOADED', 'NO_QUORUM', 'OVERLOADED', 'FORBIDDEN');
+    await assert.rejects(test.touch(), { code: 'OVERLOADED' });
+    const touches = await Promise.allSettled(['a', 'b', 'c'].map((id) => test.store.touch(id, 5)));
+    assert.deepEqual(
+      touches.map(({ status }) => status),
+      ['fulfilled', 'fulfilled', 'rejected'],
+    );
   });
 
   it('hide no error except an outage, even with stale reads', async () => {

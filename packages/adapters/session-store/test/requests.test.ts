@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { limits } from '@holdfast/protocol';
 import { SaveChains, type SessionStoreOptions } from '../src/index.ts';
 import { SessionIds } from '../src/session-ids.ts';
+import { SkippedTouches } from '../src/skipped-touches.ts';
 import { ScriptedStore, user } from './scripted-store.ts';
 
 type Options = Partial<SessionStoreOptions>;
@@ -181,9 +182,28 @@ describe("a store's sessions", () => {
     assert.deepEqual(await store.all(), [{ id: 's', fields: { n: 1 }, expiresAt: clock.wallMs() + 60_000 }]);
   });
 
-  it('get hashed IDs only if the cluster would refuse the plain ones', () => {
+  it('are cleared in another Redis database only if the prefix names it', async () => {
+    for (const prefix of ['', '\u00101:']) {
+      const test = new ScriptedStore({ prefix });
+      await test.store.clear();
+      assert.equal(test.last.except === undefined, prefix !== '');
+    }
+  });
+
+  it('have their skipped touches remembered, up to the latest 10,000', () => {
+    const skipped = new SkippedTouches();
+    for (const id of [...Array(10_000).keys(), 0, 10_000])
+      skipped.note({ id: `${id}`, expiresAt: 1, endIfTouched: () => 2 } as never, 1);
+    assert.deepEqual(
+      ['0', '1', '2'].map((id) => skipped.endOf({ id, expiresAt: 1 })),
+      [2, 1, 2],
+    );
+  });
+
+  it('get hashed IDs on request, or if the cluster would refuse the plain ones', () => {
     const isKept = (id: string) => new SessionIds('', false).of(id) === id;
     assert.deepEqual(['x'.repeat(512), 'x'.repeat(513), '', '\ud83c'].map(isKept), [true, false, false, false]);
+    assert.match(new SessionIds('p:', true).of('s'), /^p:[\w-]{43}$/);
   });
 
   it('have one chain of saves for each object and ID, up to eight IDs, which a new read replaces', async () => {

@@ -30,7 +30,7 @@ export const modules: Readonly<Record<string, Module>> = {
     tests: [
       ...tests('client', 'abandoned-writes cached-responses client cluster-time dispatcher doubt epoch'),
       ...tests('client', 'failover frozen-node identity leader leaving node-choice own-writes repeats'),
-      ...tests('client', 'session-order unknown-outcomes withdrawal writes'),
+      ...tests('client', 'routing session-order unknown-outcomes withdrawal writes'),
       ...tests('protocol', 'retry-policy'),
     ],
   },
