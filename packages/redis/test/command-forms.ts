@@ -93,3 +93,23 @@ export const streamForms = forms(`
   DEL st|TYPE st|EXPIRE st t|TTL st|RENAME st st|COPY st st REPLACE|GET st|LLEN st|XLEN hll|PFCOUNT st|DEL st hll
   PFADD hll m|PFADD hll members|PFADD hll|PFCOUNT hll|PFCOUNT hll hll|PFMERGE hll hll hll|GET hll
 `);
+
+/**
+ * Long lives of consumer groups: their pending entries are trimmed, deleted, claimed and delivered again, and their
+ * position falls behind a trim or moves back. `fresh` is a new ID, and `recent` one of the latest.
+ */
+export const groupForms = forms(`
+  XADD st fresh f v|XADD st fresh f v f i|XADD st MAXLEN few fresh f v|XADD st MINID recent fresh f v
+  XTRIM st MAXLEN few|XTRIM st MINID recent|XDEL st recent recent|XGROUP SETID st group recent|XGROUP SETID st group 0
+  XGROUP CREATE st group 0 MKSTREAM|XGROUP CREATE st group recent MKSTREAM|XGROUP DELCONSUMER st group consumer
+  XREADGROUP GROUP group consumer COUNT few STREAMS st >|XREADGROUP GROUP group consumer COUNT few STREAMS stream:0 stream:1 > >
+  XREADGROUP GROUP group consumer COUNT 40 STREAMS st >|XREADGROUP GROUP group consumer NOACK COUNT few STREAMS st >
+  XREADGROUP GROUP group consumer COUNT few STREAMS st recent|XREADGROUP GROUP group consumer COUNT 40 STREAMS st 0
+  XREADGROUP GROUP group consumer COUNT few STREAMS stream:1 stream:0 0 0|XREAD COUNT 40 STREAMS stream:0 stream:1 recent 0
+  XACK st group recent recent recent|XPENDING st group|XPENDING st group - + 99 consumer|XPENDING st group IDLE 9000000 - + 99
+  XCLAIM st group consumer 0 recent recent recent IDLE 9900000|XCLAIM st group consumer 9000000 recent recent recent
+  XCLAIM st group consumer 0 recent recent FORCE|XCLAIM st group consumer 0 recent recent JUSTID IDLE 9900000
+  XAUTOCLAIM st group consumer 0 recent COUNT few|XAUTOCLAIM st group consumer 0 0 COUNT 40
+  XAUTOCLAIM st group consumer 9000000 0 COUNT few|XAUTOCLAIM st group consumer 0 0 COUNT few JUSTID
+  XINFO STREAM st FULL COUNT 0|XINFO GROUPS st
+`);

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { allThresholds, withThresholds } from '@holdfast/base';
 import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { isRedisInstalled, type RedisServer, startRedisServer } from '../../../test-kit/src/redis-server.ts';
 import { RespClient } from '../../../test-kit/src/resp-client.ts';
 import { skip } from '../../../test-kit/src/skip.ts';
 import { comparable } from './comparable-reply.ts';
 import { type Command, commandsBy } from './random-commands.ts';
+import { canShorten, sendShortened } from './shortened-replies.ts';
 import { withStateReads } from './whole-state.ts';
 
 /** Sends the same random commands to both servers. HOLDFAST_SEEDS selects other seeds; multiples of 7 compare the whole state. */
@@ -32,14 +34,19 @@ describe('the replies of the Redis port', function () {
   for (const seed of process.env.HOLDFAST_SEEDS?.split(',').map(Number) ?? [1, 2, 3, 4, 7]) {
     const readsState = seed % 7 === 0;
     const version = 2 + (seed % 2);
-    for (const subject of ['keys', 'bits', 'collections', 'streams'] as const) {
+    for (const subject of ['keys', 'bits', 'collections', 'streams', 'groups'] as const) {
       it(`are those of redis-server for ${subject} in RESP${version}, seed ${seed}${readsState ? ', as is the state after each' : ''}`, async () => {
         using ours = new RespClient((readsState ? leader : follower).port);
         using theirs = new RespClient(reference.port);
         const send = (commands: readonly (readonly string[])[]) =>
           Promise.all([ours.send(commands), theirs.send(commands)]);
         await send([['HELLO', String(version)], ['FLUSHALL']]);
-        const drawn = commandsBy({ seed, count: readsState ? 400 : 1_000, subject, isBefore72 });
+        const drawn = commandsBy({
+          seed,
+          count: readsState || subject === 'groups' ? 400 : 1_000,
+          subject,
+          isBefore72,
+        });
         const commands = readsState ? await withStateReads(drawn, theirs) : drawn;
         const length = readsState ? 200 : ([50, 7, 200, 20, 3][seed % 5] ?? 1);
         const isDrawn = new Set(drawn);
@@ -59,4 +66,33 @@ describe('the replies of the Redis port', function () {
       });
     }
   }
+
+  it('are those of a lower COUNT when stream entries exceed the size of a reply', async () => {
+    using ours = new RespClient(leader.port);
+    using theirs = new RespClient(reference.port);
+    await Promise.all([ours, theirs].map((client) => client.send([['FLUSHALL']])));
+    const limit = allThresholds().find(({ name }) => name === 'redis.streamDeliveryBytes') ?? assert.fail();
+    const { hits } = limit;
+    const seed = Number.parseInt(process.env.HOLDFAST_SEEDS ?? '1', 10);
+    const drawn = commandsBy({ seed, count: 700, subject: 'groups', isBefore72 }).filter(({ args }) =>
+      canShorten(args),
+    );
+    const stateReads = [0, 1].map((number) => ({ args: `XINFO STREAM stream:${number} FULL COUNT 0`.split(' ') }));
+    await withThresholds({ [limit.name]: 2_500 }, async () => {
+      for (const [at, command] of drawn.entries()) {
+        for (const each of /^X(READGROUP|AUTOCLAIM)/.test(String(command.args))
+          ? [command, ...stateReads]
+          : [command]) {
+          const [actual = ''] = await ours.send([each.args]);
+          const expected = await sendShortened(theirs, each.args, actual);
+          assert.deepEqual(
+            comparable(actual, each),
+            comparable(expected, each),
+            `command ${at}: ${command.args.join(' ')}`,
+          );
+        }
+      }
+    });
+    assert.ok(limit.hits > hits + 10);
+  });
 });

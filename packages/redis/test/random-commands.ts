@@ -3,6 +3,7 @@ import {
   bitForms,
   collectionForms,
   exactCollectionForms,
+  groupForms,
   growingForms,
   growingStreamForms,
   keyForms,
@@ -19,7 +20,7 @@ export interface Command {
 interface Workload {
   readonly seed: number;
   readonly count: number;
-  readonly subject: 'keys' | 'bits' | 'collections' | 'streams';
+  readonly subject: 'keys' | 'bits' | 'collections' | 'streams' | 'groups';
   readonly isBefore72: boolean;
   /** For one of several clients of a server. Its commands use only its own keys, and do not watch them. */
   readonly own?: OwnInputs;
@@ -99,6 +100,7 @@ function placeholders(random: Random, own: OwnInputs | undefined): Readonly<Reco
   const many = (one: () => string | string[]) => () =>
     Array.from({ length: 1 + random(pick(random, [5, 60, 400])) }, one).flat();
   const id = () => (random(25) === 0 ? pick(random, rareIds) : `${pick(random, [1, 2, 3, 3, 3])}-${random(10)}`);
+  let lastId = 0;
   return {
     k: () => named(`key:${random(6)}`),
     number: () => named('number'),
@@ -132,6 +134,9 @@ function placeholders(random: Random, own: OwnInputs | undefined): Readonly<Reco
     hll: () => named(`hll:${random(2)}`),
     id,
     next: () => `${1 + random(3)}-*`,
+    fresh: () => String(++lastId),
+    recent: () => String(Math.max(0, lastId - random(pick(random, [6, 20, 100])))),
+    few: () => String(random(pick(random, [4, 12]))),
     edge: () => (random(4) === 0 ? pick(random, ['-', '+']) : pick(random, ['', '(']) + id()),
     group: () => pick(random, ['mail', 'mail', 'mail', '\xff\0']),
     consumer: () => pick(random, ['ann', 'bob', '', unicode]),
@@ -144,6 +149,7 @@ function placeholders(random: Random, own: OwnInputs | undefined): Readonly<Reco
 
 function randomForm(random: Random, { subject, isBefore72, own }: Workload): readonly string[] {
   if (subject === 'bits') return pick(random, bitForms);
+  if (subject === 'groups') return pick(random, groupForms);
   if (subject === 'streams') return pick(random, random(5) < 2 ? growingStreamForms : streamForms);
   if (subject === 'keys') return pick(random, random(8) === 0 ? bitForms : keyForms);
   if (random(6) === 0) return pick(random, growingForms);
@@ -183,7 +189,10 @@ export function commandsBy(workload: Workload): readonly Command[] {
   while (commands.length < workload.count) {
     if (workload.own === undefined && random(20) === 0)
       commands.push(fill(['WATCH', workload.subject === 'collections' ? 'c' : 'k']));
-    else if (random(8) > 0) commands.push(one());
+    else if (workload.subject === 'groups' && random(25) === 0) {
+      const backlog = [...fill(['XADD', 'st']).args, 'fresh', 'f', 'v'];
+      commands.push(...Array.from({ length: pick(random, [5, 10, 10, 70]) }, () => fill(backlog)));
+    } else if (random(8) > 0) commands.push(one());
     else {
       const parts = Array.from({ length: random(6) }, one);
       commands.push({ args: ['MULTI'] }, ...parts, { args: [random(8) === 0 ? 'DISCARD' : 'EXEC'], parts });
