@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
+import { faultKinds, isPreset, timedFaultKinds, workloadKinds } from '../src/faults/kinds.ts';
+import { profileOf } from '../src/faults/profile.ts';
 
 /** The texts of the files in a directory, by their paths in it. */
 function readAll(path: string, extension: string): Map<string, string> {
@@ -75,5 +77,21 @@ describe('the table of guarantees in simulation.md', () => {
       thrown.filter((name) => !listed.includes(name)),
       ['clients understand their answers'],
     );
+  });
+});
+
+describe('default seeds', () => {
+  it('run every workload under every fault that has no phase of its own', () => {
+    const faults = faultKinds.filter((kind) => ![...timedFaultKinds, 'idle'].includes(kind));
+    const missing = new Map<string, Set<string>>(
+      workloadKinds.map((kind) => [isPreset(kind) ? 'mix' : kind, new Set(faults)]),
+    );
+    const pairs = (): string[] => [...missing].flatMap(([kind, left]) => [...left].map((fault) => `${kind} ${fault}`));
+    for (let seed = 1; seed <= 30_000 && pairs().length > 0; seed += 1) {
+      const profile = profileOf(seed);
+      for (const kind of ['mix', profile.workload, ...profile.companions])
+        for (const fault of profile.faults) missing.get(kind)?.delete(fault);
+    }
+    assert.deepEqual(pairs(), []);
   });
 });

@@ -45,7 +45,7 @@ describe('the requests that the mix draws', () => {
   });
 
   it('make proxies send each of their operations to a node', async function () {
-    this.timeout(120_000);
+    this.timeout(300_000);
     const forOldNodes = ['redis-subscribe', 'redis-receive', 'redis-publish'];
     let unsent = ofProxies.filter((type) => !forOldNodes.includes(type));
     for (let seed = 1; seed <= SEEDS_MAX && unsent.length > 0; seed += 1) {

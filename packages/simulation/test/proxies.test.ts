@@ -14,6 +14,13 @@ describe('simulated proxies', function () {
     );
   });
 
+  it('deliver the messages of several tokens, although the replies to their retries are lost', async () => {
+    await checkUntil(
+      { workload: 'notifications', nodes: 1, proxies: 2, seconds: 2, faults: ['lost-reply'], thresholds: [] },
+      { owedMessages: 5, tenantLogins: 5, interruptedRetries: 1 },
+    );
+  });
+
   it('abandon the saves of clients that have gone on to log out', async () => {
     await checkUntil(
       { workload: 'late-writes', nodes: 3, proxies: 1, seconds: 10, faults: [] },

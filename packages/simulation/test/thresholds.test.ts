@@ -53,12 +53,11 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.localNoticeMs': { workload: 'strings', nodes: 1 },
   'sessions.longOutputBytes': { workload: 'boundaries', nodes: 1 },
   'redis.reservedTurnMs': {
-    workload: 'collections',
+    workload: 'scripts',
     nodes: 1,
-    seconds: 10,
     thresholds: ['redis.reservedTurnMs', 'redis.pauseMsMin'],
   },
-  'redis.pauseMsMin': { workload: 'strings', nodes: 1 },
+  'redis.pauseMsMin': { workload: 'scripts', nodes: 1 },
   'redis.slowRunMs': { workload: 'strings' },
   'redis.firstScriptUnits': { workload: 'strings' },
   'replica.sliceMsMin': { workload: 'strings' },
@@ -126,7 +125,9 @@ describe('thresholds in a simulated cluster', () => {
   it('are all reached', async function () {
     this.timeout(1_800_000);
     const { thresholdNames } = await loadSimulator();
-    const workloads = workloadKinds.filter((kind) => !['crowd', 'reads', 'notifications', 'iterators'].includes(kind));
+    const workloads = workloadKinds.filter(
+      (kind) => !['crowd', 'reads', 'notifications', 'iterators', 'scripts'].includes(kind),
+    );
     let unreached = thresholdNames();
     assert.ok(unreached.includes('replica.heartbeatPauseBytes'));
     const run = async (seed: number, options: ProfileOptions): Promise<void> => {

@@ -330,6 +330,7 @@ export class Machine extends Hardware {
     const { trace, counts } = this.#world;
     trace.line(this.who, () => `${message} ${JSON.stringify(fields ?? {})}`);
     const counter = countLogged(counts, message);
+    if (level === 'warn') this.#world.triggers.fire('warning', this.name);
     if (counter === 'failovers') this.#world.triggers.fire('failover', this.name);
     if (repairs.some((name) => name === counter)) this.#world.triggers.fire('repair', this.name);
     // Data loss without a fault is a bug, which the node would hide by recovering from its peers.

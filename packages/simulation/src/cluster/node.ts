@@ -58,13 +58,13 @@ export class RunningNode {
     const isReachable = (id: number): boolean => id === nodeId || this.isPeerConnected(id);
     const fail = (violation: Violation): void => void (incarnation.isAlive && world.fail(violation));
     watchRemovals(this.replica, isReachable, fail);
-    watchResponses(this.replica, this.#fire, fail);
+    watchResponses(this.replica, world.requestIds, this.#fire, fail);
     watchExecutions(this.replica, (identity, input) => world.model.noteInput(identity, input));
     const countRefusal = (): void => {
       world.counts.copiesRefusedByPeers += 1;
     };
     watchCopies(this.replica, world.copyIncarnations, countRefusal, fail);
-    world.proxies.watch(this.requests);
+    world.proxies.watch(this.requests, () => this.#fire('resume'));
     this.#fire('start');
   }
 

@@ -248,6 +248,16 @@ const focuses: readonly Focus[] = [
   { ...stores, nodes: 3, faults: ['pause', 'isolation', 'transfer', 'lost-quorum'] },
   { ...stores, nodes: 3, seconds: 6, faults: ['upgrade', 'stream-reset'], faultEveryMs: 1_500 },
   { ...alone, workload: 'restores', companions: ['stores'], seconds: 12, fixed: quick(1) },
+  { ...alone, workload: 'restores', companions: ['notifications', 'iterators'], seconds: 5, fixed: small(30) },
+  {
+    ...proxied,
+    workload: 'notifications',
+    seconds: 5,
+    faults: ['lost-reply', 'restart'],
+    faultEveryMs: 1_500,
+    fixed: small(1),
+  },
+  { ...three, proxies: 2, workload: 'scripts', faults: ['lost-reply', 'transfer'] },
 ];
 
 /** Seeds are grouped into blocks of this size. A block has one seed per focus, plus nine entirely random seeds. */

@@ -32,6 +32,7 @@ export const faultKinds = [
   'lag',
   'stragglers',
   'timeout',
+  'lost-reply',
   'crash',
   'kill',
   'crash-at-effect',
@@ -107,6 +108,7 @@ const presets = [
   'strings',
   'collections',
   'callers',
+  'scripts',
 ] as const;
 type Preset = (typeof presets)[number];
 /** All client workloads. The presets select parts of the mixed workload. The others run beside it, with their own checks. */

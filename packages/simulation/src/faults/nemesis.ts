@@ -1,6 +1,6 @@
 import type { Machine } from '../cluster/machine.ts';
 import type { Random } from '../world/random.ts';
-import { recoverySteps, type TriggerKind } from '../world/triggers.ts';
+import { recoveryRequests, recoverySteps, type TriggerKind } from '../world/triggers.ts';
 import { clockFaults } from './clock-faults.ts';
 import { copyFaults } from './copy-faults.ts';
 import { diskFaults } from './disk-faults.ts';
@@ -45,8 +45,10 @@ const RARITY = 5;
  * without a limit the cluster might never serve requests.
  */
 const SECOND_FAULTS_MAX = 2;
-/** Maximum delays from a recovery action, such as an election, to the fault that is meant to interrupt it. */
-const secondDelaysMs = [0.2, 3, 20, 200];
+/** The same for each kind of recovery request, if `lost-reply` is one of the seed's main faults. */
+const LOST_REPLIES_MAX = 6;
+/** Maximum delays from a recovery action, such as an election, to the fault that interrupts it or hits its result. */
+const secondDelaysMs = [0.2, 3, 20, 200, 1_000];
 /** Maximum delays before a fault that has ended is repeated. They are short, so that the cluster is still recovering. */
 const recursWithinMs = [20, 300, 1_500];
 
@@ -65,6 +67,9 @@ export class Nemesis {
     const { rareFaults, secondFaults } = this.#target.world.profile;
     for (const kind of kinds) {
       if (isRecurring(kind)) this.#plan(kind, everyMs * (rareFaults.has(kind) ? RARITY : 1));
+      if (kind === 'lost-reply')
+        for (const request of recoveryRequests)
+          this.#loseReply(request, rareFaults.has(kind) ? SECOND_FAULTS_MAX : LOST_REPLIES_MAX);
     }
     if (secondFaults.length > 0) for (const step of recoverySteps) this.#interrupt(step, SECOND_FAULTS_MAX);
   }
@@ -110,6 +115,27 @@ export class Nemesis {
     });
   }
 
+  /** Loses the responses to up to `count` requests that are themselves part of a recovery. */
+  #loseReply(request: TriggerKind, count: number): void {
+    const { world, cluster } = this.#target;
+    const { scheduler, random, triggers, profile, counts } = world;
+    triggers.wait(request, profile.faultMs, (name) => {
+      if (this.#isOver || count === 0) return;
+      const aim = cluster.machines.find((machine) => machine.name === name);
+      const isFirstSubscription = request === 'resume' && counts.faults === 0;
+      if (aim === undefined || isFirstSubscription || random.nemesis.chance(0.4))
+        return this.#loseReply(request, count);
+      // A short delay may spare this request, and hit the one that follows it.
+      scheduler.after(random.nemesis.pick([0, random.nemesis.between(0, 3)]), () => {
+        if (this.#isOver) return;
+        counts.secondFaults += 1;
+        counts.interruptedRetries += 1;
+        this.#begin('lost-reply', aim);
+        this.#loseReply(request, count - 1);
+      });
+    });
+  }
+
   #begin(kind: RecurringKind, aim: Machine | undefined): void {
     const { scheduler, random, trace, counts, profile } = this.#target.world;
     trace.line('nemesis', () => (aim === undefined ? kind : `${kind}, triggered by ${aim.who}`));
@@ -138,6 +164,7 @@ function lengthMs(kind: FaultKind, random: Random, { faultMs: runMs, hasLastingF
   if (kind in slowFaults) return random.between(0.2, 0.6) * runMs;
   if (kind === 'sleep') return random.between(0.1, 0.7) * runMs;
   if (kind === 'forwarding' || kind === 'lag') return random.between(300, 2_500);
+  if (kind === 'lost-reply') return random.between(5, random.pick([30, 30, 100, 700]));
   if (hasLastingFaults) return random.between(100, random.pick([1_000, 3_000, runMs]));
   return random.between(5, random.pick([50, 50, 300, 300, 1_500, 0.6 * runMs]));
 }

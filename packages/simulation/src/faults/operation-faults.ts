@@ -8,9 +8,11 @@ const drainedUntilMs = new WeakMap<World, number>();
 
 /** Operator actions, injected at random times. */
 export const operationFaults = {
-  transfer: ({ world, cluster: { leader, machines }, operator }) => {
+  /** Prefers `aim` as the new leader, so that a node that has just recovered must serve from its recovered state. */
+  transfer: ({ world, cluster: { leader, machines }, operator, aim }) => {
     if (leader === undefined) return undefined;
-    const to = world.random.nemesis.pick(machines.flatMap(({ member }) => member?.nodeId ?? []));
+    const candidates = aim?.member === undefined || aim === leader.machine ? machines : [aim];
+    const to = world.random.nemesis.pick(candidates.flatMap(({ member }) => member?.nodeId ?? []));
     void operator.run(leader.machine, (client) => stepDown(client, `${to}`));
     return undefined;
   },

@@ -138,8 +138,10 @@ const companionWorkloads: readonly WorkloadKind[] = [
   'stores',
 ];
 /** Companion workloads whose checks also hold if their keys are flushed or restored. */
-const restoreCompanions: readonly WorkloadKind[] = ['caching', 'iterators', 'tokens', 'stores'];
-/** Longer runs get no `companionWorkloads`, whose cost grows with the length of the run. */
+const restoreCompanions: readonly WorkloadKind[] = ['caching', 'iterators', 'tokens', 'stores', 'notifications'];
+/** Companion workloads that do a fixed number of rounds, and so stay cheap in long runs and under overload. */
+const pacedCompanions: readonly WorkloadKind[] = ['queues', 'streams', 'notifications', 'iterators'];
+/** Longer runs get at most `pacedCompanions`, because the cost of the others grows with the length of the run. */
 const COMPANION_SECONDS_MAX = 10;
 const KIBIBYTE = 1_024;
 export const INPUT_BYTES_MAX = limits.valueBytesMax;
@@ -210,6 +212,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const secondFaults = hasSecondFaults ? [swarm.pick(secondFaultKinds), swarm.pick(secondFaultKinds)] : [];
   const faults = new Set(options.faults ?? [...faultKinds.filter(isDrawn), ...(focus.faults ?? []), ...secondFaults]);
   const isTimed = timedFaultKinds.some((kind) => faults.has(kind));
+  if (hasSecondFaults && !isTimed) faults.add('lost-reply');
   // Small segments make log compaction and snapshot transfers common, and large ones make them rare.
   const logSegmentBytes = random.pick([4, 4, 8, 32, 256]) * KIBIBYTE;
   const edges = random.stream('edges');
@@ -221,9 +224,11 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     random.stream('seconds').pick(durationsInSeconds[workload] ?? (isPreset(workload) ? presetSeconds : busySeconds));
   const someThresholds = (focus.someThresholds ?? []).filter((name) => new Random(seed, `some ${name}`).chance(0.5));
   const faultsPerRun = random.pick([10, 30, 30, 60]);
-  const isCombined = !isAimed && !isTimed && workload !== 'overload' && seconds <= COMPANION_SECONDS_MAX;
+  const isLong = seconds > COMPANION_SECONDS_MAX;
+  const isCombined = !isAimed && !isTimed && (!isLong || isPreset(workload));
+  const affordable = isLong || workload === 'overload' ? pacedCompanions : companionWorkloads;
   const companionShare = isCombined ? swarm.pick(focus.faults === undefined ? [0.2, 0.4] : [0, 0.1, 0.3]) : 0;
-  const companions = (workload === 'restores' ? restoreCompanions : companionWorkloads).filter(
+  const companions = (workload === 'restores' ? restoreCompanions : affordable).filter(
     // Choose `quotas` less often, because it writes several times as much as the other workloads.
     (kind) => kind !== workload && swarm.chance(kind === 'quotas' ? companionShare / seconds : companionShare),
   );

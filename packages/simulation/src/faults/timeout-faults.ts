@@ -3,7 +3,7 @@
  * with whatever the requester does after giving up.
  */
 import type { Machine } from '../cluster/machine.ts';
-import type { NetworkLink } from '../host/network-link.ts';
+import type { LinkState, NetworkLink } from '../host/network-link.ts';
 import { type Fault, installed, type Target, victim } from './fault.ts';
 
 /** Maximum packet delays, chosen to span the product's retry intervals and timeouts (100 ms to 5 s). */
@@ -16,8 +16,34 @@ const outagesMs = [3_500, 3_500, 5_500];
  */
 const FOLLOW_UPS_MAX = 6;
 const REQUEST_WAIT_MS = 2_000;
+/** A broken link has reset its connections after this time. */
+export const RESET_MS = 5;
 
 export const timeoutFaults = {
+  /**
+   * Lets a node's requests take effect, but withholds the responses and then resets their connections. They are either
+   * the node's responses to clients and proxies, or those of its peers to the node.
+   */
+  'lost-reply': (target) => {
+    const { world } = target;
+    const machine = victim(target);
+    if (machine === undefined) return undefined;
+    const peers = installed(target).filter((other) => other !== machine);
+    const clients = ['client', ...world.proxies.machines.map(({ name }) => name)];
+    const links =
+      peers.length > 0 && world.random.nemesis.chance(0.3)
+        ? peers.map(({ name }) => [name, machine.name] as const)
+        : clients.map((name) => [machine.name, name] as const);
+    const setLinks = (state: LinkState): void => {
+      if (!world.hasHealed) for (const [from, to] of links) world.network.setLink(from, to, state);
+    };
+    setLinks('stalled');
+    return () => {
+      setLinks('broken');
+      world.scheduler.after(RESET_MS, () => setLinks('open'));
+    };
+  },
+
   /**
    * Delays the packets to or from one node by a growing amount, without reordering them. Heartbeats keep arriving, so
    * no election starts. Responses may arrive after the node has retried their requests.

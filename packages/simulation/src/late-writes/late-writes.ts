@@ -3,11 +3,13 @@ import { QUICK_WRITE_BYTES_MAX } from '@holdfast/protocol';
 import type { Incarnation } from '../cluster/incarnation.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { WALL_START_MS } from '../cluster/machine-clock.ts';
+import type { FaultKind } from '../faults/kinds.ts';
 import { Violation } from '../invariants/violation.ts';
 import { ProxyMachine } from '../proxies/proxy-machine.ts';
 import { isProxy, type ProxyServer } from '../proxies/proxy-routes.ts';
 import type { Resp } from '../redis/resp-client.ts';
 import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
+import { ownerOf, tenantPrefixes } from '../redis/tenants.ts';
 import { ClientProcess } from '../workload/native-client.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
@@ -25,6 +27,7 @@ const TIMEOUT_MS = 1_000;
 const LONG_TIMEOUT_MS = 30_000;
 /** The fraction of node pauses that last longer than `BOUND_MS`. */
 const LONG_FREEZE_SHARE = 0.2;
+const proxyDelays: readonly FaultKind[] = ['proxy-partition', 'proxy-pause', 'lost-reply'];
 
 type Server = Machine | ProxyServer;
 
@@ -255,11 +258,11 @@ export class LateWrites implements Scenario {
    */
   #mayDelay(server: Server): boolean {
     const { faults } = this.#world.profile;
-    return isProxy(server) && (this.#isProxyCut || faults.has('proxy-partition') || faults.has('proxy-pause'));
+    return isProxy(server) && (this.#isProxyCut || proxyDelays.some((kind) => faults.has(kind)));
   }
 
   #newId(): string {
-    return `late:${this.#world.scheduler.nowMs}:${this.#random.below(1_000_000)}`;
+    return `${this.#random.pick(tenantPrefixes['late-writes'])}${this.#world.scheduler.nowMs}:${this.#random.below(1_000_000)}`;
   }
 
   /** Resolves to whether the write was acknowledged in time. */
@@ -277,6 +280,8 @@ export class LateWrites implements Scenario {
    */
   #sendRedis(machine: RedisServer, id: string, action: 'save' | 'logout'): Sent {
     const redis = connectRedis(machine);
+    const token = ownerOf(this.#world, id);
+    if (token !== undefined) void redis.send('AUTH', token);
     const set = ['SET', id, 'ann'];
     const saves = [
       [set],

@@ -51,6 +51,13 @@ const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
     hasBoundaries: true,
     leaveChance: 0.7,
   },
+  scripts: {
+    callers: times(5, 'redis'),
+    // A script that begins with GET is slow.
+    commands: [...named(/^(incr|append|rpush|del) /), ...times(3, named(/^get /)).flat()],
+    forms: ['script', 'script', 'script', 'transaction', 'command'],
+    burstMax: 4,
+  },
   queues: {
     callers: times(5, 'redis'),
     commands: named(/^(b[lrz]\w+|rpush|lpush|zadd) /),

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { sinceVersion } from '@holdfast/protocol';
 import { commandGroups } from '@holdfast/redis/simulated';
 import { idOf } from '@holdfast/redis/values';
@@ -7,7 +6,7 @@ import { show } from '../model/compare.ts';
 import { acknowledgedByReply, flushesIn } from '../model/deletions.ts';
 import type { Position } from '../model/history.ts';
 import { type Account, nameOfUnit } from '../model/ledger.ts';
-import { SCRIPT, type Unit, type Words } from '../model/redis-units.ts';
+import { scriptShas, scripts, type Unit, type Words } from '../model/redis-units.ts';
 import { checkReply, type Watched } from '../model/replies.ts';
 import { isProxy } from '../proxies/proxy-routes.ts';
 import { isRefusal, isUnknownOutcome, type Resp, type RespClient } from '../redis/resp-client.ts';
@@ -28,7 +27,8 @@ const writeNames = new Set(
 const CLOSE_CHANCE = 0.05;
 /** The chance that a burst through a proxy is followed by GETs alone, which the proxy sends as a batch. */
 const GETS_CHANCE = 0.3;
-const SHA = createHash('sha1').update(SCRIPT).digest('hex');
+/** The chance that a burst begins by flushing or loading scripts, so that the servers' caches differ. */
+const SCRIPT_CACHE_CHANCE = 0.1;
 
 interface Session {
   readonly client: RespClient;
@@ -77,6 +77,12 @@ export class RedisCaller implements Caller {
     this.#session ??= this.#connect();
     const session = await this.#session;
     const sent: Promise<boolean>[] = [];
+    if (
+      session?.client.hasEnded === false &&
+      habits.forms.includes('script') &&
+      inputs.random.chance(SCRIPT_CACHE_CHANCE)
+    )
+      void session.client.send('SCRIPT', ...inputs.random.pick([['FLUSH'], ['LOAD', inputs.random.pick(scripts)]]));
     for (let left = size; left > 0 && session !== undefined && !session.client.isClosed; left -= 1) {
       const drawn = inputs.random.pick(habits.forms);
       // Use WATCH rarely in long bursts, because the caller must then wait for all earlier replies.
@@ -162,11 +168,23 @@ export class RedisCaller implements Caller {
     };
     if (form === 'command') return [draw()];
     const commands = inputs.some(1, 4, draw);
-    if (form !== 'script') return commands;
+    if (form === 'script') return [this.#scriptOf(commands)];
+    const hasScripts = habits.forms.includes('script') && inputs.random.chance(0.2);
+    return hasScripts ? commands.map((words) => this.#scriptOf([words])) : commands;
+  }
+
+  #scriptOf(commands: readonly Words[]): Words {
+    const { inputs } = this.#ports;
     // The script declares at most one key, regardless of the keys that it uses.
     const keys = inputs.some(0, 1, () => bytesOf(inputs.key()));
     const args = commands.flatMap((words) => [String(words.length), ...words]);
-    return [[inputs.random.chance(0.2) ? 'eval_ro' : 'eval', SCRIPT, String(keys.length), ...keys, ...args]];
+    return [
+      inputs.random.chance(commands[0]?.[0] === 'get' ? 0.5 : 0.2) ? 'eval_ro' : 'eval',
+      inputs.random.pick(scripts),
+      String(keys.length),
+      ...keys,
+      ...args,
+    ];
   }
 
   /** Resolves to false if the commands were refused or their outcome is unknown. */
@@ -183,7 +201,8 @@ export class RedisCaller implements Caller {
     world.trace.line(name, () => `sends ${form} ${show(commands)} in database ${database}`);
     const endWindow = beginWindow(world);
     const endFlushes = world.model.oracle.beginFlushes(flushesIn(unit));
-    const replies = this.#linesOf(form, commands).map((words) => client.send(...words));
+    const lines = this.#linesOf(form, commands);
+    const replies = lines.map((words) => client.send(...words));
     let refusal: Error | undefined;
     for (const queued of replies.slice(0, -1)) {
       void queued.then((each) => {
@@ -198,6 +217,9 @@ export class RedisCaller implements Caller {
     world.trace.line(name, () => `gets ${show(reply)} for ${show(commands[0]?.[0])}`);
     if (isCalm && form === 'transaction' && reply === null)
       throw new Violation('valid writes succeed', `${show(commands)} is aborted, but has watched no key`);
+    const lacksScript = [reply].flat().some((each) => each instanceof Error && each.message.startsWith('NOSCRIPT'));
+    if (lacksScript && !lines[0]?.[0]?.startsWith('evalsha'))
+      throw new Violation('valid writes succeed', `${show(commands)} gets NOSCRIPT, but has sent the script`);
     const status = form === 'abandoned' ? 'refusedWrites' : this.#statusOf(unit, reply, session);
     if (status !== 'unknown') endFlushes();
     if (status === 'answered') {
@@ -226,8 +248,12 @@ export class RedisCaller implements Caller {
     const { random } = this.#ports.inputs;
     if (form === 'command') return commands;
     if (form === 'script') {
-      const bySha = ([command = '', , ...rest]: Words): Words => [command.replace('eval', 'evalsha'), SHA, ...rest];
-      return random.chance(0.5) ? commands.map(bySha) : commands;
+      const bySha = ([command = '', text = '', ...rest]: Words): Words => [
+        command.replace('eval', 'evalsha'),
+        scriptShas[scripts.indexOf(text)] ?? '',
+        ...rest,
+      ];
+      return random.chance(0.3) ? commands.map(bySha) : commands;
     }
     // A GET without a key aborts the transaction.
     const end = form !== 'abandoned' ? [['EXEC']] : random.pick([[['DISCARD']], [['GET'], ['EXEC']]]);

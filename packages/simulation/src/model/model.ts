@@ -19,7 +19,7 @@ import { type Deletion, idsNamedBy, possiblyByUser } from './deletions.ts';
 import { History, isWithin, type Position } from './history.ts';
 import { Account, nameOfCommand, nameOfUnit } from './ledger.ts';
 import { describeKey, keyOfSession, PlainKeyspace } from './plain-keyspace.ts';
-import { isSameReply, respOf, SCRIPT, service, type Unit, UnitRun, withScriptText } from './redis-units.ts';
+import { isSameReply, respOf, scripts, service, type Unit, UnitRun, withScriptText } from './redis-units.ts';
 import { type Restore, RestoreOracle, type RevisionOf } from './restore-oracle.ts';
 import { type Expected, Write } from './session-writes.ts';
 
@@ -60,6 +60,8 @@ export class Model {
   readonly events: (Write['events'][number] & { readonly revision: number })[] = [];
   /** The revision of each reported expiry event, keyed by the session's revision and ID, to detect duplicates. */
   readonly expiries = new Map<string, number>();
+  /** The revision before each restore that brought sessions back. No watch may continue past one. */
+  readonly restoredAfter: number[] = [];
   /** Each token's rights at creation, by name. They override any rights that a request claims. */
   readonly tokens = new Map<string, Principal>();
   readonly #accounts = new Map<string, Account>();
@@ -118,7 +120,7 @@ export class Model {
   }
 
   noteInput(identity: RequestIdentity, input: Uint8Array): void {
-    this.#inputs.set(idOf(identity), input);
+    this.#inputs.set(requestIdOf(identity), input);
   }
 
   readonly observer: ApplyObserver = (index, state, revisionOf) => {
@@ -171,6 +173,7 @@ export class Model {
     const { revision } = this.points.at(-1) as Point;
     try {
       this.oracle.complete(restore, revision, revisionOf);
+      if (restore.outcome?.restored.size) this.restoredAfter.push(revision);
       // The restore has raised the revision by an unknown amount. Adding 0.5 sorts this point after the old revision.
       this.#addPoint(revision + 0.5);
     } catch (error) {
@@ -193,7 +196,7 @@ export class Model {
 
   #follow(command: Command, step: Step, hasChanged: boolean): void {
     const { identity, reply } = step;
-    const id = identity && idOf(identity);
+    const id = identity && requestIdOf(identity);
     const isRepeat = id !== undefined && this.#applied.has(id);
     if (hasChanged && (isRepeat || !reply.ok)) {
       throw new Violation(isRepeat ? 'commands once' : 'errors are true', `${show(command)} writes: ${show(reply)}`);
@@ -324,7 +327,7 @@ export class Model {
 
   /** The Redis commands and transactions of a request. Those that the model cannot run are undefined. */
   #unitsOf(identity: RequestIdentity | undefined): (Unit | undefined)[] | undefined {
-    const input = identity && this.#inputs.get(idOf(identity));
+    const input = identity && this.#inputs.get(requestIdOf(identity));
     if (input === undefined) return undefined;
     return decodeInput(input, service, executableOf).map(({ calls, watched, version }) => {
       const commands = calls.map(({ command, args }) =>
@@ -332,7 +335,7 @@ export class Model {
       );
       const [first] = calls;
       const isForeign = commands.some(
-        ([name = '', text]) => (name.startsWith('eval') && text !== SCRIPT) || name === 'publish',
+        ([name = '', text = '']) => (name.startsWith('eval') && !scripts.includes(text)) || name === 'publish',
       );
       if (first === undefined || version !== 2 || isForeign) return undefined;
       const { requester, database } = first;
@@ -373,6 +376,6 @@ function hasMoreConflicts(expected: Expected, reply: Reply): boolean {
   return expected.ok && conflictsIn(reply.answer) > conflictsIn(expected.answer);
 }
 
-function idOf({ clientId, sequence }: RequestIdentity): string {
+export function requestIdOf({ clientId, sequence }: RequestIdentity): string {
   return `${Buffer.from(clientId).toString('latin1')}${sequence}`;
 }

@@ -18,23 +18,28 @@ export interface Unit {
 }
 
 /**
- * A script that runs the length-prefixed commands in ARGV. If the first is GET, it then loops long enough to trigger a
- * check of the script time limit.
+ * Scripts that run the length-prefixed commands in ARGV. If the first is GET, they then loop long enough to trigger a
+ * check of the script time limit. Each ends its reply with its own number, which shows if another ran in its place.
  */
-export const SCRIPT = `local replies, at = {}, 1
+export const scripts: readonly string[] = Array.from(
+  { length: 6 },
+  (_, number) => `local replies, at = {}, 1
 while at <= #ARGV do
   local length = tonumber(ARGV[at])
   replies[#replies + 1] = redis.pcall(unpack(ARGV, at + 1, at + length))
   at = at + length + 1
 end
 for i = 1, ARGV[2] == 'get' and 20000 or 0 do end
-return replies`;
-const SCRIPT_SHA = createHash('sha1').update(SCRIPT).digest('hex');
+replies[#replies + 1] = ${number}
+return replies`,
+);
+export const scriptShas: readonly string[] = scripts.map((text) => createHash('sha1').update(text).digest('hex'));
 
-/** Rewrites an EVALSHA of `SCRIPT` as EVAL, because nodes may send each other only the SHA-1. */
+/** Rewrites an EVALSHA of one of `scripts` as EVAL, because nodes may send each other only the SHA-1. */
 export function withScriptText(words: Words): Words {
-  const [name = '', sha, ...rest] = words;
-  return name.startsWith('evalsha') && sha === SCRIPT_SHA ? [name.replace('sha', ''), SCRIPT, ...rest] : words;
+  const [name = '', sha = '', ...rest] = words;
+  const text = name.startsWith('evalsha') ? scripts[scriptShas.indexOf(sha)] : undefined;
+  return text === undefined ? words : [name.replace('sha', ''), text, ...rest];
 }
 
 /** A stub with only the parts of the request service that key commands use. */
@@ -113,14 +118,14 @@ export class UnitRun {
     return isLater && Number(actual) <= Number(expected) ? actual : expected;
   }
 
-  #expectScript([name, , keyCount, ...rest]: Words, actual: Resp): Resp {
+  #expectScript([name, text = '', keyCount, ...rest]: Words, actual: Resp): Resp {
     const commands: Words[] = [];
     for (let at = Number(keyCount); at < rest.length; at += Number(rest[at]) + 1)
       commands.push(rest.slice(at + 1, at + 1 + Number(rest[at])));
     this.#isReadOnly = name === 'eval_ro';
     const expected = this.#expectAll(commands, actual);
     this.#isReadOnly = false;
-    return expected;
+    return [...expected, scripts.indexOf(text)];
   }
 
   /** @param onlySamples runs SPOP as SRANDMEMBER */

@@ -220,7 +220,13 @@ export function checkEvents(
     ({ revision, id, user: owner }) => revision >= from.revision && revision <= next.revision && isWanted(id, owner),
   );
   let problem: string | undefined;
+  const live = new Set<string>();
   for (const [index, event] of events.entries()) {
+    // With a filter by user, a session can also leave the watch by changing its user.
+    if (event.type === 'create' && live.has(event.id) && user === undefined)
+      problem = `omits the expiry before ${lineOf(event)}`;
+    if (event.type === 'delete' || event.type === 'expire') live.delete(event.id);
+    else live.add(event.id);
     if (event.revision < (events[index - 1] ?? from).revision) problem = `goes back to ${lineOf(event)}`;
     const isModelled = event.type !== 'touch' && event.type !== 'expire';
     const at = owed.findIndex((other) => lineOf(other) === lineOf(event));
@@ -240,5 +246,7 @@ export function checkEvents(
     ({ revision }) => revision < next.revision && (revision > from.revision || from.order === 0),
   );
   if (missing !== undefined) problem = `omits ${lineOf(missing)}`;
+  const restore = model.restoredAfter.find((at) => from.revision <= at && (events.at(-1)?.revision ?? 0) > at);
+  if (restore !== undefined) problem = `omits the restore after revision ${restore}`;
   if (problem !== undefined) throw new Violation('events match changes', `a watch of ${show(filter)} ${show(problem)}`);
 }

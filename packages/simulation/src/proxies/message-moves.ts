@@ -1,7 +1,9 @@
 /** Checks Pub/Sub delivery between two proxies as they change nodes: first in drains and restarts, then in failures. */
+
 import type { Machine } from '../cluster/machine.ts';
 import { installed, type Target } from '../faults/fault.ts';
 import { congestion, distance, slowDown } from '../faults/slow-faults.ts';
+import { RESET_MS } from '../faults/timeout-faults.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { RespClient } from '../redis/resp-client.ts';
 import { connectRedis } from '../redis/simulated-socket.ts';
@@ -10,6 +12,7 @@ import { ProxyMachine } from './proxy-machine.ts';
 
 const MOVES = 3;
 const FAILURES = 2;
+const LOST_REPLIES = 4;
 const DELIVERY_MS = 5_000;
 const POLL_MS = 20;
 /**
@@ -63,7 +66,10 @@ export async function moveMessages(target: Target): Promise<void> {
   traffic.mayLose = hasShortBacklog || !isConnected();
   await traffic.during(rounds(MOVES, 100, move).then(() => until(world, isConnected)));
   traffic.mayLose = true;
-  await traffic.during(rounds(FAILURES, 400, fail));
+  await traffic.during(loseReplies(target, nemesis.pick(proxies)));
+  // Each failure is checked alone, because a gap that the next one causes would excuse its losses.
+  for (let left = FAILURES; left > 0; left -= 1)
+    await traffic.during(rounds(1, 400, nemesis.pick([fail, cutOff])).then(() => until(world, isConnected)));
   await subscribeLate(target);
   // After the failures, planned moves must be lossless again.
   traffic.mayLose = hasShortBacklog;
@@ -120,6 +126,38 @@ async function fail({ world }: Target, machine: Machine): Promise<void> {
   await world.scheduler.sleep(nemesis.between(200, 2_000));
   if (frozen === undefined) machine.start();
   else frozen.resume();
+}
+
+/** Loses the responses to a proxy several times, each time just after it has begun to resume from the last. */
+async function loseReplies(target: Target, proxy: ProxyMachine): Promise<void> {
+  const { network, scheduler, random, triggers } = target.world;
+  for (let left = LOST_REPLIES; left > 0; left -= 1) {
+    for (const [state, forMs] of [
+      ['stalled', random.nemesis.between(20, 200)],
+      ['broken', RESET_MS],
+    ] as const) {
+      for (const { name } of installed(target)) network.setLink(name, proxy.name, state);
+      await scheduler.sleep(forMs);
+    }
+    network.heal();
+    await new Promise((resolve) => triggers.wait('resume', DELIVERY_MS, resolve));
+    await scheduler.sleep(random.nemesis.between(0, 2));
+  }
+}
+
+/** Cuts a node off from one or all of its peers, while proxies still reach it. It may die before the cut ends. */
+async function cutOff(target: Target, machine: Machine): Promise<void> {
+  const { network, scheduler, random } = target.world;
+  const peers = installed(target).filter((other) => other !== machine);
+  const state = random.nemesis.pick(['broken', 'stalled'] as const);
+  for (const { name } of random.nemesis.pick([peers, [random.nemesis.pick(peers)]])) {
+    network.setLink(machine.name, name, state);
+    network.setLink(name, machine.name, state);
+  }
+  await scheduler.sleep(random.nemesis.between(200, 3_500));
+  if (random.nemesis.chance(0.3)) machine.kill();
+  network.heal();
+  machine.start();
 }
 
 async function until({ scheduler }: World, holds: () => boolean, withinMs = Number.POSITIVE_INFINITY): Promise<void> {

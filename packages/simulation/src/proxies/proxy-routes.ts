@@ -51,12 +51,12 @@ export class ProxyRoutes {
     return random.proxies.pick(fitting.length > 1 ? fitting.filter((machine) => machine !== avoided) : fitting);
   }
 
-  watch(requests: RequestService): void {
-    if (this.#world.profile.proxies === 0) return;
+  watch(requests: RequestService, onStreamUpdate: () => void): void {
     const submitEncoded = requests.submitEncoded.bind(requests);
     requests.submitEncoded = (client, wire, ...rest) => {
       const type = definitionOfCode(wire.operationCode)?.type;
       if (type?.startsWith('redis-')) this.operations.add(type);
+      if (type === 'redis-stream-update') onStreamUpdate();
       submitEncoded(client, wire, ...rest);
     };
   }

@@ -3,12 +3,9 @@ import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import type { Resp, RespClient } from './resp-client.ts';
 import { connectRedis, type RedisServer } from './simulated-socket.ts';
+import { CACHED_DATABASE, logIn, tenantPrefixes } from './tenants.ts';
 
-export const CACHED_PREFIX = 'cached:';
-/** Not database 0, where a flush would break other workloads' checks. */
-export const CACHED_DATABASE = '1';
-
-const modes = [[], [], ['OPTIN'], ['OPTOUT'], ['NOLOOP'], ['BCAST', 'PREFIX', CACHED_PREFIX], ['BCAST', 'NOLOOP']];
+const modes = [[], [], ['OPTIN'], ['OPTOUT'], ['NOLOOP'], ['BCAST'], ['BCAST'], ['BCAST', 'NOLOOP']];
 /** A script that reads a key without declaring it. */
 const SCRIPT = "return redis.call('get', ARGV[1])";
 
@@ -25,6 +22,8 @@ export class CachingClient {
   readonly cache = new Map<string, CacheEntry>();
   readonly machine: RedisServer;
   readonly mode: readonly string[];
+  /** The prefixes of the keys that it uses. */
+  readonly prefixes: readonly string[];
   readonly #world: World;
   readonly #random: Random;
   readonly #client: RespClient;
@@ -34,7 +33,10 @@ export class CachingClient {
     this.#world = world;
     this.#random = random;
     this.machine = machine;
-    this.mode = random.pick(modes);
+    this.prefixes = random.chance(0.3) ? tenantPrefixes.caching : [random.pick(tenantPrefixes.caching)];
+    const mode = random.pick(modes);
+    const broadcast = mode.includes('BCAST') ? random.pick([this.prefixes, this.prefixes, ['cached:'], []]) : [];
+    this.mode = [...mode, ...broadcast.flatMap((prefix) => ['PREFIX', prefix])];
     this.#client = connectRedis(machine);
     // Defer pushes to a microtask, like replies, so that both are handled in the order of arrival.
     this.#client.onPush = (message) => queueMicrotask(() => this.#invalidate(message));
@@ -45,9 +47,11 @@ export class CachingClient {
   }
 
   async start(): Promise<boolean> {
+    const scope = this.prefixes.length === 1 ? String(this.prefixes) : '';
+    if (!(await logIn(this.#world, this.#client, scope, this.#random))) return false;
     const commands = [
       ['HELLO', '3'],
-      ['SELECT', CACHED_DATABASE],
+      ['SELECT', String(CACHED_DATABASE)],
       ['CLIENT', 'TRACKING', 'ON', ...this.mode],
     ];
     const replies = await Promise.all(commands.map((command) => this.#client.send(...command)));
@@ -59,13 +63,12 @@ export class CachingClient {
   read(key: string): Promise<void> {
     const client = this.#client;
     const mode = this.#random.pick(['get', 'get', 'mget', 'multi', 'script', 'behind a write']);
-    if (mode === 'behind a write') void client.send('INCR', 'uncached');
+    if (mode === 'behind a write') void client.send('INCR', `${this.prefixes[0]}counter`);
     if (this.mode.includes('OPTIN')) void client.send('CLIENT', 'CACHING', 'YES');
     if (mode === 'multi') for (const command of [['MULTI'], ['PTTL', key], ['GET', key]]) void client.send(...command);
-    const last = { multi: ['EXEC'], script: ['EVAL', SCRIPT, '0', key], mget: ['MGET', 'absent', key] }[mode] ?? [
-      'GET',
-      key,
-    ];
+    const last = { multi: ['EXEC'], script: ['EVAL', SCRIPT, '0', key], mget: ['MGET', `${key}:absent`, key] }[
+      mode
+    ] ?? ['GET', key];
     this.#world.counts.operations += 1;
     return client.send(...last).then((reply) => {
       const value = Array.isArray(reply) ? reply[1] : reply;

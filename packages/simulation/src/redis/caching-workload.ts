@@ -4,10 +4,11 @@ import { Violation } from '../invariants/violation.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
-import { CACHED_DATABASE, CACHED_PREFIX, CachingClient } from './caching-client.ts';
+import { CachingClient } from './caching-client.ts';
 import { ReconnectingClient } from './reconnecting-client.ts';
 import type { RedisTarget } from './simulated-target.ts';
 import { simulatedTarget, withRequester } from './simulated-target.ts';
+import { CACHED_DATABASE, tenantPrefixes } from './tenants.ts';
 
 const READERS = 4;
 const WRITERS = 2;
@@ -16,7 +17,8 @@ const WRITERS = 2;
  * the key again and hide a lost invalidation.
  */
 const GENERATION_MS = 400;
-const KEYS_PER_GENERATION = 4;
+/** For each of the two prefixes. */
+const KEYS_PER_GENERATION = 2;
 const AUDIT_INTERVAL_MS = 200;
 /**
  * The documented bound on staleness is a replica's allowed lag, plus the time for which a node may delay an
@@ -46,7 +48,7 @@ export class CachingWorkload implements Scenario {
     const target = simulatedTarget(world, machines, random);
     const connect: RedisTarget['connect'] = () => {
       const client = target.connect();
-      void client.send('SELECT', CACHED_DATABASE);
+      void client.send('SELECT', String(CACHED_DATABASE));
       return client;
     };
     this.#target = { ...target, connect };
@@ -87,10 +89,10 @@ export class CachingWorkload implements Scenario {
     for (await pause(); !this.#isOver; await pause()) await action();
   }
 
-  #key(): string {
+  #key(prefixes: readonly string[] = tenantPrefixes.caching): string {
     const random = this.#random;
     const generation = Math.floor(this.#target.nowMs() / GENERATION_MS) - (random.chance(0.2) ? random.below(8) : 0);
-    return `${CACHED_PREFIX}${generation}:${random.below(KEYS_PER_GENERATION)}`;
+    return `${random.pick(prefixes)}${generation}:${random.below(KEYS_PER_GENERATION)}`;
   }
 
   #runReader(): Promise<void> {
@@ -105,7 +107,8 @@ export class CachingWorkload implements Scenario {
       }
       const sent: Promise<void>[] = [];
       for (let left = 1 + random.below(4); left > 0; left -= 1) {
-        sent.push(random.chance(0.2) ? client.write(this.#key(), `v${this.#values++}`) : client.read(this.#key()));
+        const key = this.#key(client.prefixes);
+        sent.push(random.chance(0.2) ? client.write(key, `v${this.#values++}`) : client.read(key));
         if (random.chance(0.5)) await this.#target.sleep(random.between(0, 6));
       }
       await Promise.all(sent);

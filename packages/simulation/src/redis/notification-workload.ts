@@ -1,5 +1,6 @@
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
+import type { Position } from '../model/history.ts';
 import { chooseMachine } from '../workload/native-client.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import { WorkloadClient } from '../workload/workload-client.ts';
@@ -9,8 +10,9 @@ import { ReconnectingClient } from './reconnecting-client.ts';
 import type { Resp, RespClient } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
+import { logIn, tenantPrefixes } from './tenants.ts';
 
-const SUBSCRIBERS = 3;
+const SUBSCRIBERS = 4;
 const WRITERS = 2;
 const KEYSPACE = '__keyspace@0__:';
 /** The deadline for notifications, counted after the faults have ended. */
@@ -25,17 +27,20 @@ const INVARIANT = 'notifications match changes';
 interface Subscription {
   readonly client: RespClient;
   readonly who: string;
+  readonly prefixes: readonly string[];
+  /** The state when the subscription was confirmed. */
+  position?: Position;
   /** The number of changes in the log when the subscription was confirmed. All later changes must be notified. */
   from?: number;
   /** The notifications received, such as `del key`. */
   readonly notices: string[];
-  /** The Pub/Sub messages received. An `expired` notification is stored as its channel name. */
-  readonly messages: Set<string>;
+  /** The keys whose expiry was notified. */
+  readonly expired: Set<string>;
 }
 
 /**
- * Clients subscribe to keyspace notifications and to a channel. While its connection lasts, each must hear of every change
- * once, in the order of the log, and of no message twice.
+ * Clients subscribe to keyspace notifications. While its connection lasts, each must hear of every change once, in the
+ * order of the log. A restore has no notifications, so it must end the connection.
  */
 export class NotificationWorkload implements Scenario {
   readonly #world: World;
@@ -43,8 +48,7 @@ export class NotificationWorkload implements Scenario {
   readonly #random: Random;
   readonly #target: RedisTarget;
   readonly #subscriptions: Subscription[] = [];
-  /** The workload's key prefix, which is also its channel name. */
-  readonly #prefix: string;
+  readonly #prefixes: readonly string[];
   /** The keys that had expired when the workload ended. */
   #expired = new Set<string>();
   #count = 0;
@@ -55,7 +59,7 @@ export class NotificationWorkload implements Scenario {
     this.#machines = machines;
     this.#random = random;
     this.#target = simulatedTarget(world, machines, random);
-    this.#prefix = `notified:${Math.floor(world.scheduler.nowMs)}:`;
+    this.#prefixes = tenantPrefixes.notifications.map((prefix) => `${prefix}${Math.floor(world.scheduler.nowMs)}:`);
   }
 
   async run(): Promise<void> {
@@ -74,9 +78,7 @@ export class NotificationWorkload implements Scenario {
     if (profile.faults.has('proxy-partition')) await this.#cutOffProxies();
     const state = model.history.at();
     const deleted = new Set(model.events.flatMap(({ type, id }) => (type === 'delete' ? id : [])));
-    this.#expired = new Set(
-      model.events.flatMap(({ id }) => (id.startsWith(this.#prefix) && !deleted.has(id) && !state.get(id) ? id : [])),
-    );
+    this.#expired = new Set(model.events.flatMap(({ id }) => (!deleted.has(id) && !state.get(id) ? id : [])));
     // Unless the sweep is off, the events must come without a request.
     if (profile.cleanupIntervalMs === 0) {
       const admin = new WorkloadClient(this.#world, this.#machines, 1);
@@ -101,7 +103,8 @@ export class NotificationWorkload implements Scenario {
       const state = this.#random.pick(['stalled', 'broken'] as const);
       for (const { name } of this.#machines) network.setLink(name, proxy.name, state);
     }
-    await connectRedis(chooseMachine(this.#machines, this.#random)).send('SET', `${this.#prefix}outage`, 'ann');
+    const client = connectRedis(chooseMachine(this.#machines, this.#random));
+    for (const prefix of this.#prefixes) await client.send('SET', `${prefix}outage`, 'ann');
     await this.#target.sleep(OUTAGE_MS);
     network.heal();
   }
@@ -113,12 +116,14 @@ export class NotificationWorkload implements Scenario {
       if (client?.isClosed === false && !client.hasEnded) continue;
       const server = this.#world.proxies.route(chooseMachine(this.#machines, this.#random));
       client = connectRedis(server);
-      const subscription: Subscription = { client, who: server.who, notices: [], messages: new Set() };
+      const scope = this.#random.pick([...this.#prefixes, '']);
+      const prefixes = scope === '' ? this.#prefixes : [scope];
+      const subscription: Subscription = { client, who: server.who, prefixes, notices: [], expired: new Set() };
       client.onPush = (push) => this.#onPush(subscription, push);
-      if (Array.isArray(await client.send('HELLO', '3'))) {
+      if ((await logIn(this.#world, client, scope, this.#random)) && Array.isArray(await client.send('HELLO', '3'))) {
         this.#subscriptions.push(subscription);
         // In RESP3, success arrives as a push. A reply can only be an error, so it ends the connection.
-        void client.send('PSUBSCRIBE', `${KEYSPACE}${this.#prefix}*`, this.#prefix).then(client.end);
+        void client.send('PSUBSCRIBE', ...prefixes.map((prefix) => `${KEYSPACE}${prefix}*`)).then(client.end);
       } else client.end();
     }
   }
@@ -128,7 +133,7 @@ export class NotificationWorkload implements Scenario {
     const random = this.#random;
     const redis = new ReconnectingClient(this.#world, this.#target);
     for (; !this.#isOver; await this.#target.pause()) {
-      const key = `${this.#prefix}${this.#count++}`;
+      const key = `${random.pick(this.#prefixes)}${this.#count++}`;
       await redis.send(
         random.pick([
           ['SET', key, 'ann'],
@@ -137,7 +142,6 @@ export class NotificationWorkload implements Scenario {
           ['RPUSH', key, 'ann'],
         ]),
       );
-      await redis.send(['PUBLISH', this.#prefix, key]);
       if (random.chance(0.5))
         await redis.send(
           random.pick([
@@ -150,23 +154,45 @@ export class NotificationWorkload implements Scenario {
     }
   }
 
-  #onPush(subscription: Subscription, [kind, pattern, channel, message]: readonly Resp[]): void {
+  #onPush(subscription: Subscription, [kind, , channel, event]: readonly Resp[]): void {
     const { model, counts } = this.#world;
-    if (kind === 'psubscribe') subscription.from ??= model.events.length;
+    if (kind === 'psubscribe') {
+      subscription.from ??= model.events.length;
+      subscription.position ??= model.history.position;
+    }
     if (kind !== 'pmessage') return;
     counts.notifications += 1;
-    const { messages, notices, who } = subscription;
-    const text = String(message === 'expired' ? channel : message);
-    if (pattern !== this.#prefix && message !== 'expired')
-      notices.push(`${message} ${String(channel).slice(KEYSPACE.length)}`);
-    else if (messages.size === messages.add(text).size)
-      this.#world.fail(new Violation('messages are delivered at most once', `${who} delivers ${text} twice`));
+    const { expired, notices, who } = subscription;
+    const key = String(channel).slice(KEYSPACE.length);
+    if (event !== 'expired') {
+      if (event !== 'del' || this.#checksDeletions) notices.push(`${event} ${key}`);
+    } else if (expired.size === expired.add(key).size)
+      this.#world.fail(
+        new Violation('messages are delivered at most once', `${who} reports twice that ${key} expired`),
+      );
+  }
+
+  /** The `restores` workload flushes, which deletes keys with or without a notification. */
+  get #checksDeletions(): boolean {
+    return this.#world.profile.workload !== 'restores';
   }
 
   /** Checks a subscriber's notifications, and returns the next one that is still missing. @throws {Violation} */
-  #check({ client, who, from = Number.POSITIVE_INFINITY, notices, messages }: Subscription): string | undefined {
-    const changes = this.#world.model.events.flatMap(({ type, id }, at) =>
-      id.startsWith(this.#prefix) ? { notice: `${type === 'delete' ? 'del' : 'set'} ${id}`, isOwed: at >= from } : [],
+  #check({
+    client,
+    who,
+    prefixes,
+    from = 1 / 0,
+    position = 1 / 0,
+    notices,
+    expired,
+  }: Subscription): string | undefined {
+    const { events, oracle } = this.#world.model;
+    const isWanted = (id: string): boolean => prefixes.some((prefix) => id.startsWith(prefix));
+    const changes = events.flatMap(({ type, id }, at) =>
+      isWanted(id) && (type !== 'delete' || this.#checksDeletions)
+        ? { notice: `${type === 'delete' ? 'del' : 'set'} ${id}`, isOwed: at >= from }
+        : [],
     );
     // A subscriber may also be notified of changes from before its confirmation.
     let next = changes.findIndex(({ notice, isOwed }) => isOwed || notice === notices[0]);
@@ -176,9 +202,12 @@ export class NotificationWorkload implements Scenario {
         throw new Violation(INVARIANT, `a subscriber at ${who} hears of ${notice}; expected ${expected}`);
     }
     if (client.isClosed || client.hasEnded) return undefined;
-    const unreported = this.#world.model.events
-      .slice(from)
-      .find(({ id }) => this.#expired.has(id) && !messages.has(KEYSPACE + id));
+    if (from === 1 / 0) return 'its subscription';
+    const restore = [...oracle.restores.values()].find(
+      ({ start, outcome }) => start > position && outcome?.restored.size,
+    );
+    if (restore !== undefined) return restore.id;
+    const unreported = events.slice(from).find(({ id }) => isWanted(id) && this.#expired.has(id) && !expired.has(id));
     return changes.slice(next).find(({ isOwed }) => isOwed)?.notice ?? (unreported && `expired ${unreported.id}`);
   }
 }

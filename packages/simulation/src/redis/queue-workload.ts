@@ -4,9 +4,10 @@ import type { Scenario } from '../workload/scenario.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { ReconnectingClient } from './reconnecting-client.ts';
-import { isUnknownOutcome, type Resp, type RespClient } from './resp-client.ts';
+import { isUnknownOutcome, type Resp } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
+import { logIn, tenantPrefixes } from './tenants.ts';
 
 const HANDOVERS = 3;
 /** The deadline for waking blocked clients, counted from the end of the faults. */
@@ -50,7 +51,10 @@ export class QueueWorkload implements Scenario {
 
   async run(): Promise<void> {
     const repeat = async (): Promise<void> => {
-      for (await this.#target.pause(); !this.#isOver; await this.#target.pause()) await this.#handOver();
+      for (await this.#target.pause(); !this.#isOver; await this.#target.pause()) {
+        await this.#handOver();
+        await this.#target.sleep(50);
+      }
     };
     await Promise.all(Array.from({ length: HANDOVERS }, repeat));
   }
@@ -71,7 +75,7 @@ export class QueueWorkload implements Scenario {
    */
   async #handOver(): Promise<void> {
     const random = this.#random;
-    const key = `queue:${this.#target.nowMs()}:${this.#count++}`;
+    const key = `${random.pick(tenantPrefixes.queues)}${this.#target.nowMs()}:${this.#count++}`;
     const machine = this.#world.proxies.route(random.pick(this.#machines));
     const count = random.pick([1, 1, 2, 4]);
     const isFilled = random.chance(0.2);
@@ -79,18 +83,21 @@ export class QueueWorkload implements Scenario {
     const popWithin = (seconds: string): string[] => pop.replaceAll('key', key).replace('timeout', seconds).split(' ');
     let pushes = isFilled ? await this.#fill(key, push, count) : undefined;
     if (pushes?.isGivenUp) return;
-    const clients: RespClient[] = [];
     const pops: Promise<Resp>[] = [];
     const waitMs = random.between(0, random.pick([5, 500, 3_000]));
     // An extra client times out or disconnects near the time of the push. The other clients must still be woken.
     const impatient = !isFilled && random.chance(0.4) ? random.below(count) : undefined;
     const total = impatient === undefined ? count : count + 1;
-    while (clients.length < total) {
-      const client = connectRedis(machine);
-      const patienceMs = clients.length === impatient ? Math.ceil(waitMs + random.between(1, 15)) : 0;
+    const clients = Array.from({ length: total }, () => connectRedis(machine));
+    // Log in first, so that the pops arrive in the order in which they are sent.
+    if ((await Promise.all(clients.map((client) => logIn(this.#world, client, key, random)))).includes(false)) {
+      for (const { end } of clients) end();
+      return;
+    }
+    for (const [at, client] of clients.entries()) {
+      const patienceMs = at === impatient ? Math.ceil(waitMs + random.between(1, 15)) : 0;
       const leaves = patienceMs > 0 && random.chance(0.5);
       if (leaves) void this.#target.sleep(patienceMs).then(client.end);
-      clients.push(client);
       pops.push(client.send(...popWithin(isFilled ? '0.001' : String(leaves ? 0 : patienceMs / 1_000))));
       await this.#target.sleep(random.between(0.2, 3));
     }
@@ -105,6 +112,8 @@ export class QueueWorkload implements Scenario {
     );
     if (replies.some((reply, at) => reply === null && at !== impatient))
       throw new Violation('blocked clients are woken', `${key}: a timeout despite an element`);
+    const forbidden = replies.find((reply) => reply instanceof Error && reply.message.startsWith('NOPERM'));
+    if (forbidden !== undefined) throw new Violation('valid writes succeed', `${key}: ${forbidden}`);
     const received = replies.flatMap((reply) =>
       Array.isArray(reply) ? String(reply.flat(2)[1]) : typeof reply === 'string' ? reply : [],
     );
@@ -114,6 +123,27 @@ export class QueueWorkload implements Scenario {
       throw new Violation('blocked clients are served in order', `${key}: they received ${received.join(' ')}`);
     }
     await this.#checkDelivery(key, push.startsWith('Z') ? 'ZRANGE' : 'LRANGE', pushes, received, inDoubt.length);
+    if (pop.includes('key:moved')) await this.#checkMoves(key, pushes, received);
+  }
+
+  /** A move loses no element, even if its outcome is unknown. The source is read first, because a move may be late. */
+  async #checkMoves(key: string, { acknowledged }: Pushes, received: readonly string[]): Promise<void> {
+    const [left, moved] = [await this.#read('LRANGE', key), await this.#read('LRANGE', `${key}:moved`)];
+    if (left === undefined || moved === undefined) return;
+    const owed = [...received, ...acknowledged.filter((element) => !left.includes(element))];
+    if (owed.every((element) => moved.includes(element)) && new Set(moved).size === moved.length) return;
+    const problem = `pushed ${acknowledged}, received ${received}, left ${left}, moved ${moved}`;
+    throw new Violation('elements are delivered or reported', `${key}: ${problem}`);
+  }
+
+  /** Undefined if the workload was stopped during the faults, which means that a quorum loss destroyed data. */
+  async #read(range: string, key: string): Promise<Resp[] | undefined> {
+    const redis = new ReconnectingClient(this.#world, this.#target);
+    for (; !this.#isOver || this.#world.hasHealed; await this.#target.sleep(50)) {
+      const outcome = await redis.send([range, key, '0', '-1']);
+      if (typeof outcome !== 'string' && Array.isArray(outcome.reply)) return outcome.reply;
+    }
+    return undefined;
   }
 
   /**
@@ -127,14 +157,8 @@ export class QueueWorkload implements Scenario {
     received: readonly string[],
     inDoubt: number,
   ): Promise<void> {
-    const redis = new ReconnectingClient(this.#world, this.#target);
-    let left: Resp;
-    for (; !Array.isArray(left); await this.#target.sleep(50)) {
-      // Skip the check if the workload was stopped during the faults, which means that a quorum loss destroyed data.
-      if (this.#isOver && !this.#world.hasHealed) return;
-      const outcome = await redis.send([range, key, '0', '-1']);
-      if (typeof outcome !== 'string') left = outcome.reply;
-    }
+    const left = await this.#read(range, key);
+    if (left === undefined) return;
     const found = [...received, ...left];
     const missing = pushes.acknowledged.filter((element) => !found.includes(element));
     if (missing.length <= inDoubt && new Set(found).size === found.length) return;

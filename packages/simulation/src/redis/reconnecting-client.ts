@@ -24,11 +24,19 @@ export class ReconnectingClient {
     const { counts } = this.#world;
     counts.operations += 1;
     const sent = commands.length === 1 ? commands : [['MULTI'], ...commands, ['EXEC']];
-    const reply = (await Promise.all(sent.map((command) => client.send(...command)))).at(-1);
-    const error = [reply].flat().find((item) => item instanceof Error);
+    const replies = await Promise.all(sent.map((command) => client.send(...command)));
+    const reply = replies.at(-1);
+    // A refusal to queue a command comes before the EXECABORT that it causes.
+    const error = replies.flat().find((item) => item instanceof Error);
     if (reply === undefined || (error !== undefined && isUnknownOutcome(error))) {
       this.#client = undefined;
       return 'info';
+    }
+    // The server could not verify the connection's token.
+    if (error?.message.startsWith('NOAUTH')) {
+      client.end();
+      this.#client = undefined;
+      return 'fail';
     }
     if (error !== undefined && isRefusal(error)) return 'fail';
     counts.redisAcknowledged += 1;

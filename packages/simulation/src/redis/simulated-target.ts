@@ -6,6 +6,7 @@ import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import type { RespClient } from './resp-client.ts';
 import { connectRedis } from './simulated-socket.ts';
+import { logIn } from './tenants.ts';
 
 /** Time is divided into periods. Clients mostly send at the start of one, so that even a few commands produce many races. */
 const PERIOD_MS_MIN = 400;
@@ -25,23 +26,22 @@ export interface RedisTarget {
   connect(): RespClient;
 }
 
-export function simulatedTarget(
-  { scheduler, proxies, profile }: World,
-  machines: readonly Machine[],
-  random: Random,
-): RedisTarget {
+/** @param key if given, connections may use the token of this key's tenant */
+export function simulatedTarget(world: World, machines: readonly Machine[], random: Random, key = ''): RedisTarget {
+  const { scheduler, proxies, profile } = world;
   const periodMs = Math.max(PERIOD_MS_MIN, profile.companions.length > 0 ? profile.faultMs / SHARED_PERIODS : 0);
   return {
     nowMs: () => scheduler.nowMs,
     sleep: (durationMs) => scheduler.sleep(durationMs),
-    pause: () =>
-      scheduler.sleep(
-        (random.chance(0.3) ? 0 : periodMs - (scheduler.nowMs % periodMs)) + random.between(0, SPREAD_MS),
-      ),
+    pause() {
+      const restMs = random.chance(0.3) ? 0 : periodMs - (scheduler.nowMs % periodMs);
+      return scheduler.sleep(Math.max(restMs, world.idleUntilMs - scheduler.nowMs) + random.between(0, SPREAD_MS));
+    },
     connect() {
       const client = connectRedis(proxies.route(random.pick(machines)));
+      if (key !== '' && world.tenants.size > 0) void logIn(world, client, key, random);
       // AUTH is optional for local clients, so test both ways.
-      if (random.chance(0.3)) void client.send('AUTH', rootSecret.toString());
+      else if (random.chance(0.3)) void client.send('AUTH', rootSecret.toString());
       return client;
     },
   };

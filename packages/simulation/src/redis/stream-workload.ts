@@ -8,6 +8,7 @@ import type { World } from '../world/world.ts';
 import { ReconnectingClient, type RedisOutcome } from './reconnecting-client.ts';
 import type { Resp } from './resp-client.ts';
 import { type RedisTarget, simulatedTarget } from './simulated-target.ts';
+import { tenantPrefixes } from './tenants.ts';
 
 const RETRY_MS = 150;
 /** The deadline for waking blocked clients, counted from the end of the faults. */
@@ -44,7 +45,12 @@ export class StreamWorkload implements Scenario {
   async run(): Promise<void> {
     const { nowMs, sleep, pause } = this.#target;
     const repeat = async (): Promise<true> => {
-      for (await pause(); nowMs() < this.#stoppedAtMs; await pause()) await this.#round();
+      for (await pause(); nowMs() < this.#stoppedAtMs; await pause()) {
+        // Favor one node, so that it coalesces the reads of several blocked clients.
+        const machines = [...this.#machines, ...Array<Machine>(8).fill(this.#random.pick(this.#machines))];
+        const counts = this.#random.pick([[1], [2], [4], [1, 1], [1, 2]]);
+        await Promise.all(counts.map((count) => this.#round(machines, count)));
+      }
       return true;
     };
     const rounds = repeat();
@@ -62,14 +68,12 @@ export class StreamWorkload implements Scenario {
 
   async readAll(): Promise<void> {}
 
-  async #round(): Promise<void> {
+  /** Hands `count` entries of a new stream to readers and consumers. */
+  async #round(machines: readonly Machine[], count: number): Promise<void> {
     const random = this.#random;
-    const key = `stream:${this.#target.nowMs()}:${this.#count++}`;
-    const count = random.pick([1, 2, 4]);
+    const key = `${random.pick(tenantPrefixes.streams)}${this.#target.nowMs()}:${this.#count++}`;
     const producer = new ReconnectingClient(this.#world, this.#target);
-    // Favor one node, so that it coalesces the reads of several blocked clients.
-    const machines = [...this.#machines, ...Array<Machine>(8).fill(random.pick(this.#machines))];
-    const connect = () => new ReconnectingClient(this.#world, simulatedTarget(this.#world, machines, random));
+    const connect = () => new ReconnectingClient(this.#world, simulatedTarget(this.#world, machines, random, key));
     // These readers start before the stream exists, so they may also wait through the upgrade that enables streams.
     const readers = [1, 100].map((limit) => this.#follow(connect(), key, limit, count));
     const groups = ['mail', 'audit'].slice(random.below(3));
@@ -94,6 +98,20 @@ export class StreamWorkload implements Scenario {
     checkEntries(key, stored, added, followed);
     for (const [at, delivered] of deliveries.entries()) checkGroup(key, stored, delivered, pending[at] as Resp[][]);
     this.#world.counts.streamDeliveries += [followed, deliveries].flat(3).filter(Boolean).length;
+    for (const [at, group] of groups.entries()) {
+      for (const [index, [, name]] of (pending[at] as Resp[][]).entries()) {
+        if (deliveries[at]?.[Number(name)] === undefined || random.chance(0.15))
+          await this.#readAgain(producer, `XREADGROUP GROUP ${group} ${name} STREAMS ${key} 0`, stored[index]);
+      }
+    }
+  }
+
+  /** A consumer that has lost a reply must find the entry in its history. */
+  async #readAgain(redis: ReconnectingClient, command: string, entry: Entry | undefined): Promise<void> {
+    const outcome = await this.#send(redis, command);
+    this.#waiting.delete(redis);
+    if (typeof outcome !== 'string' && String(entriesIn(outcome.reply)) !== entry)
+      throw new Violation('one delivery per group', `${command} returns ${show(outcome.reply)}; expected ${entry}`);
   }
 
   /** Tries new values until one is acknowledged. */

@@ -34,6 +34,8 @@ export class QuotaWorkload implements Scenario {
   readonly #machines: readonly Machine[];
   readonly #random: Random;
   readonly #plain: QuotaLimits;
+  /** Covers some keys of `#plain`, which then count toward both. */
+  readonly #nested: QuotaLimits;
   readonly #evicting: QuotaLimits;
   /** Sessions that must not be evicted, and why. */
   readonly #protected = new Map<string, string>();
@@ -49,6 +51,7 @@ export class QuotaWorkload implements Scenario {
     const scope = (name: string) => ({ prefix: `${name}${Math.round(world.scheduler.nowMs)}/`, db: 0 });
     const sizeBytesMax = random.pick([null, 2_500, 4_000]);
     this.#plain = { ...scope('plain'), sessionsMax: random.pick([3, 6]), sizeBytesMax, evictAfterMs: null };
+    this.#nested = { ...this.#plain, prefix: `${this.#plain.prefix}1`, sessionsMax: 1, sizeBytesMax: null };
     const limit = random.pick([
       { sessionsMax: 12, sizeBytesMax: null },
       { sessionsMax: null, sizeBytesMax: 3_500 },
@@ -128,7 +131,7 @@ export class QuotaWorkload implements Scenario {
   }
 
   async #setQuotas(client: WorkloadClient): Promise<boolean> {
-    for (const limits of this.#isSet ? [] : [this.#plain, this.#evicting]) {
+    for (const limits of this.#isSet ? [] : [this.#plain, this.#nested, this.#evicting]) {
       if (typeof (await client.submit({ type: 'set-quota', ...limits })) === 'string') return false;
     }
     this.#isSet = true;
@@ -162,7 +165,10 @@ export class QuotaWorkload implements Scenario {
       [true, patchCommand(id, { set: { g: this.#value() } })],
       [true, { type: 'txn', guards: [], thenDo: [{ type: 'delete', ids: [other] }, store(id)], elseDo: [] }],
       [true, { type: 'regenerate', id: outside, newId: id }],
-      [false, { type: 'regenerate', id, newId: `${other}x` }],
+      [
+        other.startsWith(this.#nested.prefix) && !id.startsWith(this.#nested.prefix),
+        { type: 'regenerate', id, newId: `${other}x` },
+      ],
       [false, { type: 'touch', id, ttlMs: 500 }],
       [false, { type: 'delete', ids: [id, `${id}x`] }],
       [false, store(outside)],

@@ -1,4 +1,5 @@
 /** Takes and restores backups with the product's own code, while the mixed workload runs. */
+
 import { linksOf, noProgress, type RestoreOptions, runRestore, takePart } from '@holdfast/backup/core';
 import { isRequestError, isRetryable, problemOf, type RequestError } from '@holdfast/protocol';
 import { BackupDirectory, type BackupPart, MemoryDisk, noCompression } from '@holdfast/storage';
@@ -7,9 +8,12 @@ import { Violation } from '../invariants/violation.ts';
 import type { Mix } from '../mix/mix.ts';
 import type { Position } from '../model/history.ts';
 import type { Restore } from '../model/restore-oracle.ts';
+import type { RespClient } from '../redis/resp-client.ts';
+import { connectRedis } from '../redis/simulated-socket.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 import { BackupCommand } from './backup-command.ts';
+import { BackupHolds } from './backup-holds.ts';
 import { chooseMachine } from './native-client.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -27,6 +31,9 @@ const FINISH_MS = 10_000;
 /** If these thresholds are lowered, the cluster may abandon a backup or restore that is merely slow. */
 const impatient = ['sessions.restoreIdleMs', 'sessions.restoreAbandonedMs', 'replica.backupIdleMs'];
 const RECORD_BOUND = 'sessions.missedDeletionBytes';
+const QUEUE = 'restored:queue';
+/** The deadline for waking a blocked client, counted after the faults have ended. */
+const WAKE_WITHIN_MS = 30_000;
 
 export class RestoreWorkload implements Scenario {
   readonly #world: World;
@@ -35,13 +42,17 @@ export class RestoreWorkload implements Scenario {
   readonly #random: Random;
   readonly #chains: BackupDirectory[] = [];
   readonly #flushes: Promise<void>[] = [];
-  #command: BackupCommand | undefined;
+  readonly #holds: BackupHolds;
+  readonly #commands: BackupCommand[] = [];
+  /** A client that waits for `QUEUE`, which only a restore can fill meanwhile. */
+  #blocked: RespClient | undefined;
   #isOver = false;
 
   constructor(world: World, machines: readonly Machine[], mix: Mix) {
     this.#world = world;
     this.#machines = machines;
     this.#mix = mix;
+    this.#holds = new BackupHolds(world, machines);
     this.#random = world.random.clients.stream('restores');
     world.model.machines = () => machines.flatMap(({ node }) => node?.replica.machine ?? []);
   }
@@ -49,13 +60,13 @@ export class RestoreWorkload implements Scenario {
   async run(): Promise<void> {
     const random = this.#random;
     const steps = [
-      () => this.#mix.populate(),
+      () => Promise.all([this.#mix.populate(), this.#fillQueue()]),
       () => (this.#chains.length === 0 || random.chance(0.6) ? this.#backUp(undefined) : undefined),
-      () => (random.chance(0.6) ? this.#backUp(this.#chains.at(-1)) : undefined),
-      () => (random.chance(0.2) ? this.#backUp(this.#chains.at(-1)) : undefined),
+      () => (random.chance(0.6) ? this.#extendChains() : undefined),
+      () => (random.chance(0.2) ? this.#extendChains() : undefined),
       () => (random.chance(0.6) ? this.#mix.flush() : undefined),
-      () => this.#restore(),
-      () => this.#mix.list(),
+      () => Promise.all([this.#block(), this.#restore()]),
+      () => Promise.all([this.#mix.list(), this.#awaitPop(() => this.#isOver)]),
     ];
     for (let at = 0; !this.#isOver; at = (at + 1) % steps.length) {
       await steps[at]?.();
@@ -67,13 +78,55 @@ export class RestoreWorkload implements Scenario {
   stop(): void {
     this.#isOver = true;
     // Kill the command at once if the workload is stopped during the faults: a quorum loss has then destroyed data.
-    this.#world.scheduler.after(this.#world.hasHealed ? FINISH_MS : 0, () => this.#command?.kill());
+    this.#world.scheduler.after(this.#world.hasHealed ? FINISH_MS : 0, () => {
+      for (const command of this.#commands) command.kill();
+    });
   }
 
-  /** Only collects counters, because `Mix` does the final check of all sessions. */
+  /** `Mix` does the final check of all sessions. */
   async readAll(): Promise<void> {
+    const { scheduler } = this.#world;
+    const untilMs = scheduler.nowMs + WAKE_WITHIN_MS;
+    if (!(await this.#awaitPop(() => scheduler.nowMs > untilMs)))
+      throw new Violation('blocked clients are woken', `a client still waits for ${QUEUE}, which a restore has filled`);
     for (const [name, count] of Object.entries(this.#world.model.oracle.counts))
       this.#world.counts[name as 'restoredSessions'] += count;
+  }
+
+  #connect(): RespClient {
+    return connectRedis(this.#world.proxies.route(chooseMachine(this.#machines, this.#random)));
+  }
+
+  #fillQueue(): void {
+    const client = this.#connect();
+    void client.send('RPUSH', QUEUE, 'job').then(client.end);
+  }
+
+  #block(): void {
+    const client = this.#connect();
+    this.#blocked = client;
+    void client.send('DEL', QUEUE);
+    void client.send('BLPOP', QUEUE, '0').then((reply) => {
+      if (Array.isArray(reply)) this.#world.counts.restoredPops += 1;
+      client.end();
+    });
+  }
+
+  /** Waits while the client is blocked although the queue has elements. Resolves to false if `givesUp` holds first. */
+  async #awaitPop(givesUp: () => boolean): Promise<boolean> {
+    const { model, scheduler } = this.#world;
+    while (this.#blocked?.hasEnded === false && model.history.at().get(QUEUE) !== undefined) {
+      if (givesUp()) return false;
+      await scheduler.sleep(20);
+    }
+    this.#blocked?.end();
+    return true;
+  }
+
+  /** Extends the newest chain, and often an older one at the same time. */
+  #extendChains(): Promise<unknown> {
+    const chains = new Set([this.#chains.at(-1), this.#chains[this.#random.below(this.#chains.length)]]);
+    return Promise.all([...chains].map((chain) => this.#backUp(chain)));
   }
 
   /** @param chain the directory to add an incremental backup to, or undefined for a new full backup */
@@ -84,12 +137,15 @@ export class RestoreWorkload implements Scenario {
     const backup = chain ?? (await BackupDirectory.open({ ...ports, disk: new MemoryDisk().mount() }));
     const start = model.history.position;
     const command = this.#start([chooseMachine(this.#machines, random)], random.chance(0.15));
+    const onHeld = this.#holds.begin(backup);
     const taken = await this.#finish(
       command,
       takePart(command.client, backup, () => noProgress),
     );
+    if (isRequestError(taken)) this.#holds.checkFailure(backup, taken.message);
     if (taken === 'killed' || isRequestError(taken)) return;
     const { index, sessions } = taken.link;
+    if (taken.holdProblem === undefined) onHeld(index);
     if (model.positionAt((point) => point.index <= index) < start)
       throw new Violation(
         'backups are complete',
@@ -194,7 +250,7 @@ export class RestoreWorkload implements Scenario {
       if (random.chance(FLUSH_CHANCE)) this.#flushes.push(this.#mix.flush());
       if (isDoomed && random.chance(0.2)) command.kill();
     });
-    this.#command = command;
+    this.#commands.push(command);
     return command;
   }
 
@@ -213,7 +269,7 @@ export class RestoreWorkload implements Scenario {
 
   #mayFailWith({ failure, message }: RequestError): boolean {
     const { profile, counts, isTimeInDoubt } = this.#world;
-    // BACKUP_GAP is legitimate, because nodes retain only a limited log for incremental backups.
+    // `BackupHolds` judges BACKUP_GAP.
     if (isRetryable(failure) || ['OUTCOME_UNKNOWN', 'BACKUP_GAP'].includes(failure.code)) return true;
     if (failure.code === 'CORRUPT' || failure.code === 'INTERNAL') return false;
     if (message.includes('cannot record them all')) return RECORD_BOUND in profile.thresholds;

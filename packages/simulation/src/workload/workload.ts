@@ -8,6 +8,7 @@ import { Violation } from '../invariants/violation.ts';
 import { LateWrites } from '../late-writes/late-writes.ts';
 import { Mix } from '../mix/mix.ts';
 import { CachingWorkload } from '../redis/caching-workload.ts';
+import { MessageWorkload } from '../redis/message-workload.ts';
 import { NotificationWorkload } from '../redis/notification-workload.ts';
 import { QueueWorkload } from '../redis/queue-workload.ts';
 import { StreamWorkload } from '../redis/stream-workload.ts';
@@ -39,7 +40,7 @@ export class Workload {
     const kinds = [world.profile.workload, ...world.profile.companions];
     this.#mix = mix;
     this.operations = mix.history;
-    this.#scenarios = [...kinds.flatMap((kind) => scenarioOf(kind, world, machines, mix) ?? []), mix];
+    this.#scenarios = [...kinds.flatMap((kind) => scenarioOf(kind, world, machines, mix)), mix];
   }
 
   start(): void {
@@ -97,8 +98,8 @@ export class Workload {
   }
 }
 
-/** Creates a specialized workload. Undefined for kinds that only configure the mixed workload. */
-function scenarioOf(kind: WorkloadKind, world: World, machines: readonly Machine[], mix: Mix): Scenario | undefined {
+/** Creates a specialized workload. Empty for kinds that only configure the mixed workload. */
+function scenarioOf(kind: WorkloadKind, world: World, machines: readonly Machine[], mix: Mix): Scenario | Scenario[] {
   const random = world.random.clients.stream(kind);
   switch (kind) {
     case 'iterators':
@@ -110,7 +111,7 @@ function scenarioOf(kind: WorkloadKind, world: World, machines: readonly Machine
     case 'caching':
       return new CachingWorkload(world, machines, random);
     case 'notifications':
-      return new NotificationWorkload(world, machines, random);
+      return [new MessageWorkload(world, machines, random), new NotificationWorkload(world, machines, random)];
     case 'quotas':
       return new QuotaWorkload(world, machines, random);
     case 'overload':
@@ -124,6 +125,6 @@ function scenarioOf(kind: WorkloadKind, world: World, machines: readonly Machine
     case 'restores':
       return new RestoreWorkload(world, machines, mix);
     default:
-      return undefined;
+      return [];
   }
 }

@@ -37,6 +37,9 @@ export function newCounts() {
     notifications: 0,
     /** Entries that blocked readers and consumers of streams got. */
     streamDeliveries: 0,
+    /** Messages that had to reach a subscriber, or else be counted as lost. */
+    owedMessages: 0,
+    tenantLogins: 0,
     tokensCreated: 0,
     tokenRefusals: 0,
     /** Requests with a long-revoked token that failed because the node was unavailable. */
@@ -46,6 +49,8 @@ export function newCounts() {
     faults: 0,
     /** Faults that were timed to interrupt the recovery from another fault. */
     secondFaults: 0,
+    /** Those among them that hit a retried write or a resumed subscription. */
+    interruptedRetries: 0,
     /** Failures of one node during which no request of a proxy or native client failed. */
     hiddenFailures: 0,
     /** Stops that `drain --wait` approved, and after which a write succeeded. */
@@ -136,6 +141,8 @@ export function newCounts() {
     incrementalBackups: 0,
     chainRestores: 0,
     restoredSessions: 0,
+    /** Blocking pops that got an element from a restore. */
+    restoredPops: 0,
     /** Sessions that existed only in a backup, and were not restored because a client had deleted them. */
     logoutsOfMissingSessions: 0,
     replacingRestores: 0,

@@ -47,6 +47,12 @@ export class World {
   readonly touched = new Set<{ readonly node: { check(): void } | undefined }>();
   /** The names of the machines that are currently in a lasting slowdown (`slowDown`). */
   readonly slowMachines = new Set<string>();
+  /** The tokens of the Redis workloads by key prefix: see `redis/tenants.ts`. */
+  readonly tenants = new Map<string, string>();
+  /** The IDs of the writes that have reached a replica, to recognize retries. */
+  readonly requestIds = new Set<string>();
+  /** Clients send nothing new before this time. */
+  idleUntilMs = 0;
   readonly counts: Counts = newCounts();
   /**
    * A new leader had to take the time from wall clocks, as after a full restart, and one was wrong or had jumped.
