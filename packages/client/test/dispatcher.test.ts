@@ -176,6 +176,17 @@ describe('a client in virtual time', () => {
     const halfMs = timeouts.quietClientMs / 2;
     const activities: readonly [string, () => Promise<unknown>, isReplaced: boolean][] = [
       ['a read', () => test.outcome(test.client.get('k'), 0), true],
+      [
+        'a refused write and a read',
+        () => {
+          test.script.push(forbidden);
+          return test.outcome(
+            write().catch(() => test.client.get('k')),
+            0,
+          );
+        },
+        true,
+      ],
       ['a pending read', () => held(test.client.get('x')), true],
       ['a retry by request ID', () => test.outcome(write('k', { requestId: firstRequestId() }), 0), true],
       ['a write', () => test.outcome(write(), 0), false],

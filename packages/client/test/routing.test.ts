@@ -4,6 +4,7 @@ import { getEventListeners } from 'node:events';
 import { mock } from 'node:test';
 import { legacyLimits, limits } from '@holdfast/protocol';
 import { metadata } from '../../../test-kit/src/metadata.ts';
+import { Connection } from '../src/connection.ts';
 import { Dispatcher } from '../src/dispatcher.ts';
 import { OpenRequest } from '../src/open-request.ts';
 import { ReadyQueue } from '../src/ready-queue.ts';
@@ -44,6 +45,13 @@ describe("a client's dispatcher", () => {
     });
   }
 
+  it('does not dial the leader without leaderWrites', async () => {
+    test = new VirtualClient({ leaderWrites: false });
+    test.a.leader = 'b:1';
+    for (const id of ['x', 'y', 'z']) await test.outcome(write(id));
+    assert.deepEqual([test.a.got.length, test.b.hellos.length], [3, 0]);
+  });
+
   it('leaves a drained node at once, but continues a backup there', async () => {
     await connect();
     test.script.push('silence');
@@ -56,6 +64,21 @@ describe("a client's dispatcher", () => {
       test.got.slice(2).map(({ node, request }) => `${node} ${request.type}`),
       ['a backup-end', 'b get'],
     );
+  });
+
+  it("extends the default timeout to suit the node's election timeout", async () => {
+    test.a.extensions = { electionTimeoutMs: 1_000 };
+    assert.equal((await connect()).defaultTimeoutMs, 7_000);
+  });
+
+  it('sends what waits behind a full channel as soon as that has drained', async () => {
+    const dispatcher = await connect();
+    const isFree = mock.getter(Connection.prototype, 'isFree', () => false);
+    const waiting = write();
+    assert.equal(await test.outcome(waiting, 0), 'pending');
+    isFree.mock.restore();
+    dispatcher.onDrain();
+    assert.equal(await test.outcome(waiting, 0), 'ok');
   });
 
   it('dials for as long as any request waits, and no longer', async () => {

@@ -168,12 +168,14 @@ describe("the attempts of a listener's request", () => {
   });
 
   it('are timed by the size of the values that they carry', () => {
+    const value = new Uint8Array(10);
     const parts = [store(1), store(2), { type: 'delete', ids: ['a'] }];
     const requests = [
-      { type: 'txn', guards: [], thenDo: parts, elseDo: [] },
+      { type: 'txn', guards: [{ type: 'exists' }, { type: 'field', value }], thenDo: parts, elseDo: parts },
+      { type: 'patch', set: [{ value }] },
       { type: 'effects', operations: parts },
       { type: 'execute', input: new Uint8Array(4) },
     ];
-    assert.deepEqual((requests as ListenerRequest[]).map(payloadBytes), [3, 3, 4]);
+    assert.deepEqual((requests as ListenerRequest[]).map(payloadBytes), [16, 10, 3, 4]);
   });
 });

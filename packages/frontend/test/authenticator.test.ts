@@ -283,6 +283,14 @@ describe('authenticator', () => {
       await assert.rejects(connect(revoked), refused);
     });
 
+    it('gives full rights from an old table while it has a quorum', async () => {
+      const token = create('web');
+      await connect(token);
+      const pausedUntilMs = clock.monotonicMs() + 20_000;
+      clock.monotonicMs = () => pausedUntilMs;
+      assert.equal((await connect(token)).principal.isUnconfirmed, undefined);
+    });
+
     it('leaves no timer when the node stops', () => {
       authenticator.useTokens(undefined);
       assert.equal(clock.pending, 0);
@@ -293,6 +301,8 @@ describe('authenticator', () => {
     const next = Buffer.from('the next secret');
     authenticator.rootSecrets = [root, next];
     await Promise.all([connect(root), connect(next), connect(root, next)]);
+    await clock.pass(200);
+    assert.equal(ended.length, 0);
     authenticator.rootSecrets = [next];
     await clock.pass(200);
     assert.deepEqual(ended, ['root NOT_READY']);

@@ -10,6 +10,7 @@ export interface Condition extends Partial<Reporter> {
   readonly state?: string;
   readonly disk?: string;
   readonly appliedIndex?: number | null;
+  readonly commitIndex?: number;
   readonly term?: number;
   readonly leader?: string | null;
   readonly clusterId?: string;
@@ -86,7 +87,7 @@ export class FakeCluster implements ProcedurePorts {
         ...item,
         role: item.name === own.leader ? 'leader' : 'follower',
       }));
-      return { ...own, commitIndex: 8, nodes };
+      return { commitIndex: 8, ...own, nodes };
     }
     if (request.type !== 'overview') return { items, leader: this.leader };
     const findings = items.flatMap(({ name, nodeId, findings = [] }) =>

@@ -229,6 +229,15 @@ describe('a drain', () => {
     assert.doesNotMatch((await drain(cluster, { name: 'n1', isForced })).text, /still be the leader/);
   });
 
+  it('counts a voter that has reached the highest commit index of the first round', async () => {
+    const cluster = new FakeCluster({ 3: { commitIndex: 10 } });
+    assert.match((await drain(cluster)).text, /n1 is lagging; n2 is lagging$/);
+    cluster.elapsedMs = 0;
+    cluster.onRequest = (_request, nodeId) =>
+      cluster.elapsedMs > 0 && cluster.set(nodeId, { appliedIndex: 10, commitIndex: 11 });
+    assert.equal((await drain(cluster, { isForced })).text, 'ok');
+  });
+
   it('never takes a bug for a refusal', async () => {
     for (const [failing, at, options] of [
       ['txn', 1, { waits }],
@@ -264,6 +273,7 @@ describe('a drain', () => {
     ['leaves the mark of an earlier drain', { 3: drained }, {}, 'drain', 2, 'txn, drain 3 9', 0],
     ['removes its mark once', {}, { waits, timeoutMs: 1_500 }, 'drain', 2, 'txn, drain 3 9, drain 3 0', 1_500],
     ['looks again after the probe of a dry run', {}, { isDryRun: true }, 'txn', 2, 'txn', 0],
+    ['looks again after the probe if it marks nothing', { 3: down }, {}, 'txn', 2, 'txn', 0],
     ['looks again before it marks', {}, { waits }, 'txn', 2, 'txn', 1_000],
     [
       'looks again after it has handed over',

@@ -27,6 +27,13 @@ describe('the requests of the Express store', () => {
     assert.equal(client.sent, 'getRaw, save');
   });
 
+  it('write the cookie with a touch, if the session has one', async () => {
+    const client = new ScriptedClient();
+    const store = new HoldfastStore(client.options);
+    for (const session of [{ cookie: {} }, {}]) await store.touch('s', session as never);
+    assert.equal(client.sent, 'txn, touch');
+  });
+
   it('list each session with its current expiry', async () => {
     const client = Object.assign(new ScriptedClient(), { data: JSON.parse(JSON.stringify(data())) });
     assert.equal((await new HoldfastStore(client.options).all())[0]?.cookie.expires, new Date(62_000).toISOString());

@@ -100,11 +100,16 @@ describe('consecutive saves', () => {
     const [creations, failed, saved] = [new Creations(), Promise.reject(), new Creation('saved')];
     const all = Array.from({ length: 10_001 }, (_, index) => new Creation(`${index}`));
     creations.track(saved, Promise.resolve());
-    for (const creation of all) creations.track(creation, failed);
-    await all.at(-1)?.saving;
+    const [retried, loggedOut] = [new Creation('retried'), new Creation('logged out')];
+    creations.track(retried, failed);
+    await retried.saving;
+    creations.track(retried, new Promise(() => {}));
+    for (const creation of [...all, loggedOut]) creations.track(creation, failed);
+    creations.endSession('logged out');
+    await loggedOut.saving;
     creations.endSession('saved');
     assert.deepEqual(
-      [saved, ...all].filter(({ isEnded }) => isEnded),
+      [saved, retried, ...all].filter(({ isEnded }) => isEnded),
       [all[0]],
     );
   });
