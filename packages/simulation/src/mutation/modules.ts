@@ -7,11 +7,13 @@ interface Module {
   readonly tests: readonly string[];
 }
 
-/** The named files of a directory in `packages`, or all that have the suffix. */
+/** The named files of a directory in `packages`, or all below it that have the suffix. */
 function filesIn(directory: string, suffix: string, names: string | undefined): string[] {
   const files =
     names?.split(' ').map((name) => name + suffix) ??
-    readdirSync(new URL(`../../../${directory}`, import.meta.url)).filter((name) => name.endsWith(suffix));
+    readdirSync(new URL(`../../../${directory}`, import.meta.url), { encoding: 'utf8', recursive: true }).filter(
+      (name) => name.endsWith(suffix),
+    );
   return files.sort().map((name) => `packages/${directory}/${name}`);
 }
 
