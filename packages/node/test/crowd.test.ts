@@ -26,6 +26,9 @@ function newCrowd(servedPerStep: number) {
       inFlight: 0,
       writesInFlight: 0,
       liveness: { heardAtMs: 0 },
+      // Slow probes keep the latency limit in force.
+      probeMs: 1_000,
+      probe: () => {},
       send: (batch: OpenRequest[]) => batch.forEach(send),
     };
     const replies: (() => void)[] = [];
