@@ -73,6 +73,33 @@ describe('large writes of a node', () => {
     assert.equal(proposed.length, 0);
   });
 
+  it('start only with twice the time of the slowest turn left, until the queue is empty again', async () => {
+    const { clock, proposed, failures, native } = newNode();
+    const burst = async (turnsMs: readonly number[]): Promise<void> => {
+      for (let write = 0; write <= turnsMs.length; write += 1) native(touch);
+      for (const turnMs of turnsMs) {
+        assert.equal(proposed.length, 1);
+        await clock.pass(turnMs);
+        proposed.shift()?.reply(0, 'touch', {});
+      }
+    };
+    await burst([900, 900, 900, 600]);
+    assert.deepEqual([proposed.length, failures], [0, []]);
+    await clock.pass(700);
+    assert.deepEqual([proposed.length, failures], [0, ['OVERLOADED']]);
+    await burst([550, 550, 550, 550, 550, 550]);
+    assert.equal(proposed.length, 1);
+  });
+
+  it('start within the first half of their timeout, however slow the last turn was', async () => {
+    const { clock, proposed, native } = newNode();
+    native(touch);
+    native(touch);
+    await clock.pass(2_400);
+    proposed.shift()?.reply(0, 'touch', {});
+    assert.equal(proposed.length, 1);
+  });
+
   it('give up their turn while they wait for a retry', () => {
     const { proposed, native, http } = newNode();
     http((requester) => requester.execute(touch));

@@ -16,6 +16,8 @@ const SMALL_WRITE_SHARE = 1 / 768;
 const LARGE_VALUE_SHARE = 1 / 4;
 /** A write with a timeout may wait until this long before it, or for half of it if that is longer. */
 const MARGIN_MS = 1_000;
+/** Turns get slower during a burst, as checkpoints fall behind. A write needs this multiple of the slowest one to start. */
+const MARGIN_TURNS = 2;
 
 export const notItsTurn = notExecuted('the write is waiting for other slow or large writes');
 export const behindOutage: Failure = { code: 'NO_QUORUM', problem: 'the cluster has not completed an earlier write' };
@@ -60,6 +62,8 @@ export class FairQueue {
   #inFlightBytes = 0;
   #largeInFlight = 0;
   #isAdvancing = false;
+  /** The longest time that a large write has been in flight, since the queue was last empty. */
+  #slowestTurnMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -90,14 +94,18 @@ export class FairQueue {
     start: (finish: () => void) => void,
     refuse: (failure: Failure) => void,
   ): void {
-    const timer: Timer = this.#clock.after(Math.max(timeoutMs - MARGIN_MS, timeoutMs / 2), () => {
+    const addedAtMs = this.#clock.monotonicMs();
+    const waitMs = (marginMs: number): number => Math.max(timeoutMs - marginMs, timeoutMs / 2);
+    const timer: Timer = this.#clock.after(waitMs(MARGIN_MS), () => {
       this.withdraw(write);
       refuse(notItsTurn);
     });
     const write: CostlyWrite = {
       sizeBytes,
       costMs: () => 0,
-      start(finish) {
+      start: (finish) => {
+        // A write that is passed over is left to its timer, because an earlier refusal invites an earlier retry.
+        if (this.#clock.monotonicMs() - addedAtMs > waitMs(MARGIN_TURNS * this.#slowestTurnMs)) return finish();
         timer.cancel();
         start(() => finish());
       },
@@ -124,6 +132,7 @@ export class FairQueue {
         this.withdraw(write);
         this.#start(write);
       }
+      if (this.#waiting.length === 0) this.#slowestTurnMs = 0;
     } finally {
       this.#isAdvancing = false;
     }
@@ -151,9 +160,12 @@ export class FairQueue {
   #start(write: CostlyWrite): void {
     const costMs = chargedMs(write) ?? budgetMs.value;
     const sizeBytes = isSmallWrite(write.sizeBytes) ? 0 : write.sizeBytes;
+    const startedAtMs = sizeBytes > 0 ? this.#clock.monotonicMs() : undefined;
     this.#count(costMs, sizeBytes);
     write.start((outage) => {
       this.#count(-costMs, -sizeBytes);
+      if (startedAtMs !== undefined)
+        this.#slowestTurnMs = Math.max(this.#slowestTurnMs, this.#clock.monotonicMs() - startedAtMs);
       // If a large write reports no quorum, fail all queued writes, or they would time out one after another.
       if (outage !== undefined && sizeBytes > 0) for (const waiting of this.#waiting.splice(0)) waiting.refuse(outage);
       if (costMs + sizeBytes > 0) this.#advance();
