@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { RequestError } from '@holdfast/protocol';
+import { Sweeper } from '../../replica/src/maintenance/sweeper.ts';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
@@ -123,6 +126,27 @@ describe('expiry in virtual time', function () {
         }
       };
       assert.equal(await cluster.complete(poll()), false, `${laterMs} ms later`);
+    }
+  });
+
+  it('reports the current TTL of one key although the removal of another times out', async () => {
+    await start(10_000);
+    // The key stays stored after log time has passed its expiry, as in a backlog, and no entry follows.
+    const sweep = mock.method(Sweeper.prototype, 'sweep', async () => 0);
+    const remove = mock.method(Sweeper.prototype, 'remove', async () => {
+      await cluster.world.scheduler.sleep(500);
+      throw new RequestError({ code: 'OUTCOME_UNKNOWN', requestId: '' });
+    });
+    try {
+      await send(follower, 'SET expired v PX 50');
+      await cluster.run(100);
+      await send(follower, 'SET live v PX 60000');
+      await cluster.run(3_000);
+      const [value, ttlMs] = (await send(follower, 'MULTI|GET expired|PTTL live|EXEC')).at(-1) as [unknown, number];
+      assert.deepEqual([value, remove.mock.callCount()], [null, 1]);
+      assert.ok(ttlMs > 56_000 && ttlMs <= 57_010, `a TTL of ${ttlMs} ms`);
+    } finally {
+      for (const method of [sweep, remove]) method.mock.restore();
     }
   });
 

@@ -17,20 +17,22 @@ export interface FoundExpired {
   readonly ids: readonly string[];
   /** No applied entry's timestamp has reached the expiry of one of them. */
   readonly isAheadOfLog: boolean;
+  /** The log time at which the read ran. */
+  readonly nowMs: number;
 }
 
 interface Queue {
   /** Its reads fail unless a commit advances log time. */
   readonly needsTime: boolean;
-  readonly waits: { readonly read: WaitingRead; readonly ids: readonly string[] }[];
+  readonly waits: { readonly read: WaitingRead; readonly found: FoundExpired }[];
   isRunning: boolean;
 }
 
 interface ExpiryWaitsPorts {
   readonly sweeper: Sweeper;
   readonly commands: SystemCommands;
-  /** Runs a read again, at the time of the last applied entry. */
-  readonly resume: (read: WaitingRead, mayWaitAgain: boolean) => void;
+  /** Runs a read again, at the time of the last applied entry, or at `notBeforeMs` if that is later. */
+  readonly resume: (read: WaitingRead, mayWaitAgain: boolean, notBeforeMs: number) => void;
 }
 
 /**
@@ -59,7 +61,7 @@ export class ExpiryWaits {
       read.target.fail(read.number, { code: 'OVERLOADED', problem: 'too many pending reads of expiring sessions' });
       return true;
     }
-    queue.waits.push({ read, ids: found.ids });
+    queue.waits.push({ read, found });
     // Propose in a microtask, so that all reads served together share one log entry.
     if (!queue.isRunning) queueMicrotask(() => void this.#run(queue));
     queue.isRunning = true;
@@ -71,12 +73,14 @@ export class ExpiryWaits {
     const { needsTime } = queue;
     while (queue.waits.length > 0) {
       const waits = queue.waits.splice(0);
-      const ids = [...new Set(waits.flatMap((wait) => wait.ids))];
+      const ids = [...new Set(waits.flatMap(({ found }) => found.ids))];
       const failure = await this.#commit(ids, needsTime).then(() => undefined, asReadFailure);
-      for (const { read } of waits) {
+      for (const { read, found } of waits) {
         const removals = (read.removals ?? 0) + 1;
-        if (failure !== undefined && needsTime) read.target.fail(read.number, failure);
-        else this.#ports.resume({ ...read, removals }, failure === undefined && removals < REMOVALS_MAX);
+        if (failure === undefined) this.#ports.resume({ ...read, removals }, removals < REMOVALS_MAX, 0);
+        else if (needsTime) read.target.fail(read.number, failure);
+        // Without a commit, the last entry can be old, and TTLs that count from its time would be too high.
+        else this.#ports.resume({ ...read, removals }, false, found.nowMs);
       }
     }
     queue.isRunning = false;

@@ -63,7 +63,7 @@ export class Queries {
 
   constructor(ports: QueriesPorts) {
     this.#ports = ports;
-    this.#expiries = new ExpiryWaits({ ...ports, resume: (read, mayWait) => this.#afterTime(read, mayWait) });
+    this.#expiries = new ExpiryWaits({ ...ports, resume: (...resumed) => this.#afterTime(...resumed) });
   }
 
   prepare(reads: readonly WaitingRead[]): void {
@@ -152,7 +152,7 @@ export class Queries {
     const machine = this.#ports.machine();
     const record = machine.get(query.id);
     if (record !== undefined && !isLive(record, Math.max(nowMs, machine.logTimeMs))) {
-      const found = { ids: [query.id], isAheadOfLog: isLive(record, machine.logTimeMs) };
+      const found = { ids: [query.id], isAheadOfLog: isLive(record, machine.logTimeMs), nowMs };
       if (!this.#expiries.hold(read, found)) notFound(read, query.id);
     } else if (readsValue(query) && !read.isCounted && record !== undefined && accesses.isFirstRead(record)) {
       accesses.count(record, nowMs);
@@ -173,16 +173,19 @@ export class Queries {
     });
   }
 
-  #afterTime(read: WaitingRead, mayWait: boolean): void {
+  #afterTime(read: WaitingRead, mayWait: boolean, notBeforeMs: number): void {
     const { query } = read;
     const machine = this.#ports.machine();
+    const nowMs = Math.max(notBeforeMs, machine.logTimeMs);
     if (query.type === 'view') {
-      const waits: ViewWaits = { forExpiry: (again, found) => mayWait && this.#expiries.hold(again, found) };
+      const waits: ViewWaits = {
+        forExpiry: (again, found) => (mayWait || found.isAheadOfLog) && this.#expiries.hold(again, found),
+      };
       // The first run has counted its reads of the other keys.
-      this.#ports.views.serve({ ...read, isCounted: true }, query, machine.logTimeMs, waits);
+      this.#ports.views.serve({ ...read, isCounted: true }, query, nowMs, waits);
     }
     if (!isSessionQuery(query)) return;
-    this.#serveSafely(read, () => this.#respondWithSession(read, query, machine.get(query.id), machine.logTimeMs));
+    this.#serveSafely(read, () => this.#respondWithSession(read, query, machine.get(query.id), nowMs));
   }
 
   #respondWithSession(read: WaitingRead, query: SessionQuery, record: SessionRecord | undefined, nowMs: number): void {

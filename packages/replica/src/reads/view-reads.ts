@@ -103,7 +103,7 @@ export class ViewReads {
     if (query.history !== undefined) query.history.readBytes = view.readBytes;
     if (failure !== undefined) read.target.fail(read.number, failure);
     else if (view.hasFirstRead && !view.isCounted && waits.forCounts !== undefined) waits.forCounts(read, nowMs);
-    else if (view.expired === undefined || !waits.forExpiry?.(read, view.expired))
+    else if (view.expired === undefined || !waits.forExpiry?.(read, { ...view.expired, nowMs: view.nowMs }))
       read.target.reply(read.number, 'get', response);
   }
 
