@@ -94,6 +94,7 @@ export class Member {
       this.#clients.native.drain(forMs);
     });
     this.#clients = new ClientServices(context, network, this.#cluster, () => this.observation.overview());
+    const earlierPeers = parts.stored.peerMemory.memory.all();
     this.redisPeers = new RedisPeers(
       {
         clock: environment.clock,
@@ -101,6 +102,7 @@ export class Member {
         isPeerConnected: network.isPeerConnected,
         peers: () => network.peers(),
         bootCounterOf: (nodeId) => network.connections.bootCounterOf(nodeId),
+        earlierBootCounterOf: (nodeId) => earlierPeers.find((peer) => peer.nodeId === nodeId)?.bootCounter,
       },
       parts.redis,
       parts.environment.memory?.queueScale,

@@ -127,6 +127,32 @@ describe('messages through a proxy that changes nodes', () => {
     }).timeout(120_000);
   }
 
+  for (const dies of [true, false]) {
+    it(`count ${dies ? 'a' : 'no'} gap if a peer ${dies ? 'dies' : 'is late'} before it first connects to a restarted node`, async () => {
+      const other = cluster.followers[1] ?? assert.fail();
+      await cluster.complete(follower.machine.stop());
+      const { network } = cluster.world;
+      network.setLink(follower.machine.name, other.machine.name, 'broken');
+      network.setLink(other.machine.name, follower.machine.name, 'broken');
+      await cluster.boot(follower);
+      const startedAtMs = cluster.nowMs;
+      await cluster.serve(follower);
+      const proxy = await proxyOf(follower);
+      const messages = await subscribe(proxy);
+      assert.equal(typeof (await send(other.machine, 'PUBLISH', 'news', 'sent')), 'number');
+      if (dies) other.machine.crash();
+      cluster.heal();
+      if (dies) await cluster.boot(other);
+      await cluster.until(() => follower.machine.node?.isPeerConnected(other.nodeId) === true);
+      assert.ok(
+        cluster.nowMs - startedAtMs < 1_900,
+        `connected after ${cluster.nowMs - startedAtMs} ms of simulated time`,
+      );
+      await cluster.run(3_000);
+      assert.deepEqual([messages, proxy.counters?.messageGaps], dies ? [[], 1] : [['sent'], 0]);
+    });
+  }
+
   it('count no gap if the nodes have forgotten their publisher in a rolling restart', async () => {
     const nodes = [follower, ...cluster.live.filter((node) => node !== follower)];
     const publisher = await proxyOf(cluster.needLeader(), 'publisher');

@@ -28,6 +28,8 @@ interface RedisPeersPorts extends OutboxPorts {
   /** The other members. */
   readonly peers: () => readonly NodeId[];
   readonly bootCounterOf: (nodeId: NodeId) => number | undefined;
+  /** The boot counter of the peer's last process that this node had seen before its own start. */
+  readonly earlierBootCounterOf: (nodeId: NodeId) => number | undefined;
 }
 
 /**
@@ -44,6 +46,8 @@ export class RedisPeers {
   /** The boot counters of the peers that have forwarded all their messages and stopped. */
   readonly #stopped = new Map<NodeId, number>();
   readonly #restartTimers = new Map<NodeId, Timer>();
+  /** The peers that have connected since this node's start. */
+  readonly #seen = new Set<NodeId>();
   #connectTimer: Timer | undefined;
   #isStopped = false;
 
@@ -124,7 +128,11 @@ export class RedisPeers {
   onPeerUp(nodeId: NodeId): void {
     const backlog = this.#own?.shared.backlog;
     const bootCounter = this.#ports.bootCounterOf(nodeId) ?? 0;
-    const hasRunUnseen = bootCounter > (this.#stopped.get(nodeId) ?? bootCounter) + 1;
+    const hasRunUnseen = this.#seen.has(nodeId)
+      ? bootCounter > (this.#stopped.get(nodeId) ?? bootCounter) + 1
+      : // A peer that has restarted may have done so after this node's start, and lost messages that it had confirmed.
+        bootCounter > (this.#ports.earlierBootCounterOf(nodeId) ?? 1);
+    this.#seen.add(nodeId);
     this.#forgetStop(nodeId);
     if (backlog?.unreachable.delete(nodeId) || hasRunUnseen) backlog?.noteGap();
     void this.#outboxes.get(nodeId)?.reportDropped();
