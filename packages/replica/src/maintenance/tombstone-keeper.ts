@@ -9,11 +9,13 @@ const INTERVAL_MS = 250;
 const COMMAND_TIMEOUT_MS = 5_000;
 /** The runs to skip after a cutoff's blocks are deleted, until the measurements of disk and memory show that. */
 const SETTLING_RUNS = 3;
+/** The runs for which a shortage of disk space causes no cutoff, while the log is compacted. */
+const COMPACTING_RUNS = 20;
 /** The limit on a volume of any size, because a table can have only so many segments. */
 const storedBytesMax = new Threshold('replica.tombstoneBytesMax', 128 * 2 ** 30, [64, 2_048]);
 
 interface TombstoneKeeperPorts extends MaintenancePorts {
-  readonly state: Pick<ReplicatedState, 'diskRoom' | 'notReady' | 'requireCheckpoint'>;
+  readonly state: Pick<ReplicatedState, 'diskRoom' | 'freeSpace' | 'notReady' | 'requireCheckpoint'>;
   readonly engine: Pick<Engine, 'kind' | 'stats'>;
   readonly log: Pick<Log, 'sizeBytes'>;
   readonly memory: Parameters<typeof memoryRatio>[1];
@@ -32,6 +34,8 @@ export class TombstoneKeeper extends PeriodicTask {
   readonly #diskLimit = new DiskLimit();
   #cutoffRevision: number;
   #settlingRuns: number;
+  /** Undefined unless the tombstones are near their limit on the disk. */
+  #compactingRuns: number | undefined;
 
   constructor(ports: TombstoneKeeperPorts) {
     super(ports.clock, INTERVAL_MS);
@@ -49,12 +53,14 @@ export class TombstoneKeeper extends PeriodicTask {
     const ofMemory = memoryRatio(tombstoneSpace.memoryBytes, memory);
     this.ratio = Math.max(disk?.ratio ?? 0, ofMemory, tombstoneUsage.storedBytes / storedBytesMax.value);
     this.#noteCutoff();
+    if (version < sinceVersion.tombstoneCutoff) return;
+    const awaitsLog = this.#releaseLog(disk?.isNear === true);
     if (this.#settlingRuns > 0) {
       if (!tombstoneSpace.isReclaiming) this.#settlingRuns -= 1;
       return;
     }
-    if (version < sinceVersion.tombstoneCutoff) return;
-    const isDue = disk?.isDue || ofMemory >= 1 || storedBytesMax.isExceededBy(tombstoneUsage.storedBytes);
+    const isDiskDue = disk?.isDue === true && !awaitsLog;
+    const isDue = isDiskDue || ofMemory >= 1 || storedBytesMax.isExceededBy(tombstoneUsage.storedBytes);
     const cutoff = isDue ? tombstoneSpace.median() : undefined;
     if (cutoff === undefined) return;
     // The median is behind the cutoff if a restore has since recorded many old deletions. Any new cutoff removes those.
@@ -62,6 +68,20 @@ export class TombstoneKeeper extends PeriodicTask {
     if (revision > machine().revision) return;
     await commands.run({ type: 'drop-tombstones', ...cutoff, revision }, { timeoutMs: COMMAND_TIMEOUT_MS });
     this.#noteCutoff();
+  }
+
+  /**
+   * Gives up the log that is kept for backups and followers before any tombstone, because a full backup or a snapshot can
+   * replace it. Returns whether a cutoff must wait for that. It waits only once, since a busy log can always shrink.
+   */
+  #releaseLog(isNearLimit: boolean): boolean {
+    if (!isNearLimit) {
+      this.#compactingRuns = undefined;
+      return false;
+    }
+    const isCompacting = this.#ports.state.freeSpace();
+    this.#compactingRuns ??= isCompacting ? COMPACTING_RUNS : 0;
+    return this.#compactingRuns-- > 0;
   }
 
   #noteCutoff(): void {

@@ -22,6 +22,13 @@ export interface DiskUsage {
   readonly otherBytes: number;
 }
 
+interface DiskVerdict {
+  readonly ratio: number;
+  /** The tombstones are within half a margin of their limit, so other space must be freed now. */
+  readonly isNear: boolean;
+  readonly isDue: boolean;
+}
+
 export class DiskLimit {
   /** The sizes when space became scarce, the tables last shrank to a new low, or other files last grew much. */
   #base = { tableBytes: Number.POSITIVE_INFINITY, otherBytes: 0 };
@@ -30,15 +37,17 @@ export class DiskLimit {
    * Call at regular intervals. A cutoff is due at the limit, unless other files have caused the shortage. They have not
    * if they are small beside the tombstones, or if the tables have gone on growing into the last of the space.
    */
-  judge({ tombstoneBytes, tableBytes, spareBytes, otherBytes }: DiskUsage): { ratio: number; isDue: boolean } {
+  judge({ tombstoneBytes, tableBytes, spareBytes, otherBytes }: DiskUsage): DiskVerdict {
     const marginBytes = Math.max(DISK_MARGIN_BYTES, MARGIN_SHARE * tableBytes);
     const haveOthersGrown = otherBytes > this.#base.otherBytes + marginBytes / 2;
     if (spareBytes >= 2 * marginBytes || tableBytes < this.#base.tableBytes || haveOthersGrown)
       this.#base = { tableBytes, otherBytes };
-    const limitBytes = Math.max(DISK_BYTES_MIN, DISK_SHARE_MIN * tableBytes, tombstoneBytes + spareBytes - marginBytes);
+    const allowedBytes = Math.max(DISK_BYTES_MIN, DISK_SHARE_MIN * tableBytes);
+    const limitBytes = Math.max(allowedBytes, tombstoneBytes + spareBytes - marginBytes);
+    const isNear = tombstoneBytes >= allowedBytes && spareBytes < 1.5 * marginBytes;
     const hasGrown = tableBytes - this.#base.tableBytes >= marginBytes / 4;
     const ratio = tombstoneBytes / limitBytes;
-    return { ratio, isDue: ratio >= 1 && (hasGrown || otherBytes < tombstoneBytes / 2) };
+    return { ratio, isNear, isDue: ratio >= 1 && (hasGrown || otherBytes < tombstoneBytes / 2) };
   }
 }
 

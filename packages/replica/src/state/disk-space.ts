@@ -105,7 +105,7 @@ export class DiskSpace {
       report('debug', 'failed to determine free disk space', { problem: String(error) });
     }
     if (this.#isStopped) return;
-    // The log that is kept for backups and followers must give way before tombstones do.
+    // The log that is kept for backups and followers must give way before writes are refused.
     const isScarce = this.room !== undefined && this.room.spareBytes < 1.5 * Math.min(reserveBytes, DISK_MARGIN_BYTES);
     if (this.#diskState === 'low' || (isScarce && this.#diskState === 'ok')) onLow();
     onPoll();

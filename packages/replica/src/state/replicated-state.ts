@@ -163,6 +163,10 @@ export class ReplicatedState {
     return this.#space.room;
   }
 
+  freeSpace(): boolean {
+    return this.#keeper.freeSpace();
+  }
+
   requireCheckpoint(): void {
     this.#keeper.requireCheckpoint();
   }

@@ -91,12 +91,13 @@ export class StateKeeper {
     return this.#hasSpaceFor(0);
   }
 
-  /** Frees what it can on a disk that is nearly full. */
-  freeSpace(): void {
+  /** Frees what it can on a disk that is nearly full. Returns whether a checkpoint will compact the log. */
+  freeSpace(): boolean {
     void this.#retention.releaseSpares();
-    if (!this.#retention.canShrink) return;
+    if (!this.#retention.canShrink) return false;
     this.#wanted = 'forced';
     this.#checkpointInBackground();
+    return true;
   }
 
   /** Writes a checkpoint soon, including the snapshot file of an engine that is not durable. */
