@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Clock } from '@holdfast/base';
-import { failureOf, type ReplyTarget } from '@holdfast/protocol';
+import { failureOf, type ReplyTarget, transferMs } from '@holdfast/protocol';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { testService } from '../../../test-kit/src/test-service.ts';
 import { localPrincipal, ProxySenders, Requester, type RequestService, Sender } from '../src/index.ts';
@@ -29,6 +29,8 @@ describe('a write with a sender', () => {
 
   const now = (): number => service.clock.monotonicMs();
   const validity = () => attempts.at(-1)?.target.sender?.validity(now());
+  const propose = (sizeBytes: number) =>
+    attempts.at(-1)?.target.sender?.validity(now(), undefined, transferMs(sizeBytes));
 
   function write(sender = new Sender(service.pauses, now())) {
     const deleted = new Requester(service, localPrincipal('test'), 8_000, sender).delete('k');
@@ -59,7 +61,7 @@ describe('a write with a sender', () => {
       const sender = new Sender(service.pauses, now());
       const stored = new Requester(service, localPrincipal('test'), 600_000, sender).store('k', 'v'.repeat(sizeBytes));
       const code = stored.catch((error) => failureOf(error).code);
-      const untilMs = validity();
+      const untilMs = propose(sizeBytes);
       let isClosed = false;
       sender.disconnect(() => {
         isClosed = true;
@@ -76,6 +78,32 @@ describe('a write with a sender', () => {
       assert.equal(await code, 'OUTCOME_UNKNOWN');
     });
   }
+
+  it('delays the close until it expires, although a smaller write has followed it', async () => {
+    const sender = new Sender(service.pauses, now());
+    const requester = new Requester(service, localPrincipal('test'), 600_000, sender);
+    for (const sizeBytes of [2 * 1_048_576, 1]) {
+      void requester.store('k', 'v'.repeat(sizeBytes));
+      propose(sizeBytes);
+    }
+    sender.disconnect(() => {});
+    await timers.pass(1_949);
+    assert.deepEqual([attempts.length, validity(), sender.hasClosed], [2, 'later', false]);
+    await timers.pass(1);
+    assert.equal(sender.hasClosed, true);
+  });
+
+  it('does not delay the close while it waits for its turn, and is then dropped', async () => {
+    const store = (sender?: Sender) =>
+      new Requester(service, localPrincipal('test'), 600_000, sender).store('k', 'v'.repeat(4 * 1_048_576));
+    void store();
+    const sender = new Sender(service.pauses, now());
+    const code = store(sender).catch((error) => failureOf(error).code);
+    sender.disconnect(() => {});
+    assert.equal(sender.hasClosed, true);
+    attempts[0]?.target.reply(0, 'store', {});
+    assert.deepEqual([await code, attempts.length], ['UNREACHABLE', 1]);
+  });
 
   it('is never retried once its client has given up', async () => {
     const { close, code } = write();

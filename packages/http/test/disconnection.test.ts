@@ -40,9 +40,14 @@ describe('an HTTP client that is disconnected during a write', () => {
     writes = [];
     tokenClock = new ManualClock();
     authenticator = authenticatorOf(Buffer.from(SECRET), { clock: tokenClock });
+    const clock = new ManualClock();
+    const propose = (target: ReplyTarget): void => {
+      target.sender?.validity(clock.monotonicMs());
+      writes.push(target);
+    };
     const requests = testService(
-      { submitQuery: () => {}, submitWrite: (_identity, _code, _body, _timeoutMs, target) => void writes.push(target) },
-      { clock: new ManualClock() },
+      { submitQuery: () => {}, submitWrite: (_identity, _code, _body, _timeoutMs, target) => propose(target) },
+      { clock },
     );
     const accessPolicy = { authenticator, isOwnName: () => true, isEncrypted: false };
     const ports = { router: new Router([twoWrites]), accessPolicy, requests, bodies: new Bodies(100) };

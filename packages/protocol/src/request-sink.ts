@@ -14,8 +14,13 @@ export type WriteValidity = number | 'later' | 'never';
  * through another node.
  */
 export interface WriteSender {
-  /** @param leaderSinceMs when this node learned of the leader that gets the proposal */
-  validity(nowMs: number, leaderSinceMs?: number): WriteValidity;
+  /** The client relies on a write's timeout, so the write must expire by then, however short it is. */
+  readonly hasStrictTimeout?: boolean;
+  /**
+   * @param leaderSinceMs when this node learned of the leader that gets the proposal
+   * @param graceMs for how long the proposal will outlast the returned time, because it is large
+   */
+  validity(nowMs: number, leaderSinceMs?: number, graceMs?: number): WriteValidity;
 }
 
 /** Receives the responses for one connection, identified by request number. */

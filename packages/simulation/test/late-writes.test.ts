@@ -115,6 +115,40 @@ describe('a write whose client gives up', () => {
     assert.deepEqual([isClosed, await sendCommand(leader.machine, 'EXISTS', 's')], [true, 0]);
   });
 
+  for (const sizeBytes of [1, 1_048_570]) {
+    it(`because the server has disconnected it undoes no logout with a held proposal of ${sizeBytes} bytes`, async () => {
+      await start(500);
+      const client = connectRedis(follower.machine);
+      const id = await cluster.complete(client.send('CLIENT', 'ID'));
+      let isHeld = false;
+      cluster.holds = (from, _, { type }) => {
+        if (from !== follower.nodeId || type !== 'MsgProp') return false;
+        isHeld = true;
+        return true;
+      };
+      void client.send('SET', 's', 'v'.repeat(sizeBytes));
+      await cluster.until(() => isHeld);
+      assert.equal(await sendCommand(follower.machine, 'CLIENT', 'KILL', 'ID', String(id)), 1);
+      await cluster.until(() => client.isClosed);
+      assert.equal(await sendCommand(leader.machine, 'DEL', 's'), 0);
+      cluster.release();
+      await cluster.run(3_000);
+      assert.equal(await sendCommand(leader.machine, 'EXISTS', 's'), 0);
+    });
+  }
+
+  it('because the server has disconnected it sees the close within a second on a leader that is cut off', async () => {
+    await start(4_000);
+    const client = connectRedis(leader.machine);
+    const id = await cluster.complete(client.send('CLIENT', 'ID'));
+    cluster.isolate(leader);
+    void client.send('SET', 's', 'ann');
+    await cluster.run(10);
+    assert.equal(await sendCommand(leader.machine, 'CLIENT', 'KILL', 'ID', String(id)), 1);
+    await cluster.run(1_000);
+    assert.ok(client.isClosed);
+  });
+
   it('because its node has crashed is not proposed again by the peer that it was forwarded to', async () => {
     await start(500);
     const peer = cluster.followers[1] ?? assert.fail();

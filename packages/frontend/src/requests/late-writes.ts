@@ -4,7 +4,7 @@
  * But a client may also close just because it has nothing more to send. The two cases differ in how long the client had
  * waited.
  */
-import { Threshold } from '@holdfast/base';
+import { Threshold, type Timer } from '@holdfast/base';
 import { type Failure, isRequestError, timeouts, type WriteSender, type WriteValidity } from '@holdfast/protocol';
 import { isNearTimeout, type PauseWatch } from './pause-watch.ts';
 
@@ -36,8 +36,8 @@ export class Sender implements WriteSender {
    * through another proxy or node.
    */
   onGiveUp: (() => void) | undefined;
-  /** For how long a proposal can outlast its `validity`, as a large one does. A proxy cannot tell, because nodes propose for it. */
-  graceMs = Number.POSITIVE_INFINITY;
+  /** Whether every proposal follows a call of `validity`. That is not so in a proxy, because nodes propose for it. */
+  isConsulted = false;
   readonly #pauses: PauseWatch;
   /** When the node last saw a new request of this client, or progress on one. */
   #seenAtMs = 0;
@@ -54,8 +54,11 @@ export class Sender implements WriteSender {
   #firstUntilMs: number | undefined;
   /** The latest time that `validity` has returned. */
   #validUntilMs = 0;
+  /** When the last of the client's proposals expires. A large one outlasts `#validUntilMs`. */
+  #expiresAtMs = 0;
   #writesInFlight = 0;
   #afterWrites: (() => void) | undefined;
+  #closeTimer: Timer | undefined;
 
   constructor(pauses: PauseWatch, nowMs: number) {
     this.#pauses = pauses;
@@ -112,13 +115,20 @@ export class Sender implements WriteSender {
   }
 
   /**
-   * Calls `close` as soon as none of the client's writes is in flight, and drops its later ones. A proposal cannot be
-   * recalled. If the client saw the close earlier, it could fail over and log out before that proposal arrives.
+   * Calls `close` as soon as the client's writes have ended or their proposals have expired, and drops its later ones. A
+   * proposal cannot be recalled. If the client saw the close earlier, it could fail over and log out before it arrives.
    * Proposals are not renewed meanwhile, or the write of a revoked token could be retried for its whole timeout.
    */
   disconnect(close: () => void): void {
-    this.#afterWrites = this.#writesInFlight > 0 ? close : undefined;
-    if (this.#writesInFlight > 0) return;
+    const { clock } = this.#pauses;
+    const leftMs = this.#expiresAtMs - clock.monotonicMs();
+    this.#closeTimer?.cancel();
+    if (this.#writesInFlight > 0 && (leftMs > 0 || !this.isConsulted)) {
+      this.#afterWrites = close;
+      if (this.isConsulted) this.#closeTimer = clock.after(Math.ceil(leftMs), () => this.disconnect(close));
+      return;
+    }
+    this.#afterWrites = undefined;
     this.onDisconnected();
     close();
   }
@@ -131,7 +141,6 @@ export class Sender implements WriteSender {
   }
 
   isLate(nowMs: number): boolean {
-    if (this.#afterWrites !== undefined && nowMs >= this.#validUntilMs + this.graceMs) this.onDisconnected();
     return this.#state === 'gave up' || (this.#state !== 'open' && lateMs.isExceededBy(nowMs - this.#seenAtMs));
   }
 
@@ -140,12 +149,15 @@ export class Sender implements WriteSender {
     return this.#pauses.delayMs(nowMs) > 0 && nowMs - this.#sinceMs > gaveUpMs.value;
   }
 
-  validity(nowMs: number, leaderSinceMs = Number.NEGATIVE_INFINITY): WriteValidity {
+  validity(nowMs: number, leaderSinceMs = Number.NEGATIVE_INFINITY, graceMs = 0): WriteValidity {
     if (this.isLate(nowMs)) return 'never';
     if (this.awaitsCatchUp(nowMs)) return 'later';
-    if (this.#afterWrites !== undefined) return nowMs < this.#validUntilMs ? this.#validUntilMs : 'later';
-    const validity = this.#renewedValidity(nowMs, leaderSinceMs);
-    if (validity !== 'later') this.#validUntilMs = Math.max(this.#validUntilMs, validity);
+    const mayRenew = this.#afterWrites === undefined;
+    if (!mayRenew && nowMs >= this.#validUntilMs) return 'later';
+    const validity = mayRenew ? this.#renewedValidity(nowMs, leaderSinceMs) : this.#validUntilMs;
+    if (validity === 'later') return validity;
+    this.#validUntilMs = Math.max(this.#validUntilMs, validity);
+    this.#expiresAtMs = Math.max(this.#expiresAtMs, validity + graceMs);
     return validity;
   }
 

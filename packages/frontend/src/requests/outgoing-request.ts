@@ -72,10 +72,10 @@ export class OutgoingRequest implements WriteSender {
   }
 
   /** Until when the write may enter the log: the most restrictive result among the clients that share this request. */
-  validity(nowMs: number, leaderSinceMs?: number): WriteValidity {
+  validity(nowMs: number, leaderSinceMs?: number, graceMs?: number): WriteValidity {
     let validity: WriteValidity = Number.POSITIVE_INFINITY;
     for (const sender of this.senders) {
-      const other = sender.validity(nowMs, leaderSinceMs);
+      const other = sender.validity(nowMs, leaderSinceMs, graceMs);
       if (typeof validity === 'number' && typeof other === 'number') validity = Math.min(validity, other);
       else if (validity !== 'never' && typeof other !== 'number') validity = other;
     }

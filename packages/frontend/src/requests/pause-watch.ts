@@ -64,7 +64,7 @@ export class PauseWatch {
   computedMs = 0;
   hasPeers = (): boolean => false;
   onCaughtUp: (() => void) | undefined;
-  readonly #clock: Clock;
+  readonly clock: Clock;
   readonly #backlogs: (() => boolean)[] = [];
   #timer: Timer | undefined;
   #tickAtMs = 0;
@@ -78,7 +78,7 @@ export class PauseWatch {
   #held: HeldWrite[] = [];
 
   constructor(clock: Clock) {
-    this.#clock = clock;
+    this.clock = clock;
   }
 
   get isCatchingUp(): boolean {
@@ -92,25 +92,25 @@ export class PauseWatch {
 
   /** Whether the writes held back after a pause will be refused: one client has given up, so others may fail over too. */
   get isRefusing(): boolean {
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.clock.monotonicMs();
     return this.#held.some((write) => write.isLate(nowMs)) && this.hasPeers();
   }
 
   /** Starts as if after a pause. A process that inherits its listening socket cannot know how long requests have waited. */
   startAfterPause(): void {
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.clock.monotonicMs();
     this.#mark(nowMs - timeouts.shortClientMs);
     this.#onGap(nowMs);
     this.start();
   }
 
   start(): void {
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.clock.monotonicMs();
     const gapMs = this.#lateGapMs(nowMs);
     this.#mark(nowMs);
     this.#armed = { atMs: nowMs, cpuMs: this.#tickCpuMs, gapMs };
     const tickMs = this.#catchUp?.tickMs ?? (gapMs > 0 ? AFTER_LATE_TICK_MS : TICK_MS);
-    this.#timer = this.#clock.after(tickMs, () => this.#tick());
+    this.#timer = this.clock.after(tickMs, () => this.#tick());
   }
 
   stop(): void {
@@ -147,7 +147,7 @@ export class PauseWatch {
   #lateGapMs(nowMs: number): number {
     const gapMs = nowMs - this.#armed.atMs;
     if (this.#timer === undefined || gapMs < LATE_TICK_MS) return 0;
-    const idleMs = gapMs - ((this.#clock.cpuMs?.() ?? 0) - this.#armed.cpuMs);
+    const idleMs = gapMs - ((this.clock.cpuMs?.() ?? 0) - this.#armed.cpuMs);
     return idleMs < LATE_TICK_MS ? 0 : idleMs;
   }
 
@@ -158,12 +158,12 @@ export class PauseWatch {
 
   #mark(nowMs: number): void {
     this.#tickAtMs = nowMs;
-    this.#tickCpuMs = this.#clock.cpuMs?.() ?? 0;
+    this.#tickCpuMs = this.clock.cpuMs?.() ?? 0;
   }
 
   #onGap(nowMs: number): void {
     const gapMs = nowMs - this.#tickAtMs;
-    const computedMs = Math.min(gapMs, (this.#clock.cpuMs?.() ?? 0) - this.#tickCpuMs);
+    const computedMs = Math.min(gapMs, (this.clock.cpuMs?.() ?? 0) - this.#tickCpuMs);
     const pausedMs = gapMs - computedMs;
     this.computedMs += computedMs;
     const isLong = pausedMs >= timeouts.shortClientMs - NEAR_TIMEOUT_MS;
@@ -183,7 +183,7 @@ export class PauseWatch {
   }
 
   #tick(): void {
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.clock.monotonicMs();
     const delayMs = this.delayMs(nowMs);
     this.start();
     const catchUp = this.#catchUp;

@@ -65,6 +65,7 @@ class RetriedRequest implements ReplyTarget {
   constructor(service: RequestService, outgoing: OutgoingRequest, deadlineMs: number, repeated: Ticket | undefined) {
     this.isRepeat = repeated !== undefined;
     this.sender = outgoing.senders.length > 0 ? outgoing : undefined;
+    for (const sender of outgoing.senders) sender.isConsulted = true;
     this.#service = service;
     this.#outgoing = outgoing;
     this.#deadlineMs = deadlineMs;
@@ -140,16 +141,14 @@ class RetriedRequest implements ReplyTarget {
 
   #write(request: ListenerWrite, nowMs: number): void {
     const service = this.#service;
-    const { principal, senders } = this.#outgoing;
-    const graceMs = transferMs(payloadBytes(request));
-    for (const sender of senders) sender.graceMs = graceMs;
+    const { principal } = this.#outgoing;
     const isLate = this.#outgoing.isLate(nowMs);
     if (isLate) service.noteLateWrite(nowMs);
     if (isLate || nowMs > this.#deadlineMs) {
       this.#finish(isLate ? lateWrite : expired);
       return;
     }
-    const attemptMs = timeouts.attemptMsMax + graceMs;
+    const attemptMs = timeouts.attemptMsMax + transferMs(payloadBytes(request));
     const leftMs = Math.max(1, Math.min(this.#deadlineMs - nowMs, this.sender ? attemptMs : Number.POSITIVE_INFINITY));
     this.#ticket ??= service.identities.begin(principal.name, cachedBytesMaxOf(request), nowMs);
     if (this.#ticket === undefined) {

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '@holdfast/base';
 import {
+  batchCommandBytes,
   encodeQuery,
   type Failure,
   isQuick,
@@ -12,6 +13,7 @@ import {
   type RequestSink,
   scopeOfQuery,
   timeouts,
+  transferMs,
 } from '@holdfast/protocol';
 import type { Channel } from '@holdfast/transport';
 import {
@@ -82,7 +84,8 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
   ): void {
     const [logTimeMs, nowMs] = [this.#logTimeMs(), this.#clock.monotonicMs()];
     const sinceMs = target.sinceMs ?? nowMs;
-    const validity = target.sender?.validity(nowMs) ?? Number.POSITIVE_INFINITY;
+    const graceMs = transferMs(batchCommandBytes({ identity, operationCode, body }));
+    const validity = target.sender?.validity(nowMs, undefined, graceMs) ?? Number.POSITIVE_INFINITY;
     if (typeof validity !== 'number') {
       target.fail(number, unconfirmed);
       return;

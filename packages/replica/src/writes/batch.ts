@@ -64,7 +64,8 @@ export function consultSenders(
     const waiter = batch.waiters[position];
     if (command === undefined || waiter === undefined) continue;
     const isExpired = waiter.expiresAtMs <= nowMs;
-    const validity = isExpired ? 'never' : (waiter.target.sender?.validity(nowMs, leaderSinceMs) ?? waiter.expiresAtMs);
+    const { sender } = waiter.target;
+    const validity = isExpired ? 'never' : (sender?.validity(nowMs, leaderSinceMs, graceMs) ?? waiter.expiresAtMs);
     if (typeof validity === 'number') expiresAtMs = Math.min(expiresAtMs, waiter.expiresAtMs, validity + graceMs);
     else if (validity === 'later' && batch.proposedAtMs !== undefined) mustWait = true;
     else {
