@@ -8,6 +8,8 @@ import {
   timeouts,
   type Verifier,
   verifierOf,
+  type WriteSender,
+  type WriteValidity,
 } from '@holdfast/protocol';
 import type { Credential } from './credential.ts';
 import { localPrincipal, type Principal, rootPrincipal } from './principal.ts';
@@ -162,6 +164,29 @@ export class Authenticator {
       this.#watched.delete(entry);
       this.#schedule();
     };
+  }
+
+  /**
+   * Keeps a native client's writes from being proposed once its access token has ended. Closing the connection is not
+   * enough, because its writes outlive it. Undefined if the grant is not that of an access token.
+   */
+  senderOf(grant: Grant): WriteSender | undefined {
+    if (grant.principal.role === 'root') return undefined;
+    // All writes of a batch ask with the same time, so they share one check.
+    let checkedAtMs: number | undefined;
+    let result: WriteValidity = 'never';
+    const validity = (nowMs: number): WriteValidity => {
+      if (nowMs !== checkedAtMs) result = this.#writeValidity(grant, nowMs);
+      checkedAtMs = nowMs;
+      return result;
+    };
+    return { hasStrictTimeout: true, validity };
+  }
+
+  /** A proposal cannot be recalled, so a write with a long timeout gets a series of shorter ones. */
+  #writeValidity(grant: Grant, nowMs: number): WriteValidity {
+    if (this.#whyEnded(grant) !== undefined) return 'never';
+    return this.#tokens?.isRecent ? nowMs + timeouts.requestMs : 'later';
   }
 
   #match({ address }: Caller, credentials: readonly Credential[]): Grant | undefined {

@@ -84,6 +84,7 @@ export function respondingAs(
 ): ReplyTarget {
   return {
     sinceMs: target.sinceMs,
+    sender: target.sender,
     reply(number, _operation, response) {
       target.reply(number, type, response);
       onEnd?.(response);

@@ -181,7 +181,7 @@ class StartedWrite implements ReplyTarget {
   readonly #target: ReplyTarget;
 
   constructor(queue: WriteQueue, { cost, target, sender }: QueuedWrite, sinceMs: number) {
-    this.sender = sender;
+    this.sender = sender ?? target.sender;
     this.sinceMs = sinceMs;
     this.#queue = queue;
     this.#cost = cost;

@@ -33,6 +33,7 @@ import {
   timeouts,
   type WireReply,
   type WireRequest,
+  type WriteSender,
 } from '@holdfast/protocol';
 import type { Clock, Timer } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
@@ -126,6 +127,10 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     this.#timer = ports.clock.after(HANDSHAKE_TIMEOUT_MS, () => {
       this.refuse({ code: 'TIMEOUT', timeoutMs: HANDSHAKE_TIMEOUT_MS });
     });
+  }
+
+  get sender(): WriteSender | undefined {
+    return this.#handshake.sender;
   }
 
   get openRequests(): number {

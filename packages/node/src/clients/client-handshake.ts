@@ -28,6 +28,7 @@ import {
   RequestError,
   verifyClientAuthCode,
   type Welcome,
+  type WriteSender,
 } from '@holdfast/protocol';
 import type { Channel } from '@holdfast/transport';
 
@@ -59,6 +60,8 @@ interface HandshakeEvents {
 }
 
 export class ClientHandshake {
+  /** Set once the client has authenticated with an access token. */
+  sender: WriteSender | undefined;
   readonly #channel: Channel;
   readonly #ports: HandshakePorts;
   readonly #events: HandshakeEvents;
@@ -192,6 +195,7 @@ export class ClientHandshake {
     const granted = (grant: Grant): void => {
       if (this.#isClosed) return;
       this.#unwatch = authenticator.watch(grant, (reason) => onRefused(new RequestError(reason)));
+      this.sender = authenticator.senderOf(grant);
       onGranted(grant);
     };
     const result = authenticator.authenticate(caller, credentials);

@@ -30,9 +30,9 @@ import { isLarge, PendingLimits } from './pending-limits.ts';
 
 const batchBytesMax = new Threshold('replica.batchBytes', limits.batchBytesMax, [64, 4_096]);
 /**
- * A command with a `sender` expires no sooner than this, unless the `sender` sets an earlier limit; its timeout is
- * unaffected. A batch expires as soon as any of its commands does, so one very short timeout would expire the whole
- * batch. The extra time is safe, because each proposal first asks the `sender` whether the client still waits.
+ * A command with a `sender` expires no sooner than this, unless the `sender` sets an earlier limit or has a strict
+ * timeout; its timeout is unaffected. A batch expires as soon as any of its commands does, so one very short timeout would
+ * expire the whole batch. The extra time is safe, because each proposal first asks the `sender` whether the client still waits.
  */
 const EXPIRY_MS_MIN = 1_000;
 
@@ -122,7 +122,8 @@ export class Proposals {
     }
     const sinceMs = target.sinceMs ?? this.#ports.nowMs();
     const deadlineMs = sinceMs + timeoutMs;
-    const expiresAtMs = target.sender === undefined ? deadlineMs : Math.max(deadlineMs, sinceMs + EXPIRY_MS_MIN);
+    const isStrict = target.sender === undefined || target.sender.hasStrictTimeout === true;
+    const expiresAtMs = isStrict ? deadlineMs : Math.max(deadlineMs, sinceMs + EXPIRY_MS_MIN);
     this.#enqueue(command, { target, number, deadlineMs, expiresAtMs }, version);
     this.submitted += 1;
     this.#ports.wake();
