@@ -143,6 +143,17 @@ describe('uncommitted bytes', () => {
     assert.equal(raw.propose(new Uint8Array(10)).ok, true);
   });
 
+  it('shrink by what is applied, and end with the leadership', () => {
+    const cluster = led();
+    const { raw } = cluster.node(1);
+    for (const length of [6, 4]) raw.propose(new Uint8Array(length));
+    cluster.inject('MsgAppResp', 1, { from: 2, term: raw.term, index: 3 });
+    cluster.work(1);
+    assert.equal(raw.uncommittedBytes, 4);
+    raw.stepDown();
+    assert.equal(raw.uncommittedBytes, 0);
+  });
+
   it('let one proposal pass however large it is, and empty ones always', () => {
     const cluster = led({ uncommittedBytesMax: 10 });
     const { raw } = cluster.node(1);

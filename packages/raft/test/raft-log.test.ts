@@ -58,6 +58,7 @@ describe('log of stable and unstable entries', () => {
     assert.deepEqual(indexes(6, 11, 4 * size - 1), [6, 7, 8]);
     assert.deepEqual(indexes(6, 11, 4 * size), [6, 7, 8, 9]);
     assert.deepEqual(indexes(9, 11, 0), [9]);
+    assert.deepEqual(indexes(9, 10, 1_000), [9]);
     assert.deepEqual(indexes(9, 11, 2 * size), [9, 10]);
     assert.deepEqual(indexes(7, 9, 1_000), [7, 8]);
     assert.deepEqual(indexes(7, 7, 1_000), []);
@@ -68,6 +69,14 @@ describe('log of stable and unstable entries', () => {
     );
     assert.deepEqual(log.entries(11, 1_000), []);
     assert.equal(log.entries(5, 1_000), undefined);
+  });
+
+  it('leaves no gap where a stable entry exceeds the size limit, and an unstable one would fit', () => {
+    const view = new MemoryLog({ index: 5, term: 1, conf: CONF });
+    view.append([entry(6, 1), entry(7, 1, 'x'.repeat(100))]);
+    const log = new RaftLog({ view, applied: 5, applyingBytesMax: 1_000 });
+    log.append([entry(8, 1)]);
+    assert.deepEqual(log.entries(6, 100), [entry(6, 1)]);
   });
 
   it('finds where another log with an entry of some term may still meet it', () => {
@@ -221,6 +230,7 @@ describe('unstable entries', () => {
       log.append(entries);
       assert.deepEqual(pending(log), expected);
       assert.equal(log.lastIndex(), entries.at(-1)?.index);
+      assert.equal(log.unstable.offset, Math.min(9, entries[0].index));
     }
   });
 

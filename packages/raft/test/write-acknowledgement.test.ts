@@ -64,6 +64,19 @@ describe('acknowledgement of a write (etcd#1690)', () => {
     );
   });
 
+  it('completes a snapshot even in a later term, and neither an older nor a pending snapshot displaces the newest', () => {
+    const cluster = new Cluster();
+    const { raw, log } = cluster.node(1);
+    const { conf } = log.initialState();
+    for (const index of [5, 9, 7]) {
+      cluster.inject('MsgSnap', 1, { from: 2, term: 2, snapshot: { index, term: 2, conf } });
+      cluster.processReady(1);
+    }
+    cluster.inject('MsgHeartbeat', 1, { from: 3, term: 3 });
+    cluster.work(1);
+    assert.deepEqual([log.lastIndex(), raw.commitIndex, raw.status().applied, raw.isPromotable], [9, 9, 9, true]);
+  });
+
   it('applies nothing before it is durable here, even when it is committed', () => {
     const cluster = new Cluster();
     cluster.inject('MsgApp', 1, { from: 2, term: 1, index: 1, logTerm: 1, entries: entriesOfTerms(1), commit: 2 });

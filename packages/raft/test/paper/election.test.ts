@@ -52,6 +52,27 @@ describe('§5.2 leader election', () => {
     assert.equal(raw.state, 'StateCandidate');
   });
 
+  it('does not take a late vote for a pre-vote', () => {
+    const cluster = voter({ preVote: true });
+    const { raw } = cluster.node(1);
+    raw.campaign();
+    cluster.work(1);
+    cluster.inject('MsgVoteResp', 1, { from: 2, term: 3 });
+    assert.equal(raw.state, 'StatePreCandidate');
+  });
+
+  it('gives a late winner a whole election timeout to hear from a quorum, and is not repeated by a leader', () => {
+    const cluster = voter({ checkQuorum: true, electionTicks: 10 });
+    const { raw } = cluster.node(1);
+    raw.campaign();
+    cluster.work(1);
+    cluster.tick(1, 9);
+    cluster.inject('MsgVoteResp', 1, { from: 2, term: 4 });
+    cluster.tick(1, 9);
+    raw.campaign();
+    assert.equal(raw.state, 'StateLeader');
+  });
+
   it('starts after a timeout between one and two election timeouts, drawn anew each time', () => {
     // One draw for the start of each node, then one for each campaign.
     const draws = [0, 0, 0, 0.5, 0.999];
@@ -69,6 +90,7 @@ describe('§5.2 leader election', () => {
   it('is not started with a committed configuration change that is not applied (etcd#7280)', () => {
     const cluster = new Cluster();
     const { raw } = cluster.elect(1);
+    raw.propose(new Uint8Array(1));
     raw.proposeConfChange({
       transition: 'auto',
       changes: [{ type: 'ConfChangeRemoveNode', nodeId: 3 }],
@@ -77,7 +99,7 @@ describe('§5.2 leader election', () => {
     cluster.work(1);
     for (const message of cluster.take(2)) cluster.node(2).raw.step(message);
     cluster.work(2);
-    cluster.inject('MsgHeartbeat', 2, { from: 1, term: raw.term, commit: 3 });
+    cluster.inject('MsgHeartbeat', 2, { from: 1, term: raw.term, commit: 4 });
     cluster.processReady(2);
     cluster.node(2).raw.campaign();
     assert.equal(cluster.node(2).raw.state, 'StateFollower');

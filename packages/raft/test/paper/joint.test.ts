@@ -101,6 +101,17 @@ describe('thesis §4.3 joint consensus', () => {
     }
   });
 
+  it('confirms reads by the old half, even if the leader is alone in the new one', () => {
+    const cluster = led({ voters: 2 });
+    const { raw, reads } = cluster.node(1);
+    raw.proposeConfChange({ ...singleChange('ConfChangeRemoveNode', 2), transition: 'jointExplicit' });
+    cluster.settle();
+    cluster.isolate(1);
+    raw.readIndex(1);
+    cluster.settle();
+    assert.deepEqual([votersOf(cluster, 1), reads], [[[1], [1, 2]], []]);
+  });
+
   it('explicit: lasts until it is left by a change of its own, and until that is committed', () => {
     const cluster = joint();
     const { raw } = cluster.node(1);
@@ -202,6 +213,7 @@ describe('thesis §4.3 joint consensus', () => {
     for (const [isJoint, change] of [
       [true, singleChange('ConfChangeRemoveNode', 2)],
       [true, replace('jointExplicit')],
+      [true, { ...LEAVE, transition: 'jointExplicit' }],
       [false, LEAVE],
     ] as const) {
       const cluster = isJoint ? joint() : led({ learners: 2 });

@@ -137,6 +137,18 @@ describe('thesis §6.4.1 lease reads', () => {
     assert.equal(reads.length, before);
   });
 
+  it('end with the leadership, and resume in a term after a transfer', () => {
+    const cluster = leased();
+    const { raw } = cluster.node(1);
+    raw.stepDown(2);
+    cluster.settle();
+    raw.transferLeader(1);
+    cluster.settle();
+    assert.deepEqual([raw.isLeader, servesLocally(cluster)], [true, false]);
+    beat(cluster, 1);
+    assert.equal(servesLocally(cluster), true);
+  });
+
   it('make followers remember their leader', () => {
     const cluster = leased();
     cluster.node(2).raw.forgetLeader();

@@ -17,6 +17,25 @@ describe('thesis §4 membership', () => {
     cluster.elect(2);
   });
 
+  it('makes a leader step down when it becomes a learner', () => {
+    const cluster = led();
+    cluster.node(1).raw.proposeConfChange(singleChange('ConfChangeAddLearnerNode', 1));
+    cluster.settle();
+    assert.equal(cluster.node(1).raw.state, 'StateFollower');
+  });
+
+  it('takes only the first change of a batch', () => {
+    const cluster = led();
+    const data = encodeConfChange(singleChange('ConfChangeRemoveNode', 3));
+    const types = ['EntryNormal', 'EntryConfChangeV2', 'EntryConfChangeV2'] as const;
+    cluster.inject('MsgProp', 1, { from: 2, entries: types.map((type) => ({ term: 0, index: 0, type, data })) });
+    cluster.settle();
+    assert.deepEqual(
+      cluster.node(1).applied.map(({ index, type }) => `${index} ${type}`),
+      ['2 EntryNormal', '3 EntryNormal', '4 EntryConfChangeV2', '5 EntryNormal'],
+    );
+  });
+
   it('replaces a second change by an empty entry while the first is not applied', () => {
     const cluster = led();
     const { raw, log } = cluster.node(1);
@@ -215,6 +234,8 @@ describe('thesis §4 membership', () => {
   it('does not let a node that is no member of its own configuration start a campaign by mistake', () => {
     const cluster = led();
     const conf = { ...cluster.node(3).log.initialState().conf, voters: [1, 2] };
+    const entries = [{ term: 2, index: 3, type: 'EntryNormal', data: new Uint8Array(1) }] as const;
+    cluster.inject('MsgApp', 3, { from: 1, term: 2, index: 2, logTerm: 2, entries });
     // A snapshot of a configuration without this node is not taken: it could not follow it any more.
     cluster.inject('MsgSnap', 3, { from: 1, term: 2, snapshot: { index: 9, term: 2, conf } });
     cluster.work(3);
@@ -222,7 +243,7 @@ describe('thesis §4 membership', () => {
     assert.deepEqual([...cluster.node(3).raw.status().config.voters], [1, 2, 3]);
     assert.deepEqual(
       cluster.take(1, { type: 'MsgAppResp' }).map(({ index }) => index),
-      [2],
+      [3, 2],
     );
   });
 });

@@ -222,6 +222,9 @@ describe('thesis §6.4 read index', () => {
     cluster.heal();
     cluster.tick(1);
     cluster.settle();
+    // A later commit does not answer them again.
+    raw.propose(bytes('more'));
+    cluster.settle();
     assert.deepEqual(reads, [
       { index: 4, context: 1 },
       { index: 4, context: 2 },
@@ -287,12 +290,22 @@ describe('thesis §6.4 read index', () => {
     assert.deepEqual(former.reads, []);
   });
 
+  it('keeps the latest response of a voter when an earlier one follows it', () => {
+    const cluster = led({ voters: 5 });
+    const { raw, reads } = cluster.node(1);
+    for (const context of [1, 2]) raw.readIndex(context);
+    for (const context of [2, 1]) cluster.inject('MsgHeartbeatResp', 1, { from: 2, term: raw.term, context });
+    cluster.inject('MsgHeartbeatResp', 1, { from: 3, term: raw.term, context: 2 });
+    cluster.work(1);
+    assert.equal(reads.length, 2);
+  });
+
   it('ignores a response for a round that never began', () => {
     const cluster = led();
     const { raw, reads } = cluster.node(1);
     raw.readIndex(1);
     cluster.work(1);
-    cluster.inject('MsgHeartbeatResp', 1, { from: 2, term: raw.term, context: 99 });
+    for (const context of [2, 99]) cluster.inject('MsgHeartbeatResp', 1, { from: 2, term: raw.term, context });
     cluster.work(1);
     assert.deepEqual(reads, []);
   });

@@ -108,6 +108,11 @@ describe('thesis §6.4.1 lease reads, measured with a clock', () => {
     assert.equal(isElected(2), true);
   });
 
+  it('bind a node that starts without a term, however often it checks', () => {
+    const { raw } = new Cluster({ ...PRODUCT, readPolicy: 'lease', electionTicks: 10, leaseTiming }).node(1);
+    assert.deepEqual([raw.promiseRemainingMs, raw.promiseRemainingMs], [PROMISE_MS, PROMISE_MS]);
+  });
+
   it('are not requested by a leader that does not use them', () => {
     begin({ optionsOf: (id) => (id === 1 ? { readPolicy: 'readIndex' } : {}) });
     readsAlone();

@@ -35,6 +35,18 @@ describe('thesis §3.10 leadership transfer', () => {
     assert.equal(cluster.node(2).applied.length, cluster.node(1).applied.length);
   });
 
+  it('waits until the target has acknowledged the last entry', () => {
+    const cluster = led();
+    const { raw } = cluster.node(1);
+    for (const text of ['a', 'b']) raw.propose(bytes(text));
+    raw.transferLeader(2);
+    for (const index of [3, 4]) {
+      cluster.inject('MsgAppResp', 1, { from: 2, term: raw.term, index });
+      cluster.work(1);
+      assert.equal(cluster.sent('MsgTimeoutNow').length, index === 4 ? 1 : 0);
+    }
+  });
+
   it('refuses proposals meanwhile, and gives up after an election timeout', () => {
     const cluster = led();
     const { raw } = cluster.node(1);

@@ -38,6 +38,16 @@ describe('§5.4.1 election restriction: a vote', () => {
     assert.equal(voteResponse(cluster, { from: 2 })?.reject, false);
   });
 
+  it('is refused in a term whose leader is known, and so is a pre-vote', () => {
+    for (const type of ['MsgVote', 'MsgPreVote'] as const) {
+      const cluster = voter();
+      cluster.inject('MsgHeartbeat', 1, { from: 3, term: 4 });
+      cluster.inject(type, 1, { from: 2, term: 4, index: 5, logTerm: 2 });
+      cluster.work(1);
+      assert.equal(cluster.take(2)[0]?.reject, true, type);
+    }
+  });
+
   it('survives a restart', () => {
     const cluster = voter();
     assert.equal(voteResponse(cluster, { from: 2 })?.reject, false);
