@@ -98,7 +98,7 @@ export class RedisCaller implements Caller {
       await world.scheduler.sleep(inputs.random.between(0, 20)).then(session.client.end);
     const completed = (await Promise.all(sent)).filter(Boolean).length;
     if (session?.isProxied === true && inputs.random.chance(GETS_CHANCE)) await this.#sendGets(session);
-    if (session === undefined || session.client.isClosed || session.client.hasEnded) this.leave();
+    if (!session?.client.isOpen) this.leave();
     return 2 * completed > sent.length;
   }
 
@@ -123,7 +123,7 @@ export class RedisCaller implements Caller {
 
   async #sendGets(session: Session): Promise<void> {
     const { inputs, principal } = this.#ports;
-    if (session.client.isClosed || session.client.hasEnded) return;
+    if (!session.client.isOpen) return;
     const keys = inputs.begin(principal.scope).some(1, 4, () => bytesOf(inputs.key()));
     await Promise.all(keys.map((key) => this.#send(session, 'command', [['get', key]])));
   }

@@ -87,7 +87,7 @@ export class MessageWorkload implements Scenario {
   }
 
   #uncountedLoss(): string | undefined {
-    for (const { server, owed, numbers } of this.#inboxes.filter(isOpen)) {
+    for (const { server, owed, numbers } of this.#inboxes.filter(({ client }) => client.isOpen)) {
       for (const [number, isCounted] of owed) {
         if (!numbers.includes(number) && !isCounted())
           return `a subscriber at ${server.who} lacks ${number} from ${this.#senders[number]?.server.who}`;
@@ -108,7 +108,7 @@ export class MessageWorkload implements Scenario {
   }
 
   #inboxesOf(channel: string): Inbox[] {
-    return this.#inboxes.filter((inbox) => isOpen(inbox) && inbox.channel === channel);
+    return this.#inboxes.filter((inbox) => inbox.client.isOpen && inbox.channel === channel);
   }
 
   async #connect(channel = this.#random.pick(this.#channels)): Promise<Connection | undefined> {
@@ -125,7 +125,7 @@ export class MessageWorkload implements Scenario {
     const leaveChance = this.#random.pick([0, 0, 0.3]);
     for (let connection: Connection | undefined; !this.#isOver; await this.#target.pause()) {
       if (this.#random.chance(leaveChance)) connection?.client.end();
-      if (connection !== undefined && isOpen(connection)) continue;
+      if (connection?.client.isOpen) continue;
       connection = await this.#connect();
       if (connection !== undefined) this.#subscribe(connection);
     }
@@ -136,8 +136,7 @@ export class MessageWorkload implements Scenario {
     const inboxes = new Map<string, Inbox>();
     for (const command of this.#random.pick([['subscribe'], ['psubscribe'], ['subscribe', 'psubscribe']])) {
       inboxes.set(command, { ...connection, isConfirmed: false, numbers: [], owed: new Map() });
-      // In RESP3, success arrives as a push. A reply can only be an error, so it ends the connection.
-      void client.send(command, channel).then(client.end);
+      client.subscribe(command, channel);
     }
     this.#inboxes.push(...inboxes.values());
     client.onPush = (push) => {
@@ -168,7 +167,7 @@ export class MessageWorkload implements Scenario {
     while (!this.#isOver) {
       await this.#target.pause();
       const sender = await this.#connect();
-      while (sender !== undefined && isOpen(sender) && !this.#isOver) {
+      while (sender?.client.isOpen && !this.#isOver) {
         await Promise.all(Array.from({ length: random.pick([1, 1, 3]) }, () => this.#publish(sender)));
         if (random.chance(0.1)) sender.client.end();
         else await Promise.race([this.#target.pause(), this.#resumption()]);
@@ -198,10 +197,6 @@ export class MessageWorkload implements Scenario {
     this.#world.counts.owedMessages += owed.length;
     return receivers;
   }
-}
-
-function isOpen({ client }: Connection): boolean {
-  return !client.isClosed && !client.hasEnded;
 }
 
 function isOwed({ isConfirmed, server, counters, numbers }: Inbox, sender: Connection): boolean {

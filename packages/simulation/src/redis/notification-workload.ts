@@ -113,7 +113,7 @@ export class NotificationWorkload implements Scenario {
     const leaveChance = this.#random.pick([0, 0, 0.3]);
     for (let client: RespClient | undefined; !this.#isOver; await this.#target.pause()) {
       if (this.#random.chance(leaveChance)) client?.end();
-      if (client?.isClosed === false && !client.hasEnded) continue;
+      if (client?.isOpen) continue;
       const server = this.#world.proxies.route(chooseMachine(this.#machines, this.#random));
       client = connectRedis(server);
       const scope = this.#random.pick([...this.#prefixes, '']);
@@ -122,8 +122,7 @@ export class NotificationWorkload implements Scenario {
       client.onPush = (push) => this.#onPush(subscription, push);
       if ((await logIn(this.#world, client, scope, this.#random)) && Array.isArray(await client.send('HELLO', '3'))) {
         this.#subscriptions.push(subscription);
-        // In RESP3, success arrives as a push. A reply can only be an error, so it ends the connection.
-        void client.send('PSUBSCRIBE', ...prefixes.map((prefix) => `${KEYSPACE}${prefix}*`)).then(client.end);
+        client.subscribe('PSUBSCRIBE', ...prefixes.map((prefix) => `${KEYSPACE}${prefix}*`));
       } else client.end();
     }
   }
@@ -201,7 +200,7 @@ export class NotificationWorkload implements Scenario {
       if (notice !== expected)
         throw new Violation(INVARIANT, `a subscriber at ${who} hears of ${notice}; expected ${expected}`);
     }
-    if (client.isClosed || client.hasEnded) return undefined;
+    if (!client.isOpen) return undefined;
     if (from === 1 / 0) return 'its subscription';
     const restore = [...oracle.restores.values()].find(
       ({ start, outcome }) => start > position && outcome?.restored.size,

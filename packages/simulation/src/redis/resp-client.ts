@@ -36,9 +36,14 @@ export class RespClient {
     return client.#parse();
   }
 
+  /** Whether it can still send. */
+  get isOpen(): boolean {
+    return !this.isClosed && !this.hasEnded;
+  }
+
   /** Closes the sending half. Replies still arrive. */
   readonly end = (): void => {
-    if (!this.isClosed && !this.hasEnded) this.#end();
+    if (this.isOpen) this.#end();
     this.hasEnded = true;
   };
 
@@ -53,6 +58,11 @@ export class RespClient {
     }
     this.#unsent += `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`;
     return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  /** Sends a subscription in RESP3, where success arrives as a push. A reply can only be an error, so it ends the connection. */
+  subscribe(command: string, ...channels: readonly string[]): void {
+    void this.send(command, ...channels).then(this.end);
   }
 
   onData(text: string): void {
