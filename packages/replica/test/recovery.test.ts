@@ -109,6 +109,22 @@ describe('recovery from one survivor', function () {
     });
   }
 
+  it('makes every new file durable before it commits to them', async () => {
+    const staged = (names: Iterable<string>) => [...names].filter((name) => name.includes('recovery.new')).sort();
+    let files: { visible: string[]; durable: string[] } | undefined;
+    const disk: MemoryDisk = new MemoryDisk({
+      fault(operation, file) {
+        if (operation !== 'rename' || !file.includes('recovery.json')) return undefined;
+        const afterPowerCut = disk.copyAfterCrash(random.next, () => false);
+        files ??= { visible: staged(disk.paths()), durable: staged(afterPowerCut.files.keys()) };
+      },
+    });
+    disk.restore(original);
+    await runRecovery(disk);
+    assert.ok(files?.visible.length);
+    assert.deepEqual(files.durable, files.visible);
+  });
+
   it('remembers the retired members through a repeated recovery, until it retires others', async () => {
     const disk = new MemoryDisk();
     disk.restore(original);

@@ -26,6 +26,7 @@ describe('a session that was created at time 50 and backed up at revision 10', (
     readonly tombstone?: object;
     /** Recorded since revision 20. The restore began at index 30. */
     readonly missed?: object;
+    readonly flush?: object;
     /** A deletion of its user's sessions, as version 5 records it. */
     readonly mark?: object;
     readonly includesDeleted?: boolean;
@@ -43,6 +44,8 @@ describe('a session that was created at time 50 and backed up at revision 10', (
     [{ missed: { index: 30 }, includesDeleted: true }, 'deleted with a tombstone'],
     [{ missed: {}, includesDeleted: true }, 'restored'],
     [{ missed: { revision: 10 } }, 'restored'],
+    [{ flush: {} }, 'deleted with a tombstone'],
+    [{ flush: { prefix: 'b' } }, 'restored'],
     [{ session: { user: 'ann' }, mark: { revision: 10 } }, 'restored'],
     [{ missed: {}, version: 5 }, 'deleted'],
     [{ missed: {}, existing: { ...expired, createdRevision: 20 } }, 'deleted with a tombstone'],
@@ -60,16 +63,14 @@ describe('a session that was created at time 50 and backed up at revision 10', (
   ];
   for (const [given, outcome] of cases) {
     it(`is ${outcome} given ${JSON.stringify(given)}`, () => {
-      const { version = 6, session, existing, restore, tombstone, missed, mark, includesDeleted } = given;
+      const { version = 6, session, existing, restore, tombstone, missed, flush, mark, includesDeleted } = given;
+      const recorded = (fields?: object) => (fields ? [{ ...everywhere, revision: 21, index: 29, ...fields }] : []);
       const written: string[] = [];
       const ports = {
         state: { version, misses: { sinceRevision: 20, registeredIndex: 30, includesDeleted } },
         marks: { revocationsOf: () => [mark] },
         tombstones: { get: () => tombstone, removed: () => written.push('with a tombstone') },
-        misses: {
-          ofId: () => (missed ? [{ ...everywhere, revision: 21, index: 29, ...missed }] : []),
-          ofMany: () => [],
-        },
+        misses: { ofId: () => recorded(missed), ofMany: () => recorded(flush) },
       };
       const state = { mode: 'merge', deletedAfter: 10, generation: null, ...restore } as RestoreState;
       const recordOf = (fields?: object) =>
