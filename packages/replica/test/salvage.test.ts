@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { type Command, decodeValue, encodeStreamRow, encodeValue } from '@holdfast/protocol';
 import { checksum, Keyring, MasterKey, openEngine } from '@holdfast/storage';
 import { Random } from '../../../test-kit/src/random.ts';
@@ -351,6 +351,57 @@ describe('salvaging a data directory', function () {
       assert.deepEqual([machine.get('session:1'), machine.get('later')], [undefined, undefined]);
       assert.ok(machine.get('last'));
     });
+  });
+
+  describe('with log files that follow the last checkpoint', () => {
+    const logOut = (id: string): Command => ({ type: 'delete', ids: [id] });
+    const filler = (from: number) => ids.slice(from, from + 40).map((id) => write(id));
+    const users = ['early', 'middle', 'late', 'revoked', 'idle'];
+    const revocation: Command = { type: 'revoke-sessions', user: 'revoked', prefix: '' };
+
+    /** @param damage gets the path of the log file that has a given text */
+    async function salvaged(damage: (fileWith: (text: string) => string) => void): Promise<Survivor> {
+      const { ports } = await directoryWith(
+        [users.map((user) => store(user, { user }))],
+        [
+          ...[logOut('early'), store('first'), ...filler(100), store('mark 1'), ...filler(200)],
+          ...[logOut('middle'), ...filler(300), store('mark 2'), ...filler(400)],
+          ...[logOut('late'), revocation, ...filler(500), store('mark 3')],
+        ],
+        undefined,
+        false,
+        7,
+      );
+      const { logDirectory } = ports.directory;
+      const paths = readdirSync(logDirectory).map((name) => `${logDirectory}/${name}`);
+      damage((text) => paths.find((path) => readFileSync(path).includes(text)) ?? assert.fail(text));
+      return salvageSurvivor(ports, record);
+    }
+
+    const overwriteMark = (path: string, mark: string) => overwrite(path, readFileSync(path).indexOf(mark), 4);
+    const cases: Record<string, Parameters<typeof salvaged>[0]> = {
+      'a record in the middle': (fileWith) => overwriteMark(fileWith('mark 1'), 'mark 1'),
+      'the header of a file in the middle': (fileWith) => overwrite(fileWith('mark 1'), 0),
+      'a missing file': (fileWith) => rmSync(fileWith('mark 1')),
+      'two files': (fileWith) => {
+        for (const mark of ['mark 1', 'mark 2']) overwriteMark(fileWith(mark), mark);
+      },
+      'the header of the newest file': (fileWith) => overwrite(fileWith('mark 3'), 0),
+    };
+    for (const [name, damage] of Object.entries(cases)) {
+      it(`undoes no readable logout on either side of the damage: ${name}`, async () => {
+        const { machine, losses, close } = await salvaged(damage);
+        assert.deepEqual(
+          [...users, 'first'].filter((id) => machine.get(id) !== undefined),
+          ['idle', 'first'],
+        );
+        assert.match(losses.logProblem ?? '', /log file .* is damaged/);
+        assert.ok(losses.backupsInDoubt);
+        const isListed = losses.entries?.writes.some(({ user }) => user === 'revoked') === true;
+        assert.equal(isListed, !name.includes('newest'));
+        await close();
+      });
+    }
   });
 
   it('keeps the checkpoint if the log is damaged, and says so', async () => {

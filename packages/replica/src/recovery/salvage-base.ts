@@ -11,18 +11,14 @@ import {
   salvageCheckpoint,
   salvageSnapshot,
 } from '@holdfast/sessions';
-import type { Engine, Log, SnapshotFiles } from '@holdfast/storage';
+import type { Engine, SnapshotFiles } from '@holdfast/storage';
 import { coveredByLog, isCovered, isDamage } from '../state/storage-boot.ts';
-import { endsBefore } from './salvage-log.ts';
+import { endsBefore, type SalvagedLog } from './salvage-log.ts';
 import type { WorkEngines } from './work-engines.ts';
 
-export interface SalvageSources {
+export interface SalvageSources extends SalvagedLog {
   readonly path: string;
   readonly engines: WorkEngines;
-  /** Undefined if the log is unusable. */
-  readonly log: Log | undefined;
-  /** Why the end of the log is lost, if it is. */
-  readonly logProblem: string | undefined;
   readonly snapshotFiles: SnapshotFiles;
   readonly options: SessionMachineOptions;
 }

@@ -1,23 +1,25 @@
+/** Finds what is readable of a damaged log. */
 import type { LogIndex, SnapshotMeta, Term } from '@holdfast/raft';
-import {
-  describeStorageFailure,
-  Log,
-  type NodeRecord,
-  readWholeFile,
-  recoveryWorkPaths,
-  replaceWholeFile,
-  StorageError,
-} from '@holdfast/storage';
+import { describeStorageFailure, Log, type NodeRecord, StorageError } from '@holdfast/storage';
 import { logOptions } from '../state/storage-boot.ts';
 import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
 
-const segmentNamePattern = /^\d+\.log$/;
+const segmentNamePattern = /^\d{16}\.log$/;
 
-interface SalvagedLog {
-  /** Undefined if nothing of the last segment is usable. */
-  readonly log?: Log;
-  /** Why the end of the log is lost, if it is. */
-  readonly problem?: string;
+export interface SalvagedLog {
+  /** The part of the log that continues from the last checkpoint. Undefined if there is none. */
+  readonly log: Log | undefined;
+  /** The readable parts beyond the damage that ends `log`, oldest first. They cannot be replayed. */
+  readonly later: readonly Log[];
+  /** Why `log` is not the end of the whole log, if it is not. */
+  readonly problem: string | undefined;
+}
+
+/** Consecutive readable records. */
+interface Part {
+  readonly log: Log;
+  /** The damage that ends the part, if any. */
+  readonly problem: string | undefined;
 }
 
 export function endsBefore(log: Log, index: LogIndex, term: Term): boolean {
@@ -25,52 +27,85 @@ export function endsBefore(log: Log, index: LogIndex, term: Term): boolean {
 }
 
 /**
- * Reads the log or, if it is damaged, a copy of the segments after the damage. These often suffice for a replay,
- * because most of a log is older than the last checkpoint. If the last segment is damaged, the copy ends before the
- * damage.
- * @param snapshots the node's snapshots. A copy that ends before one of them is useless.
+ * Opens a log without changing it. Damage splits it into parts: one ends at the damaged record, and the next begins
+ * with the following file. Parts before the last checkpoint are left out, because no replay needs them.
+ * @param snapshots the node's snapshots. A part that damage ends before one of them is useless.
  */
 export async function openSalvageLog(
   ports: StorageBootPorts,
   record: NodeRecord,
   snapshots: readonly SnapshotMeta[],
 ): Promise<SalvagedLog> {
-  const { disk, directory } = ports;
-  const copy = `${recoveryWorkPaths(directory.path).replay}/log`;
-  const segments = (await disk.list(directory.logDirectory)).filter((name) => segmentNamePattern.test(name)).sort();
+  const { parts, firstProblem } = await readParts(ports, record);
+  const checkpointIndex = parts.at(-1)?.log.lastCheckpoint.index ?? 0;
+  const position = parts.findLastIndex(({ log }) => log.firstIndex() - 1 <= checkpointIndex);
+  const part = parts[position];
+  const isUseless =
+    part?.problem !== undefined && snapshots.some(({ index, term }) => endsBefore(part.log, index, term));
+  for (const { log } of parts.slice(0, isUseless ? position + 1 : Math.max(0, position))) await log.close();
+  return {
+    log: isUseless ? undefined : part?.log,
+    later: parts.slice(position + 1).map(({ log }) => log),
+    problem:
+      part === undefined ? (firstProblem ?? 'the log files after the last checkpoint are missing') : part.problem,
+  };
+}
+
+export async function closeSalvageLog({ log, later }: SalvagedLog): Promise<void> {
+  for (const part of [log, ...later]) await part?.close();
+}
+
+async function readParts(
+  ports: StorageBootPorts,
+  record: NodeRecord,
+): Promise<{ readonly parts: readonly Part[]; readonly firstProblem: string | undefined }> {
+  const names = await ports.disk.list(ports.directory.logDirectory);
+  const files = names.filter((name) => segmentNamePattern.test(name)).sort();
+  const parts: Part[] = [];
+  let firstProblem: string | undefined;
+  try {
+    do {
+      const rest = await openPart(ports, record, files);
+      if (!(rest instanceof StorageError)) return { parts: [...parts, rest], firstProblem };
+      const { failure } = rest;
+      const problem = describeStorageFailure(failure);
+      firstProblem ??= problem;
+      const damaged = files.findIndex((name) => 'file' in failure && failure.file.endsWith(name));
+      if (damaged < 0) break;
+      const upToDamage = files.splice(0, damaged + 1);
+      let before = await openPart(ports, record, upToDamage, true);
+      // A file whose header is damaged cannot be opened at all.
+      if (before instanceof StorageError) before = await openPart(ports, record, upToDamage.slice(0, -1));
+      if (!(before instanceof StorageError)) parts.push({ log: before.log, problem });
+    } while (files.length > 0);
+    return { parts, firstProblem };
+  } catch (error) {
+    for (const { log } of parts) await log.close();
+    throw error;
+  }
+}
+
+/** Returns the error if the files are damaged or missing, and throws any other. */
+async function openPart(
+  ports: StorageBootPorts,
+  record: NodeRecord,
+  files: readonly string[],
+  truncatesDamage = false,
+): Promise<Part | StorageError> {
   let problem: string | undefined;
-  let truncatesDamage = false;
-  for (let path = directory.logDirectory; ; path = copy) {
-    try {
-      let tornTail: string | undefined;
-      const log = await Log.open(disk, {
-        ...logOptions(ports, record),
-        directory: path,
-        readOnly: true,
-        truncatesDamage,
-        onTornTail: (tail) => {
-          tornTail = `the write after entry ${tail.lastIndex} is torn or damaged, and may have been acknowledged: ${tail.problem}`;
-        },
-      });
-      if (tornTail !== undefined) return { log, problem: tornTail };
-      if (problem === undefined || !truncatesDamage) return { log };
-      if (!snapshots.some(({ index, term }) => endsBefore(log, index, term))) return { log, problem };
-      await log.close();
-      return { problem };
-    } catch (error) {
-      if (!(error instanceof StorageError) || !['LOG_DAMAGED', 'LOG_MISSING'].includes(error.code)) throw error;
-      const { failure } = error;
-      problem ??= describeStorageFailure(failure);
-      const damaged = segments.findIndex((name) => 'file' in failure && failure.file.endsWith(name));
-      if (damaged < 0 || truncatesDamage) return { problem };
-      if (damaged === segments.length - 1) truncatesDamage = true;
-      else segments.splice(0, damaged + 1);
-    }
-    await disk.remove(copy);
-    await disk.makeDirectory(copy);
-    for (const name of segments) {
-      const bytes = await readWholeFile(disk, `${directory.logDirectory}/${name}`);
-      if (bytes !== undefined) await replaceWholeFile(disk, copy, name, [bytes]);
-    }
+  try {
+    const log = await Log.open(ports.disk, {
+      ...logOptions(ports, record),
+      readOnly: true,
+      files,
+      truncatesDamage,
+      onTornTail: (tail) => {
+        problem = `the write after entry ${tail.lastIndex} is torn or damaged, and may have been acknowledged: ${tail.problem}`;
+      },
+    });
+    return { log, problem };
+  } catch (error) {
+    if (error instanceof StorageError && ['LOG_DAMAGED', 'LOG_MISSING'].includes(error.code)) return error;
+    throw error;
   }
 }

@@ -5,11 +5,19 @@ import type { Engine, NodeRecord } from '@holdfast/storage';
 import { ApplyFailure } from '../state/apply-failure.ts';
 import { isCovered, machineOptionsOf, openSnapshotFiles } from '../state/storage-boot.ts';
 import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
-import { checkUntil, commandEntries, entriesAfter, exactReplayer, finishRestore, replayLog } from './log-replay.ts';
+import {
+  checkUntil,
+  commandEntries,
+  type DroppedEntries,
+  entriesAfter,
+  exactReplayer,
+  finishRestore,
+  replayLog,
+} from './log-replay.ts';
 import { IN_DOUBT, type Losses, lossesOf } from './losses.ts';
 import { historyOfLost, newestBackupIndex } from './lost-history.ts';
 import { openSalvageBase, type SalvageSources } from './salvage-base.ts';
-import { openSalvageLog } from './salvage-log.ts';
+import { closeSalvageLog, openSalvageLog } from './salvage-log.ts';
 import { refuseEmpty, type Survivor } from './survivor.ts';
 import { WorkEngines } from './work-engines.ts';
 
@@ -31,14 +39,16 @@ export async function salvageSurvivor(
 ): Promise<Survivor> {
   const engines = new WorkEngines(ports, record);
   const snapshotFiles = await openSnapshotFiles({ ...ports, readOnly: true }, record);
-  const { log, problem } = await openSalvageLog(ports, record, snapshotFiles.list());
+  const readable = await openSalvageLog(ports, record, snapshotFiles.list());
+  const { log, later } = readable;
   try {
     const options = machineOptionsOf(ports, record);
-    const sources = { path: ports.directory.path, engines, log, logProblem: problem, snapshotFiles, options };
+    const sources = { path: ports.directory.path, engines, ...readable, snapshotFiles, options };
     const { machine, losses } = await salvageUntilFailure(ports, sources, until);
-    const { term = 0, commit = 0 } = log?.initialState().hardState ?? {};
+    const { commit = 0 } = log?.initialState().hardState ?? {};
+    const { term = 0 } = (later.at(-1) ?? log)?.initialState().hardState ?? {};
     const lastIndex = log?.lastIndex() ?? 0;
-    await log?.close();
+    await closeSalvageLog(readable);
     let closing: Promise<void> | undefined;
     return {
       record,
@@ -50,7 +60,7 @@ export async function salvageSurvivor(
       close: () => (closing ??= machine.close().then(() => engines.close())),
     };
   } catch (error) {
-    await log?.close().catch(() => {});
+    await closeSalvageLog(readable).catch(() => {});
     await engines.close();
     throw error;
   }
@@ -79,7 +89,7 @@ async function salvage(
   until?: LogIndex,
   failure?: string,
 ): Promise<Salvaged> {
-  const { engines, log, options } = sources;
+  const { engines, log, later, options } = sources;
   const { engine, salvage: before } = await openSalvageBase(sources);
   await engines.release(engine);
   const logUpTo = (index: LogIndex) => (log === undefined ? [] : commandEntries(log, 0, index + 1));
@@ -98,15 +108,15 @@ async function salvage(
     await machine.close();
   }
   const { appliedIndex } = machine;
-  const entries = (log && entriesAfter(log, appliedIndex)) ?? null;
+  const entries = droppedEntries(sources, appliedIndex, continues);
   // The entries that were not replayed may hold acknowledged writes in two cases: there is a gap between the state and
   // the log, or the replay failed on a damaged state. An entry that fails on an intact state fails on every node, so
   // neither it nor a later entry was ever applied.
-  const hasLostWrites = !continues || (isLossy && failure !== undefined);
+  const hasLostWrites = !continues || later.length > 0 || (isLossy && failure !== undefined);
   const lostWrites = hasLostWrites ? (entries?.writes ?? []) : [];
   const lostIds = new Set(lostWrites.flatMap(({ ids }) => ids));
   const lostUsers = new Set(lostWrites.map(({ user }) => user));
-  const isOutdated = !continues && appliedIndex < (log?.lastCheckpoint.index ?? 0);
+  const isOutdated = !continues && appliedIndex < ((later.at(-1) ?? log)?.lastCheckpoint.index ?? 0);
   const { salvaged, after } = await dropDamaged(sources, engine, (record) => {
     if (lossy?.isInDoubt(record) || lostIds.has(record.id) || lostUsers.has(record.user ?? '')) return IN_DOUBT;
     if (isOutdated) return 'only an outdated checkpoint is readable';
@@ -116,14 +126,29 @@ async function salvage(
   const history = historyOfLost(salvaged, log, before === undefined ? [after] : [before, after]);
   const isMissing = (id: string) => salvaged.get(id) === undefined;
   const found = lossesOf(before, lossy, after, [...history.namedIds].filter(isMissing));
-  const losses = { ...found, entries, logProblem: sources.logProblem ?? failure ?? gap };
+  const losses = { ...found, entries, logProblem: sources.problem ?? failure ?? gap };
   const doubtfulIds = losses.sessions.flatMap(({ id, problem }) => (problem === IN_DOUBT ? [id] : []));
-  const isEvidenceLost = hasLostWrites || !!sources.logProblem || losses.tombstones > 0 || losses.lostRestore;
+  const isEvidenceLost = hasLostWrites || !!sources.problem || losses.tombstones > 0 || losses.lostRestore;
   const doubtful = isEvidenceLost ? 'all' : history.firstKnownIndex;
   salvaged.restores.withhold([...history.changedIds, ...lostIds, ...doubtfulIds].filter(isMissing), doubtful);
   if (losses.sessions.length + losses.unidentifiedSessions > 0) salvaged.restores.noteDroppedSessions();
   const backupsInDoubt = doubtful === 'all' || doubtful > newestBackupIndex(salvaged);
   return { machine: salvaged, losses: { ...losses, backupsInDoubt } };
+}
+
+/** The readable entries that the state lacks. @param isReplayed whether `log` was replayed up to `appliedIndex` */
+function droppedEntries(
+  { log, later }: SalvageSources,
+  appliedIndex: LogIndex,
+  isReplayed: boolean,
+): DroppedEntries | null {
+  // A replay may have applied uncommitted entries, which later ones with the same indexes have replaced.
+  const beyond = later.map((part) => entriesAfter(part, isReplayed ? 0 : appliedIndex));
+  const found = [log && entriesAfter(log, appliedIndex), ...beyond].filter((entries) => entries !== undefined);
+  const lastIndex = found.at(-1)?.lastIndex;
+  if (lastIndex === undefined) return null;
+  const writes = found.flatMap((entries) => entries.writes);
+  return { firstIndex: Math.min(appliedIndex + 1, lastIndex), lastIndex, writes };
 }
 
 async function dropDamaged(

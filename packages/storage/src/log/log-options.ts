@@ -38,6 +38,8 @@ export interface LogOptions {
   readonly queueSizeBytesMax?: number | undefined;
   /** Ends the log at a damaged record of the last segment, losing durable entries. Use it only with `readOnly`. */
   readonly truncatesDamage?: boolean | undefined;
+  /** Reads only the segment files with these names, which may begin after the last checkpoint. Only with `readOnly`. */
+  readonly files?: readonly string[] | undefined;
   /** Opens the log without changing its files. A torn tail is skipped, and nothing may be appended. */
   readonly readOnly?: boolean | undefined;
   /** Called if the log ends in an incomplete write. */

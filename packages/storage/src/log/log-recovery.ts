@@ -61,9 +61,10 @@ export async function recoverLog(
   directory: string,
   identity: LogIdentity,
   keyring: Keyring | undefined,
-  { truncatesDamage = false, readOnly = false }: Pick<LogOptions, 'truncatesDamage' | 'readOnly'> = {},
+  { truncatesDamage = false, readOnly = false, files }: Pick<LogOptions, 'truncatesDamage' | 'readOnly' | 'files'> = {},
 ): Promise<RecoveredLog> {
-  const sequences = (await disk.list(directory)).map(firstSequenceOf).filter((sequence) => sequence !== undefined);
+  const names = files ?? (await disk.list(directory));
+  const sequences = names.map(firstSequenceOf).filter((sequence) => sequence !== undefined);
   sequences.sort((one, other) => one - other);
   if (sequences.length === 0) throw new StorageError({ code: 'LOG_MISSING', directory });
   const replay = new Replay();
@@ -72,7 +73,7 @@ export async function recoverLog(
       const path = `${directory}/${segmentName(firstSequence)}`;
       await readSegment({ disk, identity, keyring, replay, truncatesDamage, readOnly }, path, sequences[number + 1]);
     }
-    return await replay.finish(directory, readOnly);
+    return await replay.finish(directory, readOnly, files !== undefined);
   } catch (error) {
     for (const segment of replay.segments) await segment.file.close().catch(() => {});
     throw error;
@@ -299,14 +300,14 @@ class Replay {
     if (entries.length > 0) segment.indexMax = index;
   }
 
-  async finish(directory: string, readOnly: boolean): Promise<RecoveredLog> {
+  async finish(directory: string, readOnly: boolean, isPartial: boolean): Promise<RecoveredLog> {
     const last = this.segments.at(-1);
     const first = this.segments[0];
     if (last === undefined || first === undefined || this.sequence === undefined) {
       throw new StorageError({ code: 'LOG_MISSING', directory });
     }
     const checkpoint = this.#checkpoint;
-    if (checkpoint === undefined || this.index.base.index > checkpoint.index) {
+    if (checkpoint === undefined || (this.index.base.index > checkpoint.index && !isPartial)) {
       const problem = `earlier log files are missing: no checkpoint covers the entries up to ${this.index.base.index}`;
       throw new StorageError({ code: 'LOG_DAMAGED', file: first.path, offset: 0, problem });
     }
