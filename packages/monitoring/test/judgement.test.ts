@@ -74,6 +74,13 @@ describe('the health verdict', () => {
     assert.deepEqual(codesOf({}, {}, {}, { ...learner, waitsToVoteSinceMs: atMs - 1_000 }), []);
   });
 
+  it('suggests IDs if a lost member and its successor share an address', () => {
+    const successor = { nodeId: 4, name: 'n3', address: 'n3:7400', role: 'learner' } as const;
+    const { findings } = verdictOf(clusterOf([{}, {}, { ...down(90_000), nodeId: 3 }, successor]));
+    assert.equal(findings.find(({ code }) => code === 'learner-waits')?.command, 'holdfast replace 3 4');
+    assert.match(findings.find(({ code }) => code === 'node-down')?.text ?? '', /"holdfast remove 3"/);
+  });
+
   it('backups that failed, hang, are damaged, or are late; the newest of all nodes counts', () => {
     assert.deepEqual(codesOf({ backup: { ...backup, problem: 'EACCES' } }), ['backup-failed']);
     assert.deepEqual(codesOf({ backup: { ...backup, runningMs: atMs - 400_000 } }), ['backup-stalled']);

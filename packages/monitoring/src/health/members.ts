@@ -1,6 +1,6 @@
 import { type Check, perNode, type TitledFinding, warning } from './check.ts';
 import { isUp, isVoter, type JudgedCluster, type JudgedNode } from './cluster.ts';
-import { argument, duration, nameAndAddress } from './wording.ts';
+import { duration, memberArgument, nameAndAddress } from './wording.ts';
 
 /** A caught-up learner causes a warning after this long. Promotion normally takes under a second. */
 const WAITS_TO_VOTE_AFTER_MS = 30_000;
@@ -32,17 +32,24 @@ function learner(node: JudgedNode, { atMs, nodes }: JudgedCluster): TitledFindin
   const namesake = nodes.find((other) => isVoter(other) && other.name === node.name && !isUp(other));
   if (namesake !== undefined) {
     const text = `Learner ${nameAndAddress(node)} has the same name as the unreachable voter at ${namesake.address}. Confirm the replacement, or promote it as an additional voter.`;
-    return [warning('learner-waits', problem, text, `holdfast replace ${argument(namesake)} ${argument(node)}`)];
+    return [
+      warning(
+        'learner-waits',
+        problem,
+        text,
+        `holdfast replace ${memberArgument(namesake, nodes)} ${memberArgument(node, nodes)}`,
+      ),
+    ];
   }
   const { waitsToVoteSinceMs: sinceMs } = node;
   if (sinceMs === null || atMs - sinceMs < WAITS_TO_VOTE_AFTER_MS) return [];
   const text = `${nameAndAddress(node)} caught up ${duration(atMs - sinceMs)} ago but is still a learner. Promote it.`;
-  return [warning('learner-waits', problem, text, `holdfast promote ${argument(node)}`)];
+  return [warning('learner-waits', problem, text, `holdfast promote ${memberArgument(node, nodes)}`)];
 }
 
-function drained(node: JudgedNode, { atMs }: JudgedCluster): TitledFinding[] {
+function drained(node: JudgedNode, { atMs, nodes }: JudgedCluster): TitledFinding[] {
   const { name, drainedUntilMs } = node;
   if (drainedUntilMs === null || drainedUntilMs <= atMs) return [];
   const text = `${name} is drained for another ${duration(drainedUntilMs - atMs)}. Stop it, or cancel the drain.`;
-  return [warning('node-drained', 'a node is drained', text, `holdfast drain ${argument(node)} --for 0`)];
+  return [warning('node-drained', 'a node is drained', text, `holdfast drain ${memberArgument(node, nodes)} --for 0`)];
 }

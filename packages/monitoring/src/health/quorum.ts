@@ -1,7 +1,7 @@
 import { splitHostPort } from '@holdfast/base';
 import { bad, type Check, notice, perNode, type TitledFinding, warning } from './check.ts';
 import { isUp, isVoter, type JudgedCluster, type JudgedNode, quorumOf } from './cluster.ts';
-import { argument, duration, keyOption, listed, nameAndAddress, names } from './wording.ts';
+import { argument, duration, keyOption, listed, memberArgument, nameAndAddress, names } from './wording.ts';
 
 /** Downtime known to be shorter than this causes no warning, because connections take time to open and may drop briefly. */
 const DOWN_AFTER_MS = 2_000;
@@ -19,8 +19,8 @@ export const quorum: Check = {
     const down = nodes.filter((node) => isDown(node, atMs));
     return [
       ...availability(cluster, voters),
-      ...margin(voters, down.filter(isVoter)),
-      ...perNode(down, (node) => nodeDown(node, atMs, hasQuorum(cluster))),
+      ...margin(nodes, down.filter(isVoter)),
+      ...perNode(down, (node) => nodeDown(node, cluster)),
       ...layout(voters),
     ];
   },
@@ -62,7 +62,8 @@ function noQuorum(voters: readonly JudgedNode[]): TitledFinding {
   return bad('no-majority', 'No quorum: reads and writes are unavailable', text, RECOVER);
 }
 
-function margin(voters: readonly JudgedNode[], down: readonly JudgedNode[]): TitledFinding[] {
+function margin(nodes: readonly JudgedNode[], down: readonly JudgedNode[]): TitledFinding[] {
+  const voters = nodes.filter(isVoter);
   const [first] = voters;
   const up = voters.length - down.length;
   if (first === undefined || voters.length < 2 || up !== quorumOf(voters.length)) return [];
@@ -75,11 +76,13 @@ function margin(voters: readonly JudgedNode[], down: readonly JudgedNode[]): Tit
   // Removing the stopped voters restores fault tolerance only if at least three voters remain.
   if (up < 3) return [warning('no-spare', problem, `${text} Restart or replace ${names(down)}.`)];
   const advice = `Stopped voters still count. If you scaled down, remove ${names(down)} to regain fault tolerance.`;
-  const remove = down.map((node) => `holdfast remove ${argument(node)}`).join(' && ');
+  const remove = down.map((node) => `holdfast remove ${memberArgument(node, nodes)}`).join(' && ');
   return [warning('no-spare', problem, `${text} ${advice}`, remove)];
 }
 
-function nodeDown(node: JudgedNode, atMs: number, canChangeMembers: boolean): TitledFinding {
+function nodeDown(node: JudgedNode, cluster: JudgedCluster): TitledFinding {
+  const { atMs, nodes } = cluster;
+  const canChangeMembers = hasQuorum(cluster);
   const since = node.downSinceMs === null ? 'is down' : `has been down for ${duration(atMs - node.downSinceMs)}`;
   // No restart command is suggested: the node's options, such as --token-file, are unknown here and would be missing.
   const found = (advice: string) =>
@@ -89,7 +92,9 @@ function nodeDown(node: JudgedNode, atMs: number, canChangeMembers: boolean): Ti
     const next = canChangeMembers ? ', or let the new node join as its replacement' : ' if it still exists';
     return found(`Its address is used by a node with an empty or different data directory. Mount the original${next}.`);
   }
-  const removal = canChangeMembers ? ` If it is permanently gone, run "holdfast remove ${argument(node)}".` : '';
+  const removal = canChangeMembers
+    ? ` If it is permanently gone, run "holdfast remove ${memberArgument(node, nodes)}".`
+    : '';
   return found(`Restart it with its usual options, or check the network.${removal}`);
 }
 

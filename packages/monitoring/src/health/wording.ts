@@ -17,6 +17,12 @@ export function argument({ address }: JudgedNode): string {
   return /^[\w.:-]+$/.test(address) ? address : `'${address.replaceAll("'", `'\\''`)}'`;
 }
 
+/** Identifies a member in a suggested command: by its address, or by its ID if another member has that address too. */
+export function memberArgument(node: JudgedNode, nodes: readonly JudgedNode[]): string {
+  const isShared = nodes.some((other) => other.address === node.address && other.nodeId !== node.nodeId);
+  return isShared && node.nodeId !== undefined ? String(node.nodeId) : argument(node);
+}
+
 /** The key file option for suggested commands that write sessions to disk. Empty unless a node encrypts its data. */
 export function keyOption(nodes: readonly JudgedNode[]): string {
   return nodes.some(({ info }) => info?.encryptedAtRest === true) ? ' --encryption-key-file KEYS' : '';
