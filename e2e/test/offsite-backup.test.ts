@@ -43,9 +43,18 @@ describe('the off-site backup job', function () {
     return run([], { ...variables, CREDENTIALS_DIRECTORY: directory });
   }
 
-  async function addChain(parent: string, name: string, files = ['0001.data', '0001.manifest']): Promise<void> {
+  async function addChain(
+    parent: string,
+    name: string,
+    files = ['0001.data', '0001.manifest'],
+    logTimeMs = nowMs,
+  ): Promise<void> {
     await mkdir(join(parent, name), { recursive: true });
-    const manifest = JSON.stringify({ bytes: 4, sha256: createHash('sha256').update('data').digest('hex') }, null, 2);
+    const manifest = JSON.stringify(
+      { logTimeMs, bytes: 4, sha256: createHash('sha256').update('data').digest('hex') },
+      null,
+      2,
+    );
     for (const file of files) await writeFile(join(parent, name, file), file.endsWith('manifest') ? manifest : 'data');
   }
 
@@ -110,6 +119,14 @@ describe('the off-site backup job', function () {
     assert.doesNotMatch((await run(['copy'], { BACKUP_KEEP_DAYS: '0' })).stdout, /removed/);
     assert.equal((await run(['copy'])).code, 0);
     assert.deepEqual(await readdir(remote), [needed, unfinished, current, 'other']);
+  });
+
+  it("removes no chain early if the host's clock is ahead of the cluster's", async () => {
+    const chains = [daysAgo(410), daysAgo(380), daysAgo(370), daysAgo(366)];
+    for (const chain of [daysAgo(420), ...chains]) await addChain(remote, chain);
+    await addChain(local, daysAgo(0), undefined, nowMs - 365 * 86_400_000);
+    assert.equal((await run(['copy'])).code, 0);
+    assert.deepEqual(await readdir(remote), [...chains, daysAgo(0)]);
   });
 
   it('repairs a truncated file, but only from an intact one', async () => {
