@@ -79,7 +79,7 @@ export class BackupSeries {
   async take(client: BackupClient, onProgress: () => void): Promise<TakenInSeries> {
     await requireQuorum(client);
     const taken = await acrossNodeChanges(() => this.#takePart(client, onProgress), this.#options.warn);
-    await this.#removeOld(client, onProgress);
+    await this.#removeOld(taken.path, client, onProgress);
     return taken;
   }
 
@@ -133,12 +133,12 @@ export class BackupSeries {
   }
 
   /** Logs a failure instead of throwing, because the new backup is valid regardless. */
-  async #removeOld(client: BackupClient, onProgress: () => void): Promise<void> {
+  async #removeOld(newestPath: string, client: BackupClient, onProgress: () => void): Promise<void> {
     const { keep, log } = this.#options;
     if (keep === undefined) return;
     try {
       await removeOldBackups(
-        { ...this.#options, directory: this.#directory, keep, client },
+        { ...this.#options, directory: this.#directory, newestPath, keep, client },
         { at: onProgress, end: () => {} },
       );
       this.#removalProblem = undefined;

@@ -1,10 +1,10 @@
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { invalid, RECOVERY_REVISION_GAP } from '@holdfast/protocol';
+import { invalid } from '@holdfast/protocol';
 import type { BackupDirectory } from '@holdfast/storage';
 import { type KeyOptions, linksOf, lockBackup, openBackup } from './backup-files.ts';
 import type { BackupClient, BackupLog, ProgressSink } from './ports.ts';
-import { salvageRevisionOf } from './restore-guards.ts';
+import { salvageRevisionOf, spansRecovery } from './restore-guards.ts';
 import { backupsBelow } from './series-names.ts';
 import { verifyBackup } from './verify-backup.ts';
 
@@ -16,6 +16,8 @@ const removedName = /^\d{8}T\d{6}Z\.removed$/;
 
 export interface RemovalOptions extends KeyOptions {
   readonly directory: string;
+  /** The chain that was just taken or extended. Later names, as from a clock that was ahead, are ignored. */
+  readonly newestPath: string;
   /** How many intact chains (judged by file sizes) to keep, including the newest. */
   readonly keep: number;
   readonly client: BackupClient;
@@ -33,12 +35,11 @@ export interface RemovalOptions extends KeyOptions {
  * @throws {RequestError | StorageError} if the newest chain is damaged; nothing is removed then
  */
 export async function removeOldBackups(options: RemovalOptions, progress: ProgressSink): Promise<void> {
-  const { directory, keep, client, log, nowMs } = options;
+  const { directory, newestPath, keep, client, log, nowMs } = options;
   if (!(keep >= 1)) throw invalid(`keep is ${keep}`, 'keep at least 1 backup');
   await removeRest(directory);
-  const paths = [...(await backupsBelow(directory, nowMs()))].reverse();
-  const [newestPath] = paths;
-  if (newestPath === undefined || paths.length <= keep) return;
+  const paths = (await backupsBelow(directory, nowMs())).filter((path) => path <= newestPath).reverse();
+  if (paths.length <= keep) return;
   const newest = await openBackup(newestPath, options);
   const parts = linksOf(newest, newestPath);
   const { clusterId } = parts[0];
@@ -49,9 +50,7 @@ export async function removeOldBackups(options: RemovalOptions, progress: Progre
     const backup = await ofCluster(path, clusterId, options);
     if (backup === undefined) continue;
     const chain = linksOf(backup, path);
-    // `holdfast recover` adds at least `RECOVERY_REVISION_GAP` to the revision, so a jump between two chains reveals a
-    // recovery. Half the gap suffices: the jump is smaller if the recovered node was behind the older chain.
-    const precedesRecovery = keptRevision - (chain.at(-1) ?? chain[0]).revision > RECOVERY_REVISION_GAP / 2;
+    const precedesRecovery = spansRecovery((chain.at(-1) ?? chain[0]).revision, keptRevision);
     const isKept = whole < keep || (precedesRecovery && (await salvageRevisionOf(client)) !== 0);
     if (!isKept) old.unshift(path);
     else if (await isWhole(backup)) {

@@ -3,7 +3,13 @@
  * later changes, as after `recover --salvage`. Merging it into the cluster might then undo logouts by restoring deleted
  * sessions.
  */
-import { type BackupPosition, isRequestError, type RestoreOutcome, type RestoreStatusQuery } from '@holdfast/protocol';
+import {
+  type BackupPosition,
+  isRequestError,
+  RECOVERY_REVISION_GAP,
+  type RestoreOutcome,
+  type RestoreStatusQuery,
+} from '@holdfast/protocol';
 import { positionOfOtherCluster } from '@holdfast/sessions';
 import type { BackupClient } from './ports.ts';
 
@@ -32,6 +38,14 @@ export async function doubtOf(
  */
 export async function salvageRevisionOf(client: BackupClient): Promise<number | undefined> {
   return (await statusOf(client, { backup: { revision: 0, index: 0 }, withSalvage: true }))?.salvageRevision;
+}
+
+/**
+ * Whether `holdfast recover`, which adds at least `RECOVERY_REVISION_GAP`, ran between two revisions of a cluster. Half
+ * the gap suffices: the jump is smaller if the recovered node was behind the earlier revision.
+ */
+export function spansRecovery(earlier: number, later: number): boolean {
+  return later - earlier > RECOVERY_REVISION_GAP / 2;
 }
 
 async function statusOf(

@@ -9,14 +9,14 @@
  * repairs a node by dropping its damaged data, or when the cluster drops tombstones to free space.
  */
 import { formatTime, Threshold } from '@holdfast/base';
-import { invalid, isRequestError, type RestoreOutcome } from '@holdfast/protocol';
+import { type BackupPosition, invalid, isRequestError, type RestoreOutcome } from '@holdfast/protocol';
 import { latestExpiryIn, REVISION_OF_OTHER_CLUSTER, type RestoreChunk, TOMBSTONE_KEPT_MS } from '@holdfast/sessions';
 import { type BackupDirectory, type BackupPart, wallTimeOf } from '@holdfast/storage';
 import { type BackupLinks, bytesOf } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink, type RestoreHost } from './ports.ts';
 import { type BackupLoss, type StateAtPoint, stateAt } from './replay-backup.ts';
 import { requireQuorum } from './require-quorum.ts';
-import { doubtOf, salvageRevisionOf } from './restore-guards.ts';
+import { doubtOf, salvageRevisionOf, spansRecovery } from './restore-guards.ts';
 import { type PointOptions, type RestorePoint, restorePoint } from './restore-point.ts';
 import { Registration } from './restore-registration.ts';
 import { restoreSessions, sweep } from './restore-sessions.ts';
@@ -107,6 +107,7 @@ interface Run extends RestorePorts {
   readonly options: RestoreOptions;
   readonly registration: Registration;
   readonly isOtherCluster: boolean;
+  readonly clusterRevision: number;
   readonly pendingSalvage: PendingSalvage | undefined;
   readonly signal: AbortSignal | undefined;
 }
@@ -119,7 +120,7 @@ export async function runRestore(
 ): Promise<RestoredBackup> {
   const { client, host } = ports;
   const point = restorePoint(parts, options);
-  await requireQuorum(client);
+  const clusterRevision = await requireQuorum(client);
   if (options.mode === undefined) await refuseOverwrite(client);
   // A session that has expired in the cluster may be live in the backup, so remove expired sessions before registering.
   // If one stayed, the restore would skip it as already existing. If it were removed later, the restore would skip it
@@ -147,12 +148,15 @@ export async function runRestore(
   const revision = Math.min(point.revisionMax, lastPartOf(point).revision);
   const deletedAfter = deletedAfterOf(revision, isOtherCluster, options);
   const registration = new Registration(client, host, { mode: options.mode ?? 'merge', deletedAfter });
-  const run = { ...ports, options, registration, isOtherCluster, pendingSalvage, signal: options.cancellation?.() };
+  const signal = options.cancellation?.();
+  const run = { ...ports, options, registration, isOtherCluster, clusterRevision, pendingSalvage, signal };
   await registration.begin();
   try {
     options.onRegistered?.();
     const state = await registration.renewDuring(() => verifyAndReplay(run, parts, point));
-    const outcome = await upload(run, state).finally(state.close);
+    // Changes since the backup count from the last position that it certainly shares with the cluster.
+    const position = lastPartOf(point).committed ?? state;
+    const outcome = await upload(run, state, position).finally(state.close);
     if (options.resumeTtls && mayFollowWrongStart(point, outcome)) options.warn?.(wrongStartWarning(outcome));
     return outcome;
   } catch (error) {
@@ -201,7 +205,7 @@ async function verifyAndReplay(run: Run, parts: BackupLinks, point: RestorePoint
   return stateAt({ backup: { read }, host }, point, progressOf('replay', entries), salvage);
 }
 
-async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
+async function upload(run: Run, state: StateAtPoint, position: BackupPosition): Promise<RestoredBackup> {
   const { client, host, options, registration, isOtherCluster, pendingSalvage, signal } = run;
   const { mode, includeDeleted = false, progressOf = () => noProgress, warnOfLogouts = options.warn } = options;
   const target = await timeOf(client);
@@ -216,7 +220,7 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
     isOtherCluster,
     ...(state.loss && { loss: state.loss }),
   };
-  const { isInDoubt, cutoffMs } = await doubtOf(client, isOtherCluster ? undefined : state, backupTimeMs);
+  const { isInDoubt, cutoffMs } = await doubtOf(client, isOtherCluster ? undefined : position, backupTimeMs);
   if (isInDoubt) {
     if (mode !== 'replace' && !includeDeleted && options.includeUncertain !== true) {
       await registration.drop();
@@ -240,10 +244,15 @@ async function upload(run: Run, state: StateAtPoint): Promise<RestoredBackup> {
     );
   if (state.loss !== undefined && state.loss.lostWrites.length > 0)
     warnOfLogouts?.('some writes in the backup cannot be replayed: logouts among them may be undone');
+  // The merge that a salvage awaits needs no such warning, because the salvage has put it in doubt if it lost writes.
+  if (!isOtherCluster && !isInDoubt && !pendingSalvage && spansRecovery(state.revision, run.clusterRevision))
+    warnOfLogouts?.(
+      'the cluster was recovered since this backup: logouts that the recovery lost may be undone, and sessions that --drop-sessions deleted return',
+    );
   if (resumeTtls) warnOfLogouts?.(resumedWarning(backupTimeMs));
   else if (!includeDeleted) warnOfUndoneLogouts(run, backupTimeMs, warnOfLogouts);
   const progress = progressOf('restore', state.sessions);
-  await registration.settle(deletedAfterOf(state.revision, isOtherCluster, options), () => {
+  await registration.settle(deletedAfterOf(position.revision, isOtherCluster, options), () => {
     signal?.throwIfAborted();
     progress.waiting?.('until its upgrade is complete, the cluster takes a minute to accept the restore point');
   });

@@ -76,6 +76,7 @@ interface WriteOptions {
   readonly chainId: string;
   readonly before: BackupPart | undefined;
   readonly progress: ProgressSink;
+  readonly committed?: BackupPart['committed'] | undefined;
 }
 
 /** Adds `source` to the backup, and verifies that it is complete. */
@@ -83,11 +84,12 @@ export async function writePart(
   source: AsyncIterable<Uint8Array>,
   backup: BackupDirectory,
   begun: Omit<BackupBegun, 'backupId' | 'isSealed'>,
-  { chainId, before, progress }: WriteOptions,
+  { chainId, before, progress, committed }: WriteOptions,
 ): Promise<BackupPart> {
   const { clusterId, revision, logTimeMs, wallOffsetMs, index, term, machineVersion, sessions, shardsDigest } = begun;
   const info = { revision, logTimeMs, index, term, machineVersion, sessions, shardsDigest };
-  const writer = await backup.begin({ clusterId, chainId, ...info, ...(wallOffsetMs && { wallOffsetMs }) });
+  const optional = { ...(wallOffsetMs && { wallOffsetMs }), ...(committed && { committed }) };
+  const writer = await backup.begin({ clusterId, chainId, ...info, ...optional });
   let bytes = 0;
   /** Passes the chunks of `source` through, writing each to the backup first. */
   async function* kept(): AsyncGenerator<Uint8Array> {

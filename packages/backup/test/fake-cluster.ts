@@ -87,6 +87,7 @@ export class FakeCluster {
     }
     if (request.type === 'status') return { clusterId: this.clusterId, nodes: [{ ...leader, backup: this.backup }] };
     this.requests.push(request.type);
+    if (request.type === 'watch') return { next: { revision: machine.revision, order: 0 } };
     if (request.type === 'backup-release') this.released.push(request.chainId ?? '');
     if (request.type === 'backup-hold' && this.failsToHold) {
       throw new RequestError({ code: 'NO_SPACE', problem: 'no room' });

@@ -130,6 +130,13 @@ describe('old backups', () => {
     assert.deepEqual(await hours(), ['00', '01', '03', 'notes']);
   });
 
+  it('never include the chain that was just taken, even if the clock has gone back', async () => {
+    await takeMany(1);
+    nowMs -= HOUR_MS + 30_000;
+    await take(1);
+    assert.deepEqual(await hours(), ['20261122T235930Z', '00']);
+  });
+
   it('are removed at the next run after an interrupted removal, and later if they are in use', async () => {
     await mkdir(join(directory, '20251123T000000Z.removed'));
     await takeMany(2);

@@ -1,7 +1,14 @@
 /** The order of a restore's steps, against a real state machine with an injected clock. */
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import { type Command, invalid, MACHINE_VERSION_MAX, RequestError, type RestoreStatusQuery } from '@holdfast/protocol';
+import {
+  type Command,
+  invalid,
+  MACHINE_VERSION_MAX,
+  RECOVERY_REVISION_GAP,
+  RequestError,
+  type RestoreStatusQuery,
+} from '@holdfast/protocol';
 import type { BackupDirectory } from '@holdfast/storage';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { openBackup } from '../src/backup-files.ts';
@@ -28,6 +35,7 @@ describe('the steps of a restore', () => {
   let warnings: string[];
   let isReplaying: boolean;
   let refused: string | undefined;
+  let revisionJump: number;
 
   beforeEach(async () => {
     const source = await FakeCluster.start();
@@ -42,6 +50,7 @@ describe('the steps of a restore', () => {
     clusterId = 'c';
     warnings = [];
     refused = undefined;
+    revisionJump = 0;
   });
 
   /** A cluster that has lost the sessions of the backup. */
@@ -63,7 +72,8 @@ describe('the steps of a restore', () => {
     const { restores } = target.machine;
     if (request.type === 'status') return { clusterId };
     if (request.type === 'time') return { logTimeMs: nowMs, wallOffsetMs: 0 };
-    if (request.type === 'watch' || request.type === 'stats') return {};
+    if (request.type === 'watch') return { next: { revision: target.machine.revision + revisionJump, order: 0 } };
+    if (request.type === 'stats') return {};
     if (request.type === 'cleanup') return { removed: 0, isDone: true };
     if (request.type === 'restore-status') {
       const { restoreId, backup, withSalvage, backupTimeMs } = request as RestoreStatusQuery;
@@ -164,6 +174,15 @@ describe('the steps of a restore', () => {
     assert.match(warnings.splice(0).join(), /nothing was restored.*--to-revision/);
     assert.deepEqual(await mergeWith({ resumeTtls: true, toRevision: 1 }), ['a', 'kept']);
     assert.doesNotMatch(warnings.join(), /--to-revision/);
+  });
+
+  it('warns before it restores a backup from before a recovery', async () => {
+    await startAt(8);
+    await mergeWith();
+    assert.doesNotMatch(warnings.join(), /logouts/);
+    revisionJump = RECOVERY_REVISION_GAP;
+    const warnOfLogouts = (warning: string) => assert.fail(warning);
+    await assert.rejects(mergeWith({ warnOfLogouts }), /recovered since this backup.*--drop-sessions/);
   });
 
   it('warns if includeDeleted merges a backup that is in doubt', async () => {

@@ -119,7 +119,8 @@ export class FakeIo implements Io {
       ): Promise<Answers[O]> => {
         this.requests.push({ request, options: requestOptions });
         if (request.type === 'overview') return this.#overviewNow() as Answers[O];
-        return this.respond(request) as Answers[O];
+        const response = this.respond(request) as Answers[O];
+        return request.type === 'watch' ? { next: { revision: 1, order: 0 }, ...response } : response;
       },
       delete: async (ids: readonly string[], requestOptions?: RequestOptions) => {
         this.requests.push({ request: { type: 'delete', ids }, options: requestOptions });

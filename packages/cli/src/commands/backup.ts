@@ -92,7 +92,8 @@ async function createOffline(io: Io, data: string, directory: string, options: C
   const { readStoppedNode } = await import('@holdfast/node/offline');
   const { encryptionKeyFile, ...node } = stoppedNodeOptions(io, data, options);
   const keys = encryptionKeyFile === undefined ? {} : { encryptionKeyFile };
-  const backup = await readStoppedNode({ ...node, ...keys }, ({ machine, record: { clusterId } }) => {
+  const backup = await readStoppedNode({ ...node, ...keys }, (survivor) => {
+    const { machine, record, commitIndex: index, committedRevision: revision } = survivor;
     warningsOf(
       io,
       options,
@@ -100,7 +101,8 @@ async function createOffline(io: Io, data: string, directory: string, options: C
       `this node's log ends at ${formatTime(machine.logTimeMs + machine.wallOffsetMs)}; later writes are not in the backup`,
     );
     const progress = progressOf(io, 'backup', machine.info.sizeBytes, options);
-    return backUpMachine(machine, directory, { ...keys, clusterId, progress });
+    const committed = revision === undefined ? undefined : { index, revision };
+    return backUpMachine(machine, directory, { ...keys, clusterId: record.clusterId, committed, progress });
   });
   printSummary(io, backup, directory, options);
 }

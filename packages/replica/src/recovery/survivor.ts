@@ -1,11 +1,11 @@
 /** The newest state that a stopped node can provide. */
 import { invalid } from '@holdfast/protocol';
 import type { LogIndex, Term } from '@holdfast/raft';
-import { SessionMachine } from '@holdfast/sessions';
+import { type LogEntry, SessionMachine } from '@holdfast/sessions';
 import { copyEngine, type Engine, type NodeRecord, openEngine, recoveryWorkPaths } from '@holdfast/storage';
 import { openStorage, type Stored } from '../state/storage-boot.ts';
 import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
-import { checkUntil, entriesAfter, exactReplayer, replayLog } from './log-replay.ts';
+import { checkUntil, entriesAfter, replayLog } from './log-replay.ts';
 import { type Losses, noLosses } from './losses.ts';
 
 interface SurvivorOptions {
@@ -21,6 +21,8 @@ export interface Survivor {
   readonly machine: SessionMachine;
   /** The last entry that the node knew to be committed. */
   readonly commitIndex: LogIndex;
+  /** The revision at `commitIndex`, if later entries were applied. A salvage does not set it. */
+  readonly committedRevision?: number | undefined;
   /** The highest term that the node has seen. */
   readonly term: Term;
   readonly losses: Losses;
@@ -67,9 +69,14 @@ export async function openSurvivor(
       });
       machine = await moveState(stored, engine);
     }
-    await replayLog(ports, exactReplayer(machine), stored.log, until);
+    let committedRevision: number | undefined;
+    const apply = (entry: LogEntry) => {
+      if (entry.index > commitIndex) committedRevision ??= machine.revision;
+      return machine.apply(entry);
+    };
+    await replayLog(ports, { machine, apply }, stored.log, until);
     const losses = { ...noLosses, entries: entriesAfter(stored.log, machine.appliedIndex) ?? null };
-    return { record, machine, commitIndex, term, losses, close: () => (closing ??= release()) };
+    return { record, machine, commitIndex, committedRevision, term, losses, close: () => (closing ??= release()) };
   } catch (error) {
     await release();
     throw error;

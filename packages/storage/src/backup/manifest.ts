@@ -31,6 +31,11 @@ export interface BackupPart {
   /** The last log entry included. The next part begins after it. */
   readonly index: number;
   readonly term: number;
+  /**
+   * The last position that a stopped node knew to be committed, if its backup includes later entries. The cluster may
+   * have discarded those, and used their indexes and revisions for other writes.
+   */
+  readonly committed?: { readonly index: number; readonly revision: number };
   /** The state machine version. Equal in all parts. */
   readonly machineVersion: number;
   /**
@@ -145,7 +150,9 @@ function parse(json: string): BackupPart | undefined {
   };
   const wallOffsetMs = fields.get('wallOffsetMs') ?? 0;
   if (Object.values(part).includes(undefined) || !Number.isSafeInteger(wallOffsetMs)) return undefined;
-  return { ...part, ...(wallOffsetMs !== 0 && { wallOffsetMs }) } as BackupPart;
+  const committed = fields.get('committed');
+  if (committed !== undefined && ![committed?.index, committed?.revision].every(Number.isSafeInteger)) return undefined;
+  return { ...part, ...(wallOffsetMs !== 0 && { wallOffsetMs }), ...(committed && { committed }) } as BackupPart;
 }
 
 /**
