@@ -5,8 +5,10 @@ import { Program } from '../src/program.ts';
 import { growthOf } from '../src/soak/growth.ts';
 import { type Collection, leaking, liveGrowthOf, liveMemoryOf, withProbe } from '../src/soak/live-memory.ts';
 import type { Sample } from '../src/soak/samples.ts';
+import { slopesOf } from '../src/soak/slopes.ts';
 
 const MEBIBYTE = 1_048_576;
+const noCounts = { requests: 0, failures: 0, logouts: 0, connections: 0, jobs: 0, deletions: 0 };
 
 /** One sample a minute, of a steady node and proxy unless `change` says otherwise. */
 function hourOf(change: (minute: number) => Partial<Sample>): Sample[] {
@@ -18,7 +20,7 @@ function hourOf(change: (minute: number) => Partial<Sample>): Sample[] {
     stateBytes: { n1: 100 * MEBIBYTE },
     backupBytes: 0,
     p99Ms: { native: 5, proxy: 5 },
-    counts: { requests: 0, failures: 0, logouts: 0, connections: 0 },
+    counts: noCounts,
     received: { messages: 0, notifications: 0, events: 0 },
     ...change(minute),
   }));
@@ -67,10 +69,31 @@ describe('the verdict of the soak test', () => {
       stateBytes: { n1: (100 + minute) * MEBIBYTE },
       logBytes: { n1: minute * 10 * MEBIBYTE },
       backupBytes: minute * 10 * MEBIBYTE,
-      counts: { requests: 0, failures: 0, logouts: (minute * MEBIBYTE) / 64, connections: 0 },
+      counts: { ...noCounts, deletions: (minute * MEBIBYTE) / 64 },
     }));
     assert.deepEqual(grown(samples, 64), []);
     assert.deepEqual(grown(samples, 32), ['n1 disk']);
+  });
+});
+
+describe('the slopes of the soak test', () => {
+  it('are in MiB per hour, and ignore the first half', () => {
+    const samples = hourOf((minute) => ({
+      memoryBytes: { n1: Math.min(200, 10 * minute) * MEBIBYTE, proxy: (80 + minute / 2) * MEBIBYTE },
+      stateBytes: { n1: (100 + 3 * minute) * MEBIBYTE },
+      counts: { ...noCounts, deletions: (minute * MEBIBYTE) / 64 },
+    }));
+    const collections = [10, 40, 50].map((minute): Collection => {
+      const n1 = { heapBytes: MEBIBYTE, bufferBytes: 0, allocatedBytes: minute ** 2 * MEBIBYTE, residentBytes: 0 };
+      return { atMs: minute * 60_000, deletions: 0, memory: { n1 } };
+    });
+    assert.deepEqual(slopesOf(samples, collections, 64).slice(1), [
+      ['resident memory', '0.0', '30.0'],
+      ['memory after a collection', '5400.0', ''],
+      ['disk without the log', '180.0', ''],
+      ['disk without the log and tombstones', '120.0', ''],
+      ['write-ahead log', '0.0', ''],
+    ]);
   });
 });
 
@@ -79,7 +102,7 @@ describe('memory after a collection in the soak test', () => {
     const at = (minute: number): Collection => {
       const bufferBytes = minute * MEBIBYTE;
       const n1 = { heapBytes: MEBIBYTE, bufferBytes, allocatedBytes: 3 * bufferBytes, residentBytes: 200 * MEBIBYTE };
-      return { atMs: minute * 60_000, logouts: minute * 1_024, memory: { n1 } };
+      return { atMs: minute * 60_000, deletions: minute * 1_024, memory: { n1 } };
     };
     assert.deepEqual(liveGrowthOf([10, 20, 30, 50].map(at), 20 * 60_000, 1_024).slice(1), [
       ['n1', '1.0 → 1.0', '20.0 → 50.0', '40.0 → 100.0', '200.0 → 200.0', '30.0'],
@@ -90,7 +113,7 @@ describe('memory after a collection in the soak test', () => {
   it('names a process that keeps more than its tombstones explain', () => {
     const at = (minute: number): Collection => {
       const memory = { heapBytes: (100 + minute) * MEBIBYTE, bufferBytes: 0, allocatedBytes: 0, residentBytes: 0 };
-      return { atMs: minute * 60_000, logouts: minute * 1_024, memory: { n1: memory, proxy: memory } };
+      return { atMs: minute * 60_000, deletions: minute * 1_024, memory: { n1: memory, proxy: memory } };
     };
     assert.deepEqual(leaking([10, 20, 50].map(at), 20 * 60_000, 1_024), ['proxy']);
     assert.deepEqual(leaking([10, 20, 50].map(at), 20 * 60_000, 512), ['n1', 'proxy']);

@@ -35,12 +35,12 @@ function inMebibytes(bytes: Readonly<Record<string, number>>, less = 0): Record<
   return Object.fromEntries(Object.entries(bytes).map(([name, value]) => [name, (value - less) / MEBIBYTE]));
 }
 
-/** The metrics that must not grow. @param tombstoneBytes what each logout adds to a node's disk */
+/** The metrics that must not grow. @param tombstoneBytes what each deletion adds to a node's disk */
 function steadyMetrics(tombstoneBytes: number): Record<string, Reading> {
   return {
     [MEMORY]: ({ memoryBytes }) => inMebibytes(memoryBytes),
     descriptors: ({ descriptors }) => descriptors,
-    [DISK]: ({ stateBytes, counts }) => inMebibytes(stateBytes, counts.logouts * tombstoneBytes),
+    [DISK]: ({ stateBytes, counts }) => inMebibytes(stateBytes, counts.deletions * tombstoneBytes),
   };
 }
 
@@ -73,10 +73,10 @@ export function chartsOf(samples: readonly Sample[], tombstoneBytes: number): Ch
   const metrics: Record<string, (sample: Sample) => Readonly<Record<string, number | null>>> = {
     'p99 latency, ms': ({ p99Ms }) => p99Ms,
     ...steadyMetrics(tombstoneBytes),
-    'tombstones on disk, MiB': ({ counts }) => inMebibytes({ 'each node': counts.logouts * tombstoneBytes }),
+    'tombstones on disk, MiB': ({ counts }) => inMebibytes({ 'each node': counts.deletions * tombstoneBytes }),
     'write-ahead log, MiB': ({ logBytes }) => inMebibytes(logBytes),
     'backups, MiB': ({ backupBytes }) => inMebibytes({ 'all chains': backupBytes }),
-    'logouts, thousands': ({ counts }) => ({ total: counts.logouts / 1_000 }),
+    'logouts and jobs, thousands': ({ counts }) => ({ logouts: counts.logouts / 1_000, jobs: counts.jobs / 1_000 }),
   };
   return Object.entries(metrics).map(([title, read]) => ({ title, lines: linesOf(samples, read) }));
 }

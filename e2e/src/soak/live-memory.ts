@@ -26,7 +26,7 @@ export interface LiveMemory extends ThreadMemory {
 /** Taken with the same leader each time, and no request in flight. */
 export interface Collection {
   readonly atMs: number;
-  readonly logouts: number;
+  readonly deletions: number;
   /** By the name of a node, or `proxy`. */
   readonly memory: Readonly<Record<string, LiveMemory>>;
 }
@@ -67,9 +67,9 @@ const metrics: Readonly<Record<string, (memory: LiveMemory) => number>> = {
 export function leaking(collections: readonly Collection[], warmUpMs: number, tombstoneBytes: number): string[] {
   const [first, last] = [collections.find(({ atMs }) => atMs >= warmUpMs), collections.at(-1)];
   if (first === undefined || last === undefined) return [];
-  const usedBytes = ({ memory, logouts }: Collection, name: string): number => {
+  const usedBytes = ({ memory, deletions }: Collection, name: string): number => {
     const { heapBytes, allocatedBytes } = memory[name] as LiveMemory;
-    return heapBytes + allocatedBytes - (name === 'proxy' ? 0 : logouts * tombstoneBytes);
+    return heapBytes + allocatedBytes - (name === 'proxy' ? 0 : deletions * tombstoneBytes);
   };
   return Object.keys(last.memory).filter((name) => usedBytes(last, name) > GROWTH_MAX * usedBytes(first, name));
 }
@@ -89,7 +89,7 @@ export function liveGrowthOf(collections: readonly Collection[], warmUpMs: numbe
     return [
       name,
       ...Object.values(metrics).map((read) => `${inMebibytes(read(before))} → ${inMebibytes(read(after))}`),
-      inMebibytes(name === 'proxy' ? 0 : (last.logouts - first.logouts) * tombstoneBytes),
+      inMebibytes(name === 'proxy' ? 0 : (last.deletions - first.deletions) * tombstoneBytes),
     ];
   });
   return [[`MiB after a collection, minutes ${minutes}`, ...Object.keys(metrics), 'new tombstones'], ...rows];

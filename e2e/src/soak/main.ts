@@ -12,17 +12,19 @@ import { isSmoke, requires } from '../stress-tests/criteria.ts';
 import { integerOptions } from '../stress-tests/options.ts';
 import { mebibytes, print } from '../stress-tests/output.ts';
 import { chartsOf, growthOf, periods, samplesIn } from './growth.ts';
+import { installBullMq } from './job-queue.ts';
 import { type Collection, type LiveMemory, leaking, liveGrowthOf, liveMemoryOf } from './live-memory.ts';
 import { plot } from './plot.ts';
-import { chainsBelow, manual, tombstonesOf } from './retained.ts';
+import { chainsBelow, manual, otherTombstonesMax, tombstonesOf } from './retained.ts';
 import { type Sample, takeSamples } from './samples.ts';
 import { BACKUPS_KEPT, type Site, type SiteOptions, withSite } from './site.ts';
+import { slopesOf } from './slopes.ts';
 
 const HOUR_MS = 3_600_000;
 const UNSET = Number.MAX_SAFE_INTEGER;
 
 const options = integerOptions(
-  { minutes: 60, seconds: UNSET, rate: UNSET, sessions: 100_000, churn: 1, 'snapshot-every': UNSET },
+  { minutes: 60, seconds: UNSET, rate: UNSET, sessions: UNSET, jobs: 5, churn: 1, 'snapshot-every': UNSET },
   ['out'],
 );
 const durationMs = 1_000 * (options.seconds === UNSET ? 60 * options.minutes : options.seconds);
@@ -38,17 +40,24 @@ function scaled(inAnHourMs: number, leastMs: number): number {
 
 /** Each node leads, and takes a backup, in both of the periods that are compared. */
 const leaderEveryMs = scaled(180_000 / options.churn, 3_000);
+/**
+ * The disk fills and is compacted in a cycle, in which about every session is rewritten once. With 100 sessions for each
+ * request per second, a cycle takes some five minutes. A much longer one would not fit into the periods that are compared.
+ */
+const sessions = options.sessions === UNSET ? Math.min(100_000, 100 * options.rate) : options.sessions;
 const siteOptions: SiteOptions = {
-  sessions: options.sessions,
+  sessions,
   visitTtlMs: scaled(60_000, 500),
   churn: options.churn,
+  // A smoke run installs nothing.
+  jobsPerSecond: isSmoke ? 0 : options.jobs,
   backupEveryMs: scaled(120_000 / options.churn, 2_000),
   cleanupIntervalMs: scaled(10_000, 500),
 };
 
 /** On a cluster of its own, because a leak could hide below the memory that full load leaves allocated. */
 async function halfOfCapacity(): Promise<number> {
-  const capacity = await withSite({ ...siteOptions, backupEveryMs: 120_000 }, async ({ traffic }) => {
+  const capacity = await withSite({ ...siteOptions, backupEveryMs: 120_000, jobsPerSecond: 0 }, async ({ traffic }) => {
     await traffic.saturate(scaled(10_000, 500));
     return traffic.saturate(scaled(60_000, 1_000));
   });
@@ -69,7 +78,7 @@ function collect({ cluster, proxyPid, traffic }: Site, number: number, atMs: num
       const snapshotPath = isSaved ? join(results, `soak-${name}-${number}.heapsnapshot`) : '';
       memory[name] = await liveMemoryOf(pid, cluster.directory, snapshotPath);
     }
-    return { atMs, logouts: traffic.counts.logouts, memory };
+    return { atMs, deletions: traffic.counts.deletions, memory };
   });
 }
 
@@ -78,7 +87,7 @@ function collect({ cluster, proxyPid, traffic }: Site, number: number, atMs: num
  * @returns the number of changes, and the memory at the end of each turn of the first node
  */
 async function changeLeaders(site: Site): Promise<{ leaderChanges: number; collections: Collection[] }> {
-  const { cluster } = site;
+  const { cluster, traffic } = site;
   const startMs = performance.now();
   const collections: Collection[] = [];
   let changes = 0;
@@ -90,7 +99,8 @@ async function changeLeaders(site: Site): Promise<{ leaderChanges: number; colle
       collections.push(await collect(site, collections.length + 1, performance.now() - startMs));
     await using admin = new Client({ nodes: [leader.address], timeoutMs: 120_000 });
     // Node IDs count from 1.
-    await admin.execute({ type: 'step-down', to: ((cluster.nodes.indexOf(leader) + 1) % cluster.nodes.length) + 1 });
+    const to = ((cluster.nodes.indexOf(leader) + 1) % cluster.nodes.length) + 1;
+    await admin.execute({ type: 'step-down', to }).catch((error) => traffic.fail(`a leadership transfer: ${error}`));
     changes += 1;
   }
   return { leaderChanges: changes, collections };
@@ -137,13 +147,13 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   await traffic[Symbol.asyncDispose]();
   await Promise.all(cluster.nodes.map((node) => node.stop()));
 
-  const { requests, failures, logouts, connections } = traffic.counts;
+  const { requests, failures, logouts, connections, jobs, deletions } = traffic.counts;
   const tombstones = await tombstonesOf(cluster.nodes[0]?.dataDirectory ?? '');
-  const tombstoneBytes = tombstones.sizeBytes / Math.max(1, tombstones.count);
+  const tombstoneBytes = tombstones.sizeBytes / Math.max(1, deletions);
   const minutes = samples.map(({ atMs }) => atMs / 60_000);
   await writeFile(join(out, 'soak.svg'), plot(chartsOf(samples, tombstoneBytes), minutes, Object.values(periods)));
   print(
-    `${requests} requests, ${logouts} logouts, ${connections} short-lived connections, ${leaderChanges} leader changes`,
+    `${requests} requests, ${logouts} logouts, ${jobs} jobs, ${connections} short-lived connections, ${leaderChanges} leader changes`,
   );
   print(`wrote soak.svg, soak.json and soak.log to ${out}\n`);
 
@@ -157,15 +167,19 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   const warmUpMs = periods.middle[0] * durationMs;
   const live = liveGrowthOf(collections, warmUpMs, manual.tombstoneMemoryBytes);
   print(live.length > 0 ? `${markdownTable(live, 1)}\n` : 'the run is too short to compare two collections\n');
+  print(`${markdownTable(slopesOf(samples, collections, tombstoneBytes), 1)}\n`);
 
   const logBytes = Math.max(...samples.flatMap((sample) => Object.values(sample.logBytes)));
   const chains = await chainsBelow(backupDirectory);
   const newest = chains.at(-1) ?? assert.fail('no scheduled backup was taken');
   await succeed('backup', 'verify', newest.path);
+  const othersMax = otherTombstonesMax(tombstones, siteOptions.jobsPerSecond);
   const retained = [
     ['retained', 'measured', 'the manual allows'],
-    ['tombstones', `${tombstones.count}`, `${logouts}`],
-    ['bytes per tombstone', tombstoneBytes.toFixed(0), `${manual.tombstoneBytes}`],
+    ['tombstones of logouts', `${tombstones.counts.logouts}`, `${logouts}`],
+    ['tombstones of jobs', `${tombstones.counts.jobs}`, `${deletions - logouts}`],
+    ['other tombstones', `${tombstones.counts.others}`, `${othersMax}`],
+    ['bytes of tombstones', `${tombstones.sizeBytes}`, `${tombstones.allowedBytes}`],
     ['write-ahead log, peak', mebibytes(logBytes), mebibytes(manual.logBytes)],
     ['backup chains', `${chains.length}`, `${BACKUPS_KEPT}`],
   ];
@@ -176,10 +190,15 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   const backupSizes = new Set(samplesIn(samples, periods.end).map(({ backupBytes }) => backupBytes));
   const criteria: [isMet: boolean, otherwise: string][] = [
     [failures === 0, `${failures} requests failed:\n  ${traffic.problems.join('\n  ')}`],
-    [logins === options.sessions, `${logins} of ${options.sessions} users are logged in`],
-    [tombstones.count === logouts, `${logouts} logouts left ${tombstones.count} tombstones`],
+    [logins === sessions, `${logins} of ${sessions} users are logged in`],
+    [tombstones.counts.logouts === logouts, `${logouts} logouts left ${tombstones.counts.logouts} tombstones`],
+    [
+      tombstones.counts.jobs === deletions - logouts,
+      `${deletions - logouts} deleted jobs left ${tombstones.counts.jobs} tombstones`,
+    ],
+    [tombstones.counts.others <= othersMax, `${tombstones.counts.others} tombstones of other keys were kept`],
     // A few tombstones do not fill their blocks.
-    [tombstoneBytes <= manual.tombstoneBytes || logouts < 1_000, 'tombstones are larger than the manual says'],
+    [tombstones.sizeBytes <= tombstones.allowedBytes || logouts < 1_000, 'tombstones are larger than the manual says'],
     [logBytes <= manual.logBytes, 'the log is larger than the manual says'],
     [backupSizes.size > 1 || isSmoke, 'no backup was taken at the end'],
     // The nodes may have stopped between a new chain and the removal of the oldest.
@@ -205,8 +224,9 @@ async function soak(site: Site, rate: number): Promise<string[]> {
 }
 
 requires(process.platform === 'linux', "Linux's /proc");
+if (siteOptions.jobsPerSecond > 0) await installBullMq();
 const rate = options.rate === UNSET ? await halfOfCapacity() : options.rate;
-print(`${options.sessions} sessions, ${rate} requests per second`);
+print(`${sessions} sessions, ${rate} requests and ${siteOptions.jobsPerSecond} jobs per second`);
 const unmet = await withSite(siteOptions, (site) => soak(site, rate));
 print(unmet.length === 0 ? 'holds' : `DOES NOT HOLD\n${unmet.join('\n')}`);
 process.exitCode = unmet.length === 0 ? 0 : 1;

@@ -2,18 +2,20 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { bytesOf, openBackup } from '../../../packages/backup/src/backup-files.ts';
+import type { TableStore } from '../../../packages/sessions/src/engine/table-store.ts';
 import { loadMachine } from '../../../packages/sessions/src/machine-loader.ts';
 import { loadLevelDb } from '../../../packages/storage/src/engine/leveldb/load-leveldb.ts';
 import { checksum, openEngine } from '../../../packages/storage/src/index.ts';
 import { blockKey } from '../../../packages/tables/src/blocks/keys.ts';
-import { idBytes } from './traffic.ts';
+import { jobKey } from './job-queue.ts';
+import { LOGIN_PREFIX } from './traffic.ts';
 
 const MEBIBYTE = 1_048_576;
 
 /** From "Disk" in docs/operating/sizing.md and "Schedule" in docs/reference/backups.md, with the default options. */
 export const manual = {
-  /** "About 40" is taken as at most 48. */
-  tombstoneBytes: idBytes + 48,
+  /** Besides the ID. "About 40" is taken as at most 48. */
+  tombstoneBytes: 48,
   /** From "Logouts". */
   tombstoneMemoryBytes: 3,
   logBytes: (5 * 64 + 20 * 16 + 1_024) * MEBIBYTE,
@@ -21,29 +23,60 @@ export const manual = {
 } as const;
 
 export interface Tombstones {
-  readonly count: number;
-  /** As stored, after compression. */
+  /** `others` belong to the locks of jobs, and to the queue's lists and sets, which are deleted whenever they empty. */
+  readonly counts: Readonly<Record<'logouts' | 'jobs' | 'others', number>>;
+  /** As stored, after compression. Expired tombstones that await a compaction count as the rest of the disk does. */
   readonly sizeBytes: number;
+  /** What the manual allows for tombstones with these IDs. */
+  readonly allowedBytes: number;
+}
+
+/**
+ * The tombstone of a job's lock expires with the lock, after 30 s. A checkpoint removes a segment's expired tombstones
+ * only once they are an eighth of it.
+ */
+export function otherTombstonesMax({ counts }: Tombstones, jobsPerSecond: number): number {
+  if (jobsPerSecond === 0) return 0;
+  // Twice the lock's time, because the worker may have been catching up with a backlog.
+  return Math.ceil((counts.logouts + counts.jobs + counts.others) / 8) + 60 * jobsPerSecond;
+}
+
+async function idsIn({ tables, pacer }: TableStore): Promise<string[]> {
+  const ids: string[] = [];
+  const view = tables.tombstones.openView();
+  for await (const batch of view.scan({}, pacer, ({ key }) => Buffer.from(key).toString()))
+    for (const id of batch) ids.push(id);
+  view.close();
+  return ids;
 }
 
 /** `stats` only estimates the tombstones, so this reads the engine of a node that has stopped. */
 export async function tombstonesOf(dataDirectory: string): Promise<Tombstones> {
   const directory = join(dataDirectory, 'engine');
   const engine = await openEngine({ backend: 'disk', directory });
-  const { store } = await loadMachine(engine, { hashBytes: checksum }).finally(() => engine.close());
+  const { store, ids } = await loadMachine(engine, { hashBytes: checksum })
+    .then(async ({ store }) => ({ store, ids: await idsIn(store) }))
+    .finally(() => engine.close());
   const LevelDb = await loadLevelDb();
   const database = new LevelDb<Uint8Array, Uint8Array>(directory, { keyEncoding: 'view', valueEncoding: 'view' });
-  let [count, sizeBytes] = [0, 0];
+  let sizeBytes = 0;
   try {
-    for (const { liveRows, firstBlock, lastBlock } of store.tables.tombstones.stored.segments) {
-      count += liveRows;
+    for (const segment of store.tables.tombstones.stored.segments) {
+      const { firstBlock, lastBlock } = segment;
       const blocks = database.values({ gte: blockKey(firstBlock), lte: blockKey(lastBlock) });
-      for await (const block of blocks) sizeBytes += block.length;
+      for await (const block of blocks) sizeBytes += (block.length * segment.liveBytes) / segment.sizeBytes;
     }
   } finally {
     await database.close();
   }
-  return { count, sizeBytes };
+  const logouts = ids.filter((id) => id.startsWith(LOGIN_PREFIX)).length;
+  const jobs = ids.filter((id) => jobKey.test(id)).length;
+  const allowedBytes = ids.reduce((sum, id) => sum + id.length + manual.tombstoneBytes, 0);
+  return {
+    counts: { logouts, jobs, others: ids.length - logouts - jobs },
+    sizeBytes: Math.round(sizeBytes),
+    allowedBytes,
+  };
 }
 
 export interface Chain {

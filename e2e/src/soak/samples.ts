@@ -1,5 +1,5 @@
 /** What the processes of a soak test use, over time. */
-import { readdirSync } from 'node:fs';
+import { readdirSync, readlinkSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sleep } from '../../../test-kit/src/waiting.ts';
@@ -20,6 +20,10 @@ export interface Sample {
   readonly atMs: number;
   /** Resident memory without mapped files, as in the manual. */
   readonly memoryBytes: ByName;
+  /**
+   * Files in the backup directory count with their low instead. A backup opens ten of them, but so briefly that readings
+   * can miss it in one period and meet it in another. A leaked one stays open, and so still counts.
+   */
   readonly descriptors: ByName;
   /** The write-ahead log with its spare files. */
   readonly logBytes: ByName;
@@ -45,6 +49,17 @@ function ignoreGone(error: NodeJS.ErrnoException): undefined {
   if (error.code !== 'ENOENT') throw error;
 }
 
+/** The paths of a process's open files, and the kinds of its other descriptors. */
+function descriptorsOf(pid: number): string[] {
+  return readdirSync(`/proc/${pid}/fd`).flatMap((number) => {
+    try {
+      return readlinkSync(`/proc/${pid}/fd/${number}`);
+    } catch (error) {
+      return ignoreGone(error as NodeJS.ErrnoException) ?? [];
+    }
+  });
+}
+
 async function bytesBelow(directory: string, except?: string): Promise<number> {
   let sum = 0;
   for (const entry of (await readdir(directory, { withFileTypes: true }).catch(ignoreGone)) ?? []) {
@@ -68,13 +83,18 @@ export async function takeSamples(
   for (let number = 1; number <= count; number += 1) {
     const dueMs = startMs + (number * durationMs) / count;
     const [memoryBytes, descriptors, logBytes, stateBytes]: [ByName, ByName, ByName, ByName] = [{}, {}, {}, {}];
+    const backupFiles: ByName = {};
     do {
       await sleep(Math.max(0, Math.min(READ_EVERY_MS, dueMs - performance.now())));
       for (const { name, pid = 0 } of processes) {
         memoryBytes[name] = Math.max(memoryBytes[name] ?? 0, memoryOf(pid, 'RssAnon'));
-        descriptors[name] = Math.max(descriptors[name] ?? 0, readdirSync(`/proc/${pid}/fd`).length);
+        const open = descriptorsOf(pid);
+        const inBackups = open.filter((path) => path.startsWith(backupDirectory)).length;
+        descriptors[name] = Math.max(descriptors[name] ?? 0, open.length - inBackups);
+        backupFiles[name] = Math.min(backupFiles[name] ?? inBackups, inBackups);
       }
     } while (performance.now() < dueMs);
+    for (const { name } of processes) descriptors[name] = (descriptors[name] ?? 0) + (backupFiles[name] ?? 0);
     for (const { name, dataDirectory } of nodes) {
       logBytes[name] = await bytesBelow(join(dataDirectory, 'log'));
       stateBytes[name] = await bytesBelow(dataDirectory, 'log');

@@ -11,7 +11,7 @@ import { Traffic, type TrafficOptions } from './traffic.ts';
 
 export const BACKUPS_KEPT = 3;
 
-export interface SiteOptions extends Pick<TrafficOptions, 'sessions' | 'visitTtlMs' | 'churn'> {
+export interface SiteOptions extends Pick<TrafficOptions, 'sessions' | 'visitTtlMs' | 'churn' | 'jobsPerSecond'> {
   readonly backupEveryMs: number;
   readonly cleanupIntervalMs: number;
 }

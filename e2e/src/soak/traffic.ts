@@ -1,4 +1,7 @@
-/** The requests of a web application whose number of logged-in users stays the same, natively and through a proxy. */
+/**
+ * The requests of a web application whose number of logged-in users stays the same, natively and through a proxy. Its
+ * job queue uses the proxy too.
+ */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Client } from '@holdfast/client';
@@ -6,6 +9,7 @@ import { Redis } from 'ioredis';
 import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { Histogram } from '../histogram.ts';
 import { Choice, valueSizeBytes } from '../workload.ts';
+import { JobQueue } from './job-queue.ts';
 
 /** Longer than any run, so that a login ends only by its logout, and every logout leaves one tombstone. */
 const LOGIN_TTL_MS = 30 * 86_400_000;
@@ -13,6 +17,7 @@ const TIMEOUT_MS = 30_000;
 /** With so many requests open, the cluster does not keep up with the rate. */
 const OPEN_MAX = 20_000;
 const CHANNEL = 'news';
+export const LOGIN_PREFIX = 'sess:';
 
 export type Route = 'native' | 'proxy';
 
@@ -25,6 +30,8 @@ export interface TrafficOptions {
   readonly visitTtlMs: number;
   /** Multiplies the share of short-lived connections and subscribers. */
   readonly churn: number;
+  /** With 0, there is no queue, and BullMQ need not be installed. */
+  readonly jobsPerSecond: number;
 }
 
 /** One user, who sends one request at a time and therefore knows what each read must return. */
@@ -40,18 +47,17 @@ interface User {
 type Action = (user: User) => Promise<unknown>;
 
 /** Like the IDs of express-session. */
-function newId(prefix = 'sess:'): string {
+function newId(prefix = LOGIN_PREFIX): string {
   return prefix + randomBytes(24).toString('base64url');
 }
-
-export const idBytes = newId().length;
 
 function newValue(): string {
   return randomBytes(0.75 * valueSizeBytes).toString('base64');
 }
 
 export class Traffic implements AsyncDisposable {
-  readonly counts = { requests: 0, failures: 0, logouts: 0, connections: 0 };
+  /** `deletions` are the logouts and the jobs that the queue has removed, whose tombstones outlast the run. */
+  readonly counts = { requests: 0, failures: 0, logouts: 0, connections: 0, jobs: 0, deletions: 0 };
   /** What the long-lived subscribers have received. */
   readonly received = { messages: 0, notifications: 0, events: 0 };
   /** The first few failures. */
@@ -60,6 +66,7 @@ export class Traffic implements AsyncDisposable {
   readonly #client: Client;
   readonly #pool: readonly Redis[];
   readonly #subscriber: Redis;
+  readonly #jobs: JobQueue | undefined;
   readonly #users: readonly User[];
   readonly #choice = new Choice(1);
   #latencies = { native: new Histogram(), proxy: new Histogram() };
@@ -74,6 +81,8 @@ export class Traffic implements AsyncDisposable {
     this.#client = this.#newClient();
     this.#pool = Array.from({ length: 16 }, () => this.#newRedis());
     this.#subscriber = this.#newRedis();
+    const connection = { host: '127.0.0.1', port: options.proxyPort, password: options.token };
+    if (options.jobsPerSecond > 0) this.#jobs = new JobQueue(connection, TIMEOUT_MS, (error) => this.fail(error));
     this.#users = Array.from({ length: options.sessions }, (_, index) => ({
       name: `user-${index}`,
       route: index % 2 === 0 ? 'native' : 'proxy',
@@ -86,6 +95,7 @@ export class Traffic implements AsyncDisposable {
   /** Logs every user in, and starts the subscribers. */
   async begin(): Promise<void> {
     await inParallel(this.#users.length, 256, (index) => this.#save(this.#users[index] as User));
+    await this.#jobs?.ready();
     this.#subscriber.on('message', (channel: string) => {
       this.received[channel === CHANNEL ? 'messages' : 'notifications'] += 1;
     });
@@ -95,7 +105,7 @@ export class Traffic implements AsyncDisposable {
     const follow = async (): Promise<void> => {
       for await (const { type } of watch) if (type === 'expire') this.received.events += 1;
     };
-    follow().catch((error: unknown) => this.#fail(error));
+    follow().catch((error: unknown) => this.fail(error));
   }
 
   /** Keeps 64 requests in flight. @returns the requests per second */
@@ -107,21 +117,21 @@ export class Traffic implements AsyncDisposable {
     return (1_000 * (this.counts.requests - before)) / (performance.now() - startMs);
   }
 
-  /** Sends requests at random intervals, whether or not earlier ones have been answered. */
+  /** Sends requests at random intervals and jobs at regular ones, whether or not earlier ones have been answered. */
   async run(perSecond: number, durationMs: number): Promise<void> {
     const endMs = performance.now() + durationMs;
-    const openMax = Math.min(OPEN_MAX, this.#users.length / 2);
-    for (let dueMs = performance.now(); dueMs < endMs; await sleep(1)) {
-      for (; dueMs <= Math.min(performance.now(), endMs); dueMs += (1_000 * this.#choice.exponential()) / perSecond) {
-        if (this.#isPaused) continue;
-        if (this.#open < openMax) void this.#request(dueMs);
-        else this.#fail(`${this.#open} requests are open: the rate is too high`);
-      }
-    }
+    const jobs = this.#jobs;
+    const requestGapMs = (): number => (1_000 * this.#choice.exponential()) / perSecond;
+    const jobGapMs = (): number => 1_000 / this.#options.jobsPerSecond;
+    await Promise.all([
+      this.#repeat(endMs, requestGapMs, (dueMs) => this.#request(dueMs)),
+      jobs && this.#repeat(endMs, jobGapMs, () => this.#job(jobs)),
+    ]);
     await until('all requests are answered', async () => this.#open === 0);
+    await jobs?.assertDrained().catch((error: unknown) => this.fail(error));
   }
 
-  /** Runs `work` with no request in flight. `run` skips the requests that are due meanwhile. */
+  /** Runs `work` with no request or job in flight. `run` skips those that are due meanwhile. */
   async paused<T>(work: () => Promise<T>): Promise<T> {
     this.#isPaused = true;
     try {
@@ -140,13 +150,45 @@ export class Traffic implements AsyncDisposable {
   }
 
   countLogins(): Promise<number> {
-    return this.#client.count({ prefix: 'sess:' });
+    return this.#client.count({ prefix: LOGIN_PREFIX });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     for (const redis of [...this.#pool, this.#subscriber]) redis.disconnect();
+    await this.#jobs?.[Symbol.asyncDispose]();
     await this.#client.close();
+  }
+
+  /** Counts a failure, which fails the test at its end. */
+  fail(error: unknown): void {
+    if (this.#isClosed) return;
+    this.counts.failures += 1;
+    if (this.problems.length < 10) this.problems.push(`${new Date().toISOString()} ${error}`);
+  }
+
+  async #repeat(endMs: number, gapMs: () => number, start: (dueMs: number) => Promise<void>): Promise<void> {
+    const openMax = Math.min(OPEN_MAX, this.#users.length / 2);
+    for (let dueMs = performance.now(); dueMs < endMs; await sleep(Math.max(1, dueMs - performance.now()))) {
+      for (; dueMs <= Math.min(performance.now(), endMs); dueMs += gapMs()) {
+        if (this.#isPaused) continue;
+        if (this.#open < openMax) void start(dueMs);
+        else this.fail(`${this.#open} requests are open: the rate is too high`);
+      }
+    }
+  }
+
+  async #job(jobs: JobQueue): Promise<void> {
+    this.#open += 1;
+    try {
+      await jobs.runJob();
+      this.counts.jobs += 1;
+      this.counts.deletions = this.counts.logouts + jobs.deletedJobs;
+    } catch (error) {
+      this.fail(error);
+    } finally {
+      this.#open -= 1;
+    }
   }
 
   /** With a churn of 1, each action appears as often as it occurs among 1,000 requests. */
@@ -175,7 +217,7 @@ export class Traffic implements AsyncDisposable {
       this.counts.requests += 1;
       this.#latencies[user.route].record(1_000 * (performance.now() - dueMs));
     } catch (error) {
-      this.#fail(error);
+      this.fail(error);
     } finally {
       user.isBusy = false;
       this.#open -= 1;
@@ -209,6 +251,7 @@ export class Traffic implements AsyncDisposable {
     const deleted = await (user.route === 'native' ? this.#client.delete(user.id) : this.#redis().del(user.id));
     assert.equal(deleted, 1, `the logout of ${user.id} found no session`);
     this.counts.logouts += 1;
+    this.counts.deletions += 1;
     user.id = newId();
     await this.#save(user);
   }
@@ -263,13 +306,7 @@ export class Traffic implements AsyncDisposable {
       commandTimeout: TIMEOUT_MS,
     });
     return redis
-      .on('error', (error) => this.#fail(error))
-      .on('reconnecting', () => this.#fail('the proxy closed a connection'));
-  }
-
-  #fail(error: unknown): void {
-    if (this.#isClosed) return;
-    this.counts.failures += 1;
-    if (this.problems.length < 10) this.problems.push(`${new Date().toISOString()} ${error}`);
+      .on('error', (error) => this.fail(error))
+      .on('reconnecting', () => this.fail('the proxy closed a connection'));
   }
 }

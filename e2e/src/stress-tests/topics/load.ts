@@ -24,9 +24,9 @@ export const loadTests: StressTests = {
     program: 'e2e/src/memory-limits/main.ts',
   },
   soak: {
-    does: 'Runs logins, logouts, expiry, short-lived connections and subscribers, natively and through a proxy, at half of the capacity, with scheduled backups and leader changes. Plots memory, disk, descriptors and latency in soak.svg, and compares the memory after garbage collections. Options: --minutes or --seconds, --rate, --sessions, --out DIR; --churn N makes rare events N times as frequent, and --snapshot-every N saves heap snapshots, which distort the verdict.',
+    does: 'Runs logins, logouts, expiry, short-lived connections and subscribers, natively and through a proxy, at half of the capacity, with a BullMQ queue, scheduled backups and leader changes. Installs BullMQ, except in a smoke run, which has no queue. Plots memory, disk, descriptors and latency in soak.svg, compares the memory after garbage collections, and prints the slopes of memory and disk in the second half. Options: --minutes or --seconds, --rate and --jobs per second, --sessions (100 times the rate, at most 100,000), --out DIR; --churn N makes rare events N times as frequent, and --snapshot-every N saves heap snapshots, which distort the verdict.',
     passesIf:
-      'no request fails; from minutes 20 to 30 to the last ten, memory after a collection, the peak memory of nodes, descriptors and the compacted disk grow by at most 10%, the peak memory of the proxy by 24 MiB more, and the peak of the disk by 25%; tombstones, log and backups, which count separately, take what the manual says',
+      'no request fails, and every job runs exactly once; from the third sixth of the run to the last, memory after a collection, the peak memory of nodes, descriptors and the compacted disk grow by at most 10%, the peak memory of the proxy by 24 MiB more, and the peak of the disk by 25%; tombstones, log and backups, which count separately, take what the manual says',
     minutes: 63,
     smoke: '--seconds 5 --rate 200 --sessions 2000',
     program: 'e2e/src/soak/main.ts',
