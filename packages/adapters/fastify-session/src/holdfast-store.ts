@@ -127,6 +127,9 @@ export class HoldfastStore implements FastifySessionStore {
   async #set(sessionId: string, session: Session, generation?: string): Promise<void> {
     prepareClassOf(session);
     const { [CARRIER]: carried, ...fields } = session as unknown as SessionFields;
+    // A session's first generation is its ID, which `hashIds` must hide. A null generation stands for the ID.
+    if (this.#options.hashIds === true && generationOf(fields[METADATA_FIELD], sessionId) === sessionId)
+      fields[METADATA_FIELD] = { generation: null };
     const ttlMs = ttlMsOf(fields, this.#options);
     const isExpired = ttlMs !== null && ttlMs <= 0;
     const chain = this.#chains.of(session, sessionId, carried instanceof Carried ? carried.baseline : undefined);

@@ -60,6 +60,10 @@ describe('a Fastify application', () => {
       request.session[request.params.field] = 1;
       return {};
     });
+    app.get<{ Params: { field: 'a' | 'b' } }>('/set/:field', (request) => {
+      request.session[request.params.field] = 1;
+      return {};
+    });
     app.get('/', ({ session: { user, a, b } }) => ({ user, a, b }));
     await app.ready();
     return { browser: new Browser(await listen(app.server)), requests };
@@ -108,6 +112,27 @@ describe('a Fastify application', () => {
     });
   }
 
+  for (const options of [{}, { format: 'json' }, { conflict: 'last-write' }] as const) {
+    it(`hides the session's ID from the cluster with hashIds and ${JSON.stringify(options)}`, async () => {
+      const { store, prefix } = open({ ...options, hashIds: true, timeoutMs: 20_000 });
+      const set = mock.method(store, 'set');
+      const { browser } = await serve(store);
+      for (const [path, expected] of [
+        ['/set/a', { a: 1 }],
+        ['/set/b', { a: 1, b: 1 }],
+        ['/login/ada', { user: 'ada' }],
+      ] as const) {
+        assert.equal((await browser.get(path)).status, 200);
+        assert.deepEqual((await browser.get('/')).body, expected);
+        const id = set.mock.calls[0]?.arguments[0] ?? assert.fail('no session was created');
+        const stored: unknown[] = [];
+        for await (const session of nodes.client.loadAll({ prefix })) stored.push(session);
+        assert.equal(stored.length, 1);
+        assert.ok(!JSON.stringify(stored).includes(id), `the ID is stored after ${path}`);
+      }
+    });
+  }
+
   /** Logs in twice. The second login regenerates the stored session, with transactions that pass through `around`. */
   async function logInAgain(around: (send: () => Promise<TxnAnswer>, id: string) => Promise<TxnAnswer>, options = {}) {
     await using client = new Client({ nodes: nodes.cluster.addresses });
@@ -122,6 +147,18 @@ describe('a Fastify application', () => {
     let saves = 0;
     for (const options of [{}, { serializer: JSON }])
       await logInAgain((send, id) => nodes.client.patch(id, { set: { a: String(++saves) } }).then(send), options);
+  });
+
+  it('regenerates a session of the first generation that another request keeps saving, with hashIds', async () => {
+    await using client = new Client({ nodes: nodes.cluster.addresses });
+    let saves = 0;
+    client.txn = async (transaction, each) => {
+      await nodes.client.patch(String(transaction.guards?.[0]?.id), { set: { b: ++saves } });
+      return nodes.client.txn(transaction, each);
+    };
+    const { browser } = await serve(new HoldfastStore({ client, prefix: 'first:', hashIds: true, timeoutMs: 20_000 }));
+    for (const path of ['/set/a', '/login/ada']) assert.equal((await browser.get(path)).status, 200);
+    assert.equal(saves, 1);
   });
 
   it('completes a login whose result the cluster has dropped', async () => {
