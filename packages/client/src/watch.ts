@@ -1,5 +1,6 @@
 import {
   type Answers,
+  checkReached,
   cursorAfter,
   decodeStored,
   type EventCursor,
@@ -150,10 +151,12 @@ export class Watch<T> implements WatchApi<T> {
   async *#run(): AsyncGenerator<WatchEvent<T>, undefined> {
     try {
       await this.begin();
-      // Retry indefinitely only once a node has responded. `begin` contacts no node if the options supply the cursor.
-      let hasResponded = startCursor(this.#options) === undefined;
+      const { from, fromRevision } = this.#options;
+      if (from !== undefined) checkReached(parseCursor(from), (await this.#page(null, false)).next);
+      // Retry indefinitely only once a node has responded. With `fromRevision`, none has been asked yet.
+      let hasResponded = fromRevision === undefined;
       for (;;) {
-        const page = await this.#page(hasResponded);
+        const page = await this.#page(this.#cursor ?? null, hasResponded);
         hasResponded = true;
         for (const event of page.events) {
           this.#cursor = cursorAfter(event);
@@ -167,10 +170,9 @@ export class Watch<T> implements WatchApi<T> {
     }
   }
 
-  /** Fetches the next page. With `isPersistent`, retryable failures are retried indefinitely. */
-  async #page(isPersistent: boolean): Promise<Answers['watch']> {
+  /** Fetches the page at a cursor. With `isPersistent`, retryable failures are retried indefinitely. */
+  async #page(cursor: EventCursor | null, isPersistent: boolean): Promise<Answers['watch']> {
     const { clock = systemClock } = this.#ports;
-    const cursor = this.#cursor ?? null;
     const startMs = isPersistent ? 0 : (this.#options.timeoutMs ?? this.#ports.timeoutMs);
     for (let attempt = 0; ; attempt += 1) {
       try {

@@ -190,6 +190,19 @@ describe('a watch', () => {
     await assert.rejects(watch.next(), isCode('COMPACTED'));
   });
 
+  it('fails at a cursor that the cluster has not reached, but waits for such a revision', async () => {
+    const ask: WatchPorts['ask'] = async ({ from }) => ({
+      events: from === null ? [] : [created('a', from.revision)],
+      next: from ?? { revision: 11, order: 0 },
+    });
+    const first = (options: WatchOptions) =>
+      new Watch({ ask, timeoutMs: 20_000, closing: new AbortController().signal }, options).next();
+    for (const from of ['11.1', '400.0'])
+      await assert.rejects(first({ from }), { failure: { code: 'COMPACTED', revision: 11 } });
+    for (const options of [{ from: '10.3' }, { from: '11.0' }, { fromRevision: 400 }])
+      assert.equal((await first(options)).value?.id, 'a');
+  });
+
   it('fails at the first contact when no node answers in time', async () => {
     await node.host.close();
     const client = clientOf([node.address], { timeoutMs: 100 });

@@ -83,4 +83,18 @@ describe('events over HTTP', () => {
       assert.equal((await http.send(`GET /v1/events?${query}`)).status, status, query);
     }
   });
+
+  it('are refused after a cursor that the cluster has not reached, but wait for such a revision', async () => {
+    for (const [query, lastId, expected] of [
+      ['from=900000.0', '', 410],
+      ['', '900000.1', 410],
+      ['fromRevision=900000', '', 200],
+      ['fromRevision=900000', '900000.0', 200],
+    ] as const) {
+      const headers = { accept: 'text/event-stream', 'last-event-id': lastId };
+      const { status, body } = await fetch(`http://${http.address}/v1/events?${query}`, { headers });
+      await body?.cancel();
+      assert.equal(status, expected, `${query} ${lastId}`);
+    }
+  });
 });

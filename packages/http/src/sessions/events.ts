@@ -3,7 +3,7 @@
 import { eventDocument } from '@holdfast/api-json';
 import type { WatchApi, WatchEvent } from '@holdfast/client';
 import type { RequestService } from '@holdfast/frontend';
-import { formatCursor, invalid, parseCursor, RequestError } from '@holdfast/protocol';
+import { checkReached, type EventCursor, formatCursor, invalid, parseCursor, RequestError } from '@holdfast/protocol';
 import { operation } from '../api/operation.ts';
 import { flag, integer, text } from '../api/parameter.ts';
 import { failureEvent, STREAM_TYPE } from '../exchange/event-source.ts';
@@ -30,12 +30,16 @@ export const events = operation({
     const from = request.headers['last-event-id']?.toString() || fromQuery;
     const { signal } = request;
     const cursor = cursorOf(from, fromQuery, fromRevision);
-    // Check that the events after the cursor are still retained. Once streaming starts, the HTTP status cannot report
-    // an error.
-    if (cursor !== undefined)
-      await requester.execute<'watch'>({ type: 'watch', from: cursor, filter, waitMs: 0 }, options);
+    // Unlike a saved cursor, `fromRevision` may lie in the future, also when a browser reconnects before that revision.
+    const isSaved = cursor !== undefined && (cursor.revision !== fromRevision || cursor.order > 0);
+    // Check the cursor now. Once streaming starts, the HTTP status cannot report an error.
+    const poll = (at: EventCursor | null) =>
+      requester.execute<'watch'>({ type: 'watch', from: at, filter, waitMs: 0 }, options);
+    if (cursor !== undefined) await poll(cursor);
+    if (isSaved) checkReached(cursor, (await poll(null)).next);
     reserveStream(requester.service, signal);
-    const watch = requester.watch({ ...filter, ...(cursor && { from: formatCursor(cursor) }), ...options, signal });
+    const start = isSaved ? { from: formatCursor(cursor) } : { fromRevision };
+    const watch = requester.watch({ ...filter, ...start, ...options, signal });
     await watch.begin();
     const isLines = /\b(x-ndjson|jsonl|json)\b/.test(request.headers.accept ?? '');
     const headers = { 'content-type': isLines ? LINES_TYPE : STREAM_TYPE, 'x-accel-buffering': 'no' };

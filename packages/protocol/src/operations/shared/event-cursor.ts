@@ -1,5 +1,5 @@
 /** Positions in the event stream, and their text form, from which watchers resume. */
-import { invalid } from '../../errors.ts';
+import { invalid, RequestError } from '../../errors.ts';
 
 export interface EventCursor {
   /** The revision of the command that caused the event. All events of a transaction or expiry sweep share one revision. */
@@ -18,6 +18,16 @@ export function isBefore(left: EventCursor, right: EventCursor): boolean {
 /** The cursor that resumes just after an event, whether the next event has the same revision or a later one. */
 export function cursorAfter({ revision, order }: EventCursor): EventCursor {
   return { revision, order: order + 1 };
+}
+
+/**
+ * Refuses a saved cursor that is ahead of the cluster, and so comes from another, such as one that this cluster has
+ * replaced. A watch from there would skip all events until the revision caught up.
+ * @param current the cursor of the cluster's next event
+ * @throws {RequestError} COMPACTED
+ */
+export function checkReached(saved: EventCursor, current: EventCursor): void {
+  if (isBefore(current, saved)) throw new RequestError({ code: 'COMPACTED', revision: current.revision });
 }
 
 export function formatCursor({ revision, order }: EventCursor): string {
