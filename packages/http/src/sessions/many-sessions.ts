@@ -113,7 +113,7 @@ export const manySessions: readonly Operation[] = [
     name: 'cleanUp',
     method: 'POST',
     path: '/v1/cleanup',
-    summary: 'Removes expired sessions now; by default this also runs automatically every 10 seconds',
+    summary: 'Removes expired sessions now; by default the leader also removes them as they expire',
     responses: { 'application/json': 'Cleanup' },
     run: async ({ requester, options }) => json(await requester.cleanup(options)),
   }),

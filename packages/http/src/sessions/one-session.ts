@@ -120,7 +120,7 @@ export const oneSession: readonly Operation[] = [
     name: 'getMembers',
     method: 'GET',
     path: `${PATH}/members`,
-    summary: 'Returns one page of a hash, set, list, sorted set or stream without recording an access',
+    summary: 'Returns one page of a hash, set, list, sorted set or stream, and records the access',
     query: { offset: integer, limit: integer, stale: flag },
     responses: { 'application/json': 'MemberPage' },
     async run({ requester, id, query: { offset = 0, limit = 50, stale = false }, options }) {
