@@ -163,7 +163,9 @@ export class KeyStore {
     if (name === '') return this.client.deleteMatching({}, { ...this.#deadline, except: isInOtherDatabase });
     if (headOf(name) === name) return this.client.deleteMatching(filterOf(name), this.#deadline);
     // Long keys are stored under hashed IDs, which keep only the start of the key (`headOf`). This prefix is too long
-    // to match those IDs, so list the full keys and delete each.
+    // to match those IDs, so list the full keys and delete each. A listing would miss the keys of late writes, so first fence
+    // those with a deletion by a filter that matches nothing.
+    await this.client.deleteMatching({ ...filterOf(name), sizeBytesMin: Number.MAX_SAFE_INTEGER }, this.#deadline);
     return mapPages(pagesOf(await this.#keys(start)), (key) => this.#delete(key));
   }
 
