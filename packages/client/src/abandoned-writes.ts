@@ -9,9 +9,8 @@ import {
 import type { Identity } from './identity.ts';
 import type { OpenRequest } from './open-request.ts';
 
-interface AbandonedWrite {
-  readonly identity: Identity;
-  readonly sequence: number;
+/** What a write could do if it were applied late. */
+export interface LateEffects {
   /** The sessions that the write may create, or change after they were created again. */
   readonly ids: readonly string[];
   readonly createdIds: readonly string[];
@@ -19,6 +18,11 @@ interface AbandonedWrite {
   readonly anyUserIds: readonly string[];
   /** The users to whom the write may assign a session. */
   readonly users: readonly string[];
+}
+
+interface AbandonedWrite extends LateEffects {
+  readonly identity: Identity;
+  readonly sequence: number;
 }
 
 /**
@@ -46,14 +50,10 @@ export class AbandonedWrites {
     // Bound the list by dropping writes that are already below the watermark or no longer abandoned.
     if (this.#writes.length >= 2 * limits.clientWindow) this.#prune(identity);
     if (this.#writes.some((write) => write.sequence === sequence && write.identity === identity)) return;
-    const command = commandOf(request);
-    if (command === undefined) return;
-    const { isHarmlessLate, createdIdsOf, usersOf } = definitionOfWrite(command);
-    const createdIds = createdIdsOf(command);
-    if (createdIds.length > 0) this.creations += 1;
-    const users = usersOf(command).map(({ user }) => user);
-    const anyUserIds = anyUserIdsOf(command);
-    this.#writes.push({ identity, sequence, ids: isHarmlessLate ? [] : request.ids, createdIds, anyUserIds, users });
+    const effects = lateEffectsOf(request);
+    if (effects === undefined) return;
+    if (effects.createdIds.length > 0) this.creations += 1;
+    this.#writes.push({ identity, sequence, ...effects });
   }
 
   /**
@@ -86,6 +86,19 @@ function commandOf({ operationCode, body }: OpenRequest): ClientCommand | undefi
   }
 }
 
+/** Undefined if the write is malformed. */
+export function lateEffectsOf(request: OpenRequest): LateEffects | undefined {
+  const command = commandOf(request);
+  if (command === undefined) return undefined;
+  const { isHarmlessLate, createdIdsOf, usersOf } = definitionOfWrite(command);
+  return {
+    ids: isHarmlessLate ? [] : request.ids,
+    createdIds: createdIdsOf(command),
+    anyUserIds: anyUserIdsOf(command),
+    users: usersOf(command).map(({ user }) => user),
+  };
+}
+
 function anyUserIdsOf(command: ClientCommand): readonly string[] {
   if (command.type === 'txn') return [...command.thenDo, ...command.elseDo].flatMap(anyUserIdsOf);
   return command.type === 'store' && command.keepTtl ? definitionOfWrite(command).createdIdsOf(command) : [];
@@ -97,7 +110,7 @@ function anyUserIdsOf(command: ClientCommand): readonly string[] {
  * evicts sessions fences only the writes that may be its own user's, because logins are frequent, and a fenced write
  * cannot be retried.
  */
-function undoTest(request: OpenRequest): ((write: AbandonedWrite) => boolean) | undefined {
+export function undoTest(request: OpenRequest): ((write: LateEffects) => boolean) | undefined {
   const command = commandOf(request);
   if (command === undefined) return undefined;
   const { deletedIdsOf, usersOf } = definitionOfWrite(command);

@@ -52,7 +52,7 @@ export class Client extends Operations implements AsyncDisposable {
     const dialler = options.host ?? createDialler({ unref: options.allowExitOnIdle === true });
     this.#dialler = options.host === undefined ? dialler : undefined;
     this.#dispatcher = new Dispatcher(this.#settings, options.clusterId, dialler);
-    this.#earlier = new EarlierClients((id) => {
+    this.#earlier = new EarlierClients(settings.environment, (id) => {
       const { clusterId } = this.#dispatcher.known;
       // This dispatcher only retries another client's writes. That is too rare to justify a connection to the leader.
       return new Dispatcher({ ...this.#settings, leaderWrites: false }, clusterId, dialler, new EarlierIdentity(id));
@@ -107,6 +107,7 @@ export class Client extends Operations implements AsyncDisposable {
       if (open.isWrite && (open.hasDefaultTimeout || this.#settings.proxy !== undefined))
         open.attemptMsMax = timeouts.requestMs + transferMs(open.body.length);
       if (options.requestId !== undefined) return this.#repeat(open, options.requestId, options.signal);
+      if (open.isWrite) open.fencing = this.#earlier.fence(open, undefined, options.signal);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -116,7 +117,7 @@ export class Client extends Operations implements AsyncDisposable {
   /** Only a write can carry a fence. Deleting the sessions of a random user fences every creation, and changes nothing. */
   protected override async fenceCreations(options: RequestOptions): Promise<void> {
     const creations = this.#dispatcher.abandonedCreations;
-    if (creations === this.#fencedCreations) return;
+    if (creations === this.#fencedCreations && !this.#earlier.mayCreate) return;
     const user = `fence:${Buffer.from(this.#settings.environment.randomBytes(16)).toString('hex')}`;
     await this.execute({ type: 'delete-by-user', user }, options);
     this.#fencedCreations = creations;
@@ -146,6 +147,7 @@ export class Client extends Operations implements AsyncDisposable {
     const id = parseRequestId(requestId);
     // Without this check, a retry after `close` would create a dispatcher that is never closed.
     if (this.#closing.signal.aborted) throw this.#closing.signal.reason;
+    request.fencing = this.#earlier.fence(request, id, signal);
     if (this.#dispatcher.hasClientId(id.clientId)) return this.#dispatcher.repeat(request, id.sequence, signal);
     return this.#earlier.repeat(request, id, signal);
   }

@@ -17,6 +17,7 @@ import assert from 'node:assert/strict';
 import { TransientMap } from '@holdfast/base';
 import {
   createdInFutureMs,
+  expiredIfFenced,
   type Failure,
   mayBeApplied,
   needsAnotherNode,
@@ -161,6 +162,12 @@ export class Dispatcher implements ConnectorEvents {
     this.#openBytes += request.body.length;
     if (signal !== undefined) this.#signals.add(request, signal);
     this.#deadlines.add(request);
+    // If a fence fails, the write stays unsent, and ends at its deadline.
+    void request.fencing?.then((isFenced) => {
+      if (!isFenced || request.settled) return;
+      request.fencing = undefined;
+      this.#scheduleFlush();
+    });
     if (this.#order.enter(request)) this.#makeReady(request);
     else if (request.isWrite) this.#ready.writes.blocked++;
   }
@@ -214,6 +221,7 @@ export class Dispatcher implements ConnectorEvents {
     this.#ready.leaderReads.sendTo(forWrites, inFlightMax, () => true);
     let isFull = false;
     this.#ready.writes.sendTo(forWrites, inFlightMax, (request) => {
+      if (request.fencing !== undefined) return false;
       // Once a write has to wait for space in the cluster's response cache, later writes that need space wait too.
       // Otherwise many small responses could starve a large one.
       if (isFull && request.identity === undefined && request.cachedBytesMax !== 0) return false;
@@ -246,7 +254,7 @@ export class Dispatcher implements ConnectorEvents {
     if (!this.#ready.isEmpty) this.#scheduleFlush();
     this.#ready.of(request).onReply(connection, request, reply);
     if (!reply.ok) {
-      this.#refused(connection, request, reply.failure);
+      this.#refused(connection, request, request.isRepeat ? expiredIfFenced(reply.failure) : reply.failure);
       return;
     }
     connection.refusals = 0;

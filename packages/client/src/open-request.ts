@@ -38,6 +38,8 @@ export class OpenRequest {
 
   /** The number of sessions whose earlier writes must finish first. */
   blockers = 0;
+  /** While set, the write is not sent. Resolves to whether the retries that could undo it are fenced: see `EarlierClients`. */
+  fencing: Promise<boolean> | undefined;
   /** `identity` and `sequence` form a write's request ID. It is set at the first send or by the caller. Retries keep it. */
   identity: Identity | undefined;
   sequence = 0;

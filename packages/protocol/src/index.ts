@@ -88,6 +88,7 @@ export type { Kind, Shape } from './operations/txn-part.ts';
 export { txnShapes } from './operations/txn-parts.ts';
 export * from './overview/overview.ts';
 export type * from './overview/slow-log.ts';
+export * from './request-fence.ts';
 export * from './request-sink.ts';
 export * from './retry-policy.ts';
 export * from './stream-rows.ts';

@@ -4,6 +4,7 @@ import {
   decodeCommandBody,
   decodeQuery,
   definitionOfCode,
+  expiredIfFenced,
   type Failure,
   isQueryCode,
   isShed,
@@ -124,7 +125,8 @@ export class Submission implements ReplyTarget, MeteredRequest {
     this.#target.reply(number, operation, redact(this.principal, operation, response));
   }
 
-  fail(number: number, failure: Failure): void {
+  fail(number: number, given: Failure): void {
+    const failure = isQueryCode(this.#operationCode) ? given : expiredIfFenced(given);
     this.#end(failure);
     this.#target.fail(number, failure);
   }

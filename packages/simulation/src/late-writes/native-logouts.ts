@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { type ClientCommand, encodeValue, incrementCommand, type ListFilter, storeCommand } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
@@ -13,6 +14,7 @@ type Logout = ClientCommand | { readonly type: 'deletion by filter'; readonly fi
 /**
  * Native clients give up a write that is held up on its way to a node, and end the session through another node. The write
  * then arrives, and must not bring the session back. Each client pairs a way to create a session with a way to end it.
+ * Some give up the retry of another client's request ID instead of a write of their own.
  */
 export async function abandonNatively(world: World, machines: readonly Machine[], random: Random): Promise<void> {
   const { scheduler, network, model } = world;
@@ -21,15 +23,22 @@ export async function abandonNatively(world: World, machines: readonly Machine[]
   const first = random.pick(running);
   const clients = Array.from({ length: CLIENTS }, (_, number) => {
     const id = `late:${scheduler.nowMs}:native:${number}`;
-    return { id, process: new ClientProcess(world, [first], undefined, undefined, false), ...drawPair(id, random) };
+    const process = new ClientProcess(world, [first], undefined, undefined, false);
+    return { id, process, isRetry: random.chance(0.4), ...drawPair(id, random) };
   });
   // Some sessions do not exist yet, so that a listing cannot find them. Their clients store another, to connect.
   const stored = await Promise.all(
     clients.map(({ id, process, exists }) => process.call(storeOf(exists ? id : `other:${id}`), 1_000)),
   );
+  // A retry has its own connection, which must be open too.
+  const requestIds = await Promise.all(
+    clients.map(({ id, process, isRetry }) => (isRetry ? connectAsAnother(process, id, random) : undefined)),
+  );
   network.setLink('client', first.name, 'stalled');
   const ended = await Promise.all(
-    clients.map(({ process, save, logout }) => process.call(save, 200).then(() => logOut(process, logout))),
+    clients.map(({ process, save, logout }, number) =>
+      process.call(save, 200, requestIds[number]).then(() => logOut(process, logout)),
+    ),
   );
   network.setLink('client', first.name, 'open');
   await scheduler.sleep(200);
@@ -38,6 +47,14 @@ export async function abandonNatively(world: World, machines: readonly Machine[]
     if (stored[number]?.ok && ended[number]?.ok && model.history.at().get(id) !== undefined)
       throw new Violation('no late write', `an abandoned ${save.type} of ${id} has undone its ${logout.type}`);
   }
+}
+
+/** Writes under the first request ID of another client, and returns its second. */
+async function connectAsAnother(process: ClientProcess, id: string, random: Random): Promise<string> {
+  // Derive the client ID from the session's, because a workload that restarts draws the same random bytes.
+  const clientId = createHash('sha256').update(id).update(random.bytes(16)).digest('hex').slice(0, 32);
+  await process.call(storeOf(`retried:${id}`), 1_000, `${clientId}:1`);
+  return `${clientId}:2`;
 }
 
 function logOut(process: ClientProcess, logout: Logout): Promise<Outcome<unknown>> {
