@@ -11,7 +11,7 @@ import {
 import { accessOf, authorize, type ClientDefinition, redact } from '../src/authorization/authorize.ts';
 import { hasAccess, mayUseKey, missingAccess } from '../src/authorization/rights.ts';
 import { scopedIdentity } from '../src/authorization/scoped-identity.ts';
-import { scopedCommand } from '../src/authorization/scoped-users.ts';
+import { confinementOf, scopedCommand } from '../src/authorization/scoped-users.ts';
 import type { Principal } from '../src/principal.ts';
 
 const scope = { prefix: 'web:', db: 0 };
@@ -121,7 +121,8 @@ describe('a scoped token', () => {
       };
       const [body, users] = [new Uint8Array(1), [{ user: 'ann', ids: ['web:1'], isComplete: cursor === null }]];
       const expected = { type, ...scope, users, operationCode: operationCodes[command.type], body };
-      assert.deepEqual(await scopedCommand(sink, scope, command, body, 1_000), expected);
+      const confinement = confinementOf(command, scope, () => false) ?? assert.fail();
+      assert.deepEqual(await scopedCommand(sink, confinement, expected.operationCode, body, 1_000), expected);
     });
   }
 });

@@ -196,6 +196,8 @@ export interface LocalState {
   removeExpired(untilMs: number): Promise<boolean>;
   /** The size of a session's data, by default without collection pages. It loads no data, and is 0 if unknown. */
   storedBytes(id: string, withPages?: boolean): number;
+  /** Whether a user has sessions that did not fit into the per-user index. False if unknown. */
+  hasUntrackedSessions(user: string): boolean;
   /** Why a key changed at a recent revision, for keyspace notifications. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index and its state machine version. `replicas` counts the followers that certainly have that entry. */

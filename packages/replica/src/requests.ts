@@ -116,6 +116,15 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
     }
   }
 
+  hasUntrackedSessions(user: string): boolean {
+    try {
+      return this.#ports.notReady() === undefined && this.#ports.machine().hasUntrackedSessions(user);
+    } catch {
+      // Ignore a damaged index: applying the write reports the damage.
+      return false;
+    }
+  }
+
   causeOf(id: string, revision: number): ChangeCause | undefined {
     return this.#ports.machine().recent.causeOf(id, revision);
   }

@@ -276,6 +276,12 @@ export class SessionMachine {
     return withPages ? logicalBytes(record) : record.sizeBytes;
   }
 
+  hasUntrackedSessions(user: string): boolean {
+    const { userIndexes } = this.#context.contents.live;
+    userIndexes.freeMemory();
+    return userIndexes.hasUntracked(user);
+  }
+
   /** Reads a page of a collection. Like `get`, it invalidates the records returned before. */
   readonly readPage: ReadPage = (id) => this.#records.evictAndGet(id, hashId(id))?.data;
 

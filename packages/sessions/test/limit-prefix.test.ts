@@ -58,13 +58,30 @@ describe('a per-user limit with a prefix', () => {
     assert.deepEqual(await idsIn(node), ['shop:eu:2', 'shop:us:1']);
   });
 
-  it("needs a scoped token once another prefix has filled the user's index", async () => {
-    const node = await holding([...Array.from({ length: limits.sessionsPerUserMax }, (_, i) => `blog:${i}`), 'shop:1']);
-    const command = login('shop:2', single('shop:'));
-    assert.equal(node.failed(1, command).code, 'VALIDATION');
-    assert.deepEqual(await idsIn(node, 'shop:'), ['shop:1']);
-    node.done(1, scopedWrite('shop:', command, [{ user, ids: ['shop:1'], isComplete: true }]));
-    assert.deepEqual(await idsIn(node, 'shop:'), ['shop:2']);
-    assert.equal(await node.machine.count({ prefix: 'blog:' }), limits.sessionsPerUserMax);
+  describe('of a user whose index another prefix has filled', () => {
+    const others = Array.from({ length: limits.sessionsPerUserMax }, (_, i) => `blog:${i}`);
+    const listing = (command: Command, ...ids: string[]) => scopedWrite('', command, [{ user, ids, isComplete: true }]);
+
+    it('is refused for a retry until it carries a list of the sessions with the prefix', async () => {
+      const node = await holding([...others, 'shop:1']);
+      const command = login('shop:2', single('shop:'));
+      assert.equal(node.failed(1, command).code, 'OVERLOADED');
+      assert.equal(node.failed(1, login('shop:2', single(''))).code, 'VALIDATION');
+      assert.deepEqual(await idsIn(node, 'shop:'), ['shop:1']);
+      node.done(1, listing(command, 'shop:1'));
+      assert.deepEqual(await idsIn(node, 'shop:'), ['shop:2']);
+      assert.equal(await node.machine.count({ prefix: 'blog:' }), limits.sessionsPerUserMax);
+    });
+
+    for (const name of ['store', 'save', 'transaction'])
+      it(`counts the logins since its list was made, in a ${name}`, async () => {
+        const node = await holding(others);
+        const logIn = (id: string): Command => logins[name]?.(id, single('shop:'), node) ?? assert.fail();
+        node.done(1, logIn('shop:1'));
+        for (const id of ['shop:2', 'shop:3']) node.done(1, listing(logIn(id)));
+        assert.deepEqual(await idsIn(node, 'shop:'), ['shop:3']);
+        assert.equal(await node.machine.count({ user, prefix: 'blog:' }), limits.sessionsPerUserMax);
+        await audit(node.machine);
+      });
   });
 });

@@ -29,6 +29,7 @@ const noState: AttachedMember['state'] = {
   visitIds: () => Promise.reject(new RequestError(starting)),
   totals: () => Promise.reject(new RequestError(starting)),
   storedBytes: () => 0,
+  hasUntrackedSessions: () => false,
   causeOf: () => undefined,
   committed: () => ({ index: 0, version: 0, replicas: 0 }),
   wallOffsetMs: () => 0,

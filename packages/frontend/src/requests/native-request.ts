@@ -33,6 +33,7 @@ interface NativeRequestPorts extends SubmissionPorts {
   readonly member: AttachedMember;
   readonly pauses: PauseWatch;
   readonly fairQueue: FairQueue;
+  readonly mayHaveUntracked: (user: string) => boolean;
   rewrittenBytes(command: ListenerWrite): number;
 }
 
@@ -148,7 +149,14 @@ export class NativeRequest {
     const { type } = write.command;
     const command = translated ?? write.command;
     const encoded = translated === undefined ? body : encodeCommandBody(translated);
-    const prepared = prepare(this.#client.principal, write.identity, command, encoded, number);
+    const prepared = prepare(
+      this.#client.principal,
+      write.identity,
+      command,
+      encoded,
+      number,
+      this.#ports.mayHaveUntracked,
+    );
     const submission = this.#submission;
     countCommands(submission, command);
     const start: ProxiedWrite['start'] = (onEnd) => {

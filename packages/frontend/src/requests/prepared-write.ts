@@ -1,6 +1,5 @@
 /** The steps that the writes of all listeners share, from their checks to the replica. */
 import {
-  affectedUsers,
   type ClientCommand,
   definitionOf,
   encodeCommandBody,
@@ -14,7 +13,7 @@ import {
 } from '@holdfast/protocol';
 import { accessOf, authorize, type ClientDefinition } from '../authorization/authorize.ts';
 import { scopedIdentity } from '../authorization/scoped-identity.ts';
-import { scopedCommand } from '../authorization/scoped-users.ts';
+import { type Confinement, confinementOf, scopedCommand } from '../authorization/scoped-users.ts';
 import type { Principal } from '../principal.ts';
 import type { ListenerWrite } from './outgoing-request.ts';
 import type { Submission } from './submission.ts';
@@ -25,11 +24,8 @@ export interface PreparedWrite {
   readonly operationCode: number;
   readonly body: Uint8Array;
   readonly number: number;
-  /**
-   * Set if the write affects a user's sessions, but the token may touch only those in its scope (its part of the
-   * keyspace).
-   */
-  readonly scoped: { readonly scope: NonNullable<Principal['scope']>; readonly command: ClientCommand } | undefined;
+  /** Set if the write affects only some of a user's sessions, which must be listed first. */
+  readonly scoped: Confinement | undefined;
 }
 
 /**
@@ -39,7 +35,7 @@ export interface PreparedWrite {
 export function propose(sink: RequestSink, write: PreparedWrite, timeoutMs: number, target: ReplyTarget): void {
   const { identity, operationCode, body, number, scoped } = write;
   if (scoped !== undefined) {
-    scopedCommand(sink, scoped.scope, scoped.command, body, timeoutMs)
+    scopedCommand(sink, scoped, operationCode, body, timeoutMs)
       .then((command) =>
         sink.submitWrite(identity, operationCodes[command.type], encodeCommandBody(command), timeoutMs, target, number),
       )
@@ -59,14 +55,14 @@ export function prepare(
   command: ListenerWrite,
   body: Uint8Array,
   number: number,
+  mayHaveUntracked: (user: string) => boolean,
 ): PreparedWrite {
-  const isScoped = scope !== undefined && isClientCommand(command) && affectedUsers(command).length > 0;
   return {
     identity: scope === undefined ? identity : scopedIdentity(scope, identity),
     operationCode: operationCodes[command.type],
     body,
     number,
-    scoped: isScoped ? { scope, command } : undefined,
+    scoped: isClientCommand(command) ? confinementOf(command, scope, mayHaveUntracked) : undefined,
   };
 }
 

@@ -148,6 +148,9 @@ export class RequestService {
     return ids.reduce((sum, id) => sum + this.state.storedBytes(id), 0);
   }
 
+  /** Whether a user may have sessions that did not fit into the per-user index. A forwarding node's state is outdated. */
+  readonly mayHaveUntracked = (user: string): boolean => this.isForwarding || this.state.hasUntrackedSessions(user);
+
   /** The caller must close the queue when its connection ends. */
   newWriteQueue(): WriteQueue {
     return new WriteQueue({ admission: this.admission, clock: this.clock, soon: this.#soon });
@@ -217,7 +220,7 @@ export class RequestService {
     try {
       for (const operation of operations)
         admit(submission, definitionOf(operation.type) as ClientDefinition, operation);
-      const write = prepare(principal, identity, command, encodeCommandBody(command), 0);
+      const write = prepare(principal, identity, command, encodeCommandBody(command), 0, this.mayHaveUntracked);
       propose(this.#member.failover, write, timeoutMs, submission);
     } catch (error) {
       submission.fail(0, failureOf(error));

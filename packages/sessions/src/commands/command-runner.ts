@@ -36,7 +36,7 @@ import { runPersist } from './persist-command.ts';
 import type { AppliedChanges } from './session-changes.ts';
 import { runDelete, runExpire, runStore, runTouch } from './session-commands.ts';
 import { runTxn } from './txn.ts';
-import { runDeleteByUser, runDeleteUnchanged, runRevokeSessions } from './user-commands.ts';
+import { finishPrefixLimits, runDeleteByUser, runDeleteUnchanged, runRevokeSessions } from './user-commands.ts';
 
 const MARKS_MAX = 8;
 /** Thrown errors that become a command's reply. Others, such as CORRUPT, concern only this node and must propagate. */
@@ -138,7 +138,7 @@ export class CommandRunner {
   readonly #marks = new Map<LogIndex, readonly string[]>();
 
   constructor(context: Context, changes: AppliedChanges) {
-    this.#context = context;
+    this.#context = { ...context, admitted: [] };
     this.#changes = changes;
   }
 
@@ -157,7 +157,7 @@ export class CommandRunner {
   run(command: Command | Failure, index: LogIndex): Reply {
     if ('code' in command) return refused(command);
     const { state } = this.#context;
-    const reply = this.#runOrRefuse(command, index);
+    const reply = finishPrefixLimits(this.#context, command, this.#runOrRefuse(command, index));
     recordMisses(this.#context, command, reply);
     // All changes of a command share one revision.
     if (this.#changes.endCommand()) state.revision += 1;

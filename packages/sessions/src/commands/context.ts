@@ -56,6 +56,8 @@ export interface Context {
    * the scope.
    */
   readonly scope?: ScopedCommand;
+  /** Collects the sessions that the running command admits under a per-user limit with a prefix. */
+  readonly admitted?: { readonly id: string; readonly user: string; readonly prefix: string }[];
 }
 
 /** Returns the session unless it has expired. Its data counts against the command's work budget. */

@@ -1,6 +1,13 @@
 /** Per-user session limits, deletions by user, and `delete-unchanged`. */
 
-import { isInScope, type RequestOf, sinceVersion, type UserLimit } from '@holdfast/protocol';
+import {
+  type Command,
+  isInScope,
+  prefixLimitsOf,
+  type RequestOf,
+  sinceVersion,
+  type UserLimit,
+} from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import { logicalBytes } from '../records/session-record.ts';
 import type { UserIndex } from '../records/user-indexes.ts';
@@ -33,6 +40,7 @@ export function enforceUserLimit(
   const { ids, untracked } = sessionsOf(context, to);
   // The IDs of untracked sessions are unknown, so any of them may have the limit's prefix.
   if (untracked > 0) return refused(tooMany(to, ids.length + untracked));
+  if (limit.prefix) context.admitted?.push({ id, user: to, prefix: limit.prefix });
   // Keep only IDs and revisions, because the records together can be large.
   const live: Age[] = [];
   for (const other of ids) {
@@ -50,6 +58,26 @@ export function enforceUserLimit(
     oldest.map((each) => each.id),
   );
   return undefined;
+}
+
+/**
+ * Completes a command's limits with a prefix, for users whose index is incomplete. Those limits rely on the sessions that
+ * the node has listed before proposing the command.
+ * @returns the reply to send
+ */
+export function finishPrefixLimits(context: Context, command: Command, reply: Reply): Reply {
+  const { admitted = [], changes, contents } = context;
+  const { userIndexes } = contents.live;
+  // A concurrent login's list lacks the new session, so that login must find it in the index.
+  for (let login = admitted.shift(); login !== undefined; login = admitted.shift()) {
+    const { id, user, prefix } = login;
+    if (reply.ok && userIndexes.hasUntracked(user) && changes.peek(id, hashId(id))?.user === user)
+      userIndexes.track(user, id, prefix);
+  }
+  if (reply.ok || reply.failure.code !== 'VALIDATION') return reply;
+  // The node did not know yet that it had to list. This refusal is not cached, so the retry carries the list.
+  if (!prefixLimitsOf(command).some(({ user }) => userIndexes.hasUntracked(user))) return reply;
+  return refused({ code: 'OVERLOADED', problem: "the node must list the user's sessions to keep their limit" });
 }
 
 export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by-user'>): Reply {

@@ -74,6 +74,23 @@ export class UserIndexes {
     return { ids, untracked: view.getUint32(start + userIndexAt.untracked) };
   }
 
+  hasUntracked(user: string): boolean {
+    const address = this.#find(user);
+    const { entries } = this.table;
+    return (
+      address !== 0 && entries.slabOf(address).view.getUint32(entries.valueAt(address) + userIndexAt.untracked) > 0
+    );
+  }
+
+  /** Tracks one of a user's untracked sessions, in place of the earliest that lacks the prefix. */
+  track(user: string, id: string, prefix: string): void {
+    const { ids } = this.get(user);
+    const displaced = ids.find((other) => !other.startsWith(prefix));
+    if (displaced === undefined || ids.includes(id)) return;
+    this.#remove(user, displaced);
+    this.#add(user, id);
+  }
+
   /** Moves a session between users. Null means no user, or that the session does not exist. */
   move(id: string, from: string | null, to: string | null): void {
     if (from === to) return;

@@ -1,7 +1,8 @@
 /**
  * Some commands count or delete all sessions of a user: `delete-by-user`, `revoke-sessions`, and writes with a per-user
  * session limit. If a scoped token sends one, the node wraps it in a command from this file, which restricts it to the
- * sessions in the token's scope. The reply is that of the wrapped command.
+ * sessions in the token's scope. The reply is that of the wrapped command. The node also wraps a per-user limit with a
+ * prefix if the user's index is incomplete, and then lists only the sessions with that prefix.
  */
 
 import { boolean, bytes, each, integer, members, nested, request, response, text, texts } from '../../bytes/parts.ts';
