@@ -11,6 +11,7 @@ import {
   type Request,
   RequestError,
   type TokenRecord,
+  timeouts,
   verifierOf,
   verifyClientAuthCode,
 } from '@holdfast/protocol';
@@ -110,6 +111,16 @@ describe('authenticator', () => {
     await clock.pass(1);
     assert.deepEqual([ended, clock.pending], [['web NOT_AUTHORISED'], 0]);
     await assert.rejects(connect(token), refused);
+  });
+
+  it("lets a token's writes be proposed only while a recent table shows it to be valid", async () => {
+    assert.equal(authenticator.senderOf(await connect(root)), undefined);
+    const sender = authenticator.senderOf(await connect(create('web')));
+    assert.deepEqual([sender?.hasStrictTimeout, sender?.validity?.(1)], [true, 1 + timeouts.requestMs]);
+    clock.monotonicMs = () => 1e9;
+    assert.equal(sender?.validity?.(2), 'later');
+    applied.clear();
+    assert.equal(sender?.validity?.(3), 'never');
   });
 
   it('without a quorum, accepts tokens for a grace period, and then only root and monitors', async () => {

@@ -53,7 +53,7 @@ describe('a recovered node', () => {
         const record = { clusterId: 'c', members: [{}], recovery, ...fields } as unknown as NodeRecord;
         const started = refuseRivalRecovery(clock, record, [], network.host(id, address), directory);
         const [error] = await Promise.all([
-          started.catch(({ failure }) => JSON.stringify(failure)),
+          started.catch(({ failure, message }) => JSON.stringify(failure ?? message)),
           clock.pass(10_000),
         ]);
         return error?.replace(/.*node at (\S+) was also recovered.*--join \1.*/, '$1');

@@ -34,7 +34,10 @@ export function fakeMembers() {
     raft: raft as unknown as RawNode,
     clock,
     conf: () => conf,
-    member: (nodeId) => ({ name: names[nodeId] ?? '', peerId: peerIds[nodeId] ?? `peer-${nodeId}` }),
+    member: (nodeId) =>
+      nodeId in names || nodeId in peerIds
+        ? { name: names[nodeId] ?? '', peerId: peerIds[nodeId] ?? `peer-${nodeId}` }
+        : undefined,
     isRemoved: (nodeId) => removed.has(nodeId),
     isReachable: (nodeId) => reachable.has(nodeId),
     propose: (change) => {

@@ -58,6 +58,7 @@ describe('the guards of a membership change', () => {
       (members) => members.remove(3, 9),
       /only 1 of 2 voters/,
     ],
+    ['the removal of a stranger', {}, (members) => members.remove(9, 9), /node 9 is not a member/],
     ['the removal of the last voter', { voters: [1] }, (members) => members.remove(1, 9), /a is the last voter/],
     [
       'a replacement with swapped arguments',

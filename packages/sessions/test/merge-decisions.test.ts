@@ -165,6 +165,8 @@ describe('missed deletions during a restore', () => {
         [true, false, false],
       );
       assert.deepEqual([inDoubt(10, 11), state.misses.sizeBytes, state.misses.recheckFrom], [[10], 0, null]);
+      state.misses.sizeBytes = 1;
+      assert.deepEqual(misses.ofMany('a'), [], 'its rows are gone');
     }));
 
   it('are kept for a week after the last restore', () => {
