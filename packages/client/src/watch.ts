@@ -151,10 +151,10 @@ export class Watch<T> implements WatchApi<T> {
   async *#run(): AsyncGenerator<WatchEvent<T>, undefined> {
     try {
       await this.begin();
-      const { from, fromRevision } = this.#options;
-      if (from !== undefined) checkReached(parseCursor(from), (await this.#page(null, false)).next);
-      // Retry indefinitely only once a node has responded. With `fromRevision`, none has been asked yet.
-      let hasResponded = fromRevision === undefined;
+      const given = startCursor(this.#options);
+      if (given !== undefined) await checkReached(given, () => this.#page(null, false));
+      // Retry indefinitely only once a node has responded. `begin` contacts no node if the options supply the cursor.
+      let hasResponded = given === undefined;
       for (;;) {
         const page = await this.#page(this.#cursor ?? null, hasResponded);
         hasResponded = true;

@@ -197,9 +197,9 @@ describe('a watch', () => {
     });
     const first = (options: WatchOptions) =>
       new Watch({ ask, timeoutMs: 20_000, closing: new AbortController().signal }, options).next();
-    for (const from of ['11.1', '400.0'])
+    for (const from of ['11.1', '400.1'])
       await assert.rejects(first({ from }), { failure: { code: 'COMPACTED', revision: 11 } });
-    for (const options of [{ from: '10.3' }, { from: '11.0' }, { fromRevision: 400 }])
+    for (const options of [{ from: '10.3' }, { from: '400.0' }, { fromRevision: 400 }])
       assert.equal((await first(options)).value?.id, 'a');
   });
 

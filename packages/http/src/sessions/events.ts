@@ -30,16 +30,15 @@ export const events = operation({
     const from = request.headers['last-event-id']?.toString() || fromQuery;
     const { signal } = request;
     const cursor = cursorOf(from, fromQuery, fromRevision);
-    // Unlike a saved cursor, `fromRevision` may lie in the future, also when a browser reconnects before that revision.
-    const isSaved = cursor !== undefined && (cursor.revision !== fromRevision || cursor.order > 0);
     // Check the cursor now. Once streaming starts, the HTTP status cannot report an error.
     const poll = (at: EventCursor | null) =>
       requester.execute<'watch'>({ type: 'watch', from: at, filter, waitMs: 0 }, options);
-    if (cursor !== undefined) await poll(cursor);
-    if (isSaved) checkReached(cursor, (await poll(null)).next);
+    if (cursor !== undefined) {
+      await poll(cursor);
+      await checkReached(cursor, () => poll(null));
+    }
     reserveStream(requester.service, signal);
-    const start = isSaved ? { from: formatCursor(cursor) } : { fromRevision };
-    const watch = requester.watch({ ...filter, ...start, ...options, signal });
+    const watch = requester.watch({ ...filter, ...(cursor && { from: formatCursor(cursor) }), ...options, signal });
     await watch.begin();
     const isLines = /\b(x-ndjson|jsonl|json)\b/.test(request.headers.accept ?? '');
     const headers = { 'content-type': isLines ? LINES_TYPE : STREAM_TYPE, 'x-accel-buffering': 'no' };

@@ -21,13 +21,16 @@ export function cursorAfter({ revision, order }: EventCursor): EventCursor {
 }
 
 /**
- * Refuses a saved cursor that is ahead of the cluster, and so comes from another, such as one that this cluster has
- * replaced. A watch from there would skip all events until the revision caught up.
- * @param current the cursor of the cluster's next event
+ * Refuses the cursor after an event that has not happened here. It comes from another cluster, such as one that this one
+ * has replaced, and a watch from there would skip all events until the revision caught up. The start of a revision passes,
+ * because a watch may wait for one.
+ * @param poll fetches the page at which a new watch would start
  * @throws {RequestError} COMPACTED
  */
-export function checkReached(saved: EventCursor, current: EventCursor): void {
-  if (isBefore(current, saved)) throw new RequestError({ code: 'COMPACTED', revision: current.revision });
+export async function checkReached(saved: EventCursor, poll: () => Promise<{ next: EventCursor }>): Promise<void> {
+  if (saved.order === 0) return;
+  const { next } = await poll();
+  if (isBefore(next, saved)) throw new RequestError({ code: 'COMPACTED', revision: next.revision });
 }
 
 export function formatCursor({ revision, order }: EventCursor): string {
