@@ -4,6 +4,9 @@ export interface MonotonicClock {
   monotonicMs(): number;
 }
 
+/** Exceeds the floating-point error of a difference of clock readings, which must not be rounded up to a millisecond. */
+const ERROR_MS = 0.001;
+
 /** One timeout that several consecutive requests share. */
 export class Deadline {
   /** When the time is up, by the monotonic clock. */
@@ -22,7 +25,7 @@ export class Deadline {
    * @throws {RequestError} TIMEOUT if no time remains
    */
   remaining(): { readonly timeoutMs: number } {
-    const timeoutMs = Math.ceil(this.untilMs - this.#clock.monotonicMs());
+    const timeoutMs = Math.ceil(this.untilMs - this.#clock.monotonicMs() - ERROR_MS);
     if (timeoutMs <= 0) throw new RequestError({ code: 'TIMEOUT', timeoutMs: this.#timeoutMs });
     return { timeoutMs };
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import { SlowClient } from '../../../../test-kit/src/stores/slow-client.ts';
+import { Deadline } from '../src/deadline.ts';
 import { SaveChain, SessionStore } from '../src/index.ts';
 
 describe('calls of a session store that take many requests', () => {
@@ -43,5 +44,15 @@ describe('the saves of one session object', () => {
     const skipped = chain.run(100, () => (options) => timeOut(options).catch(() => undefined), clock);
     await Promise.all([skipped, ...saves.map((save) => assert.rejects(save, { code: 'TIMEOUT' }))]);
     assert.equal(nowMs, 100);
+  });
+});
+
+describe('a deadline that is derived from another', () => {
+  it('is no later, although the clock has fractions of a millisecond', () => {
+    for (let nowMs = 0.1; nowMs < 5_000; nowMs += 7.3) {
+      const clock = { monotonicMs: () => nowMs };
+      const inner = new Deadline(clock, new Deadline(clock, 500).remaining().timeoutMs);
+      assert.equal(inner.remaining().timeoutMs, 500);
+    }
   });
 });
