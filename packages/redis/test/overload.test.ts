@@ -1,58 +1,14 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
-import { FairQueue, Requester, rootPrincipal } from '@holdfast/frontend';
-import { Meters } from '@holdfast/monitoring';
+import { FairQueue } from '@holdfast/frontend';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { testService } from '../../../test-kit/src/test-service.ts';
-import type { ClientSession } from '../src/connection/client-session.ts';
-import { CommandRouter, type CommandRouterPorts } from '../src/connection/command-router.ts';
-import { ReplyQueue } from '../src/connection/reply-queue.ts';
 import type { RunDispatcher } from '../src/execution/run-dispatcher.ts';
 import { SlowRuns } from '../src/execution/slow-runs.ts';
-import { ReplyWriter } from '../src/protocol/reply-writer.ts';
-import { RequestReader } from '../src/protocol/request-reader.ts';
+import { connect } from './scripted-connection.ts';
 
 const SENT_PER_STEP = 6;
 const STEPS = 60;
-
-/** A connection without a socket. Its key is the number of the request, which the stub of the dispatcher replies with. */
-function connect(ports: Pick<CommandRouterPorts, 'requests' | 'dispatcher'>) {
-  const principal = rootPrincipal('test');
-  const requester = new Requester(ports.requests, principal);
-  const server = { meter: new Meters(() => 0).redis, backend: { isCutOff: () => false } };
-  const session = {
-    sender: { onProgress() {} },
-    login: { isUndecided: false },
-    principal,
-    requester,
-    server,
-    database: 0,
-    version: 2,
-    subscriptions: 0,
-    watched: new Map(),
-  };
-  const reader = new RequestReader();
-  reader.isTrusted = true;
-  const replies = new ReplyQueue(ports.requests.resources.memory, () => {});
-  const routerPorts = { ...ports, wake() {} } as CommandRouterPorts;
-  const router = new CommandRouter(session as unknown as ClientSession, reader, replies, routerPorts);
-  const writer = new ReplyWriter();
-  return {
-    async send(text: string): Promise<void> {
-      reader.push(Buffer.from(text));
-      // A command that runs alone takes two more flushes.
-      for (let flush = 0; flush < 3; flush += 1) {
-        replies.drain((reply, version) => writer.write(reply, version));
-        router.onFlushed();
-        while (!router.isBlocked && reader.waitingBytes > 0) router.take(reader.next() as Buffer[]);
-        router.advance(false);
-        await new Promise(process.nextTick);
-      }
-    },
-    /** One for each request that has been answered. */
-    lines: (): string[] => String(writer.take()).match(/^(:|-).*(?=\r$)/gm) ?? [],
-  };
-}
 
 /** Each 100 ms, every connection receives 6 requests, and has 2 executed. Returns the reply lines of one connection. */
 function overload(connections: number, requestOf: (key: number) => string): Promise<string[]> {

@@ -1,17 +1,26 @@
 /** MULTI, EXEC and WATCH. `CommandRouter` queues the commands between MULTI and EXEC. */
 
 import type { Answers, StateView } from '@holdfast/protocol';
+import type { ClientSession } from '../connection/client-session.ts';
 import { Transaction } from '../connection/transaction.ts';
 import { KEY_BYTES_MAX } from '../protocol/limits.ts';
-import { ok, ReplyError } from '../protocol/reply.ts';
+import { nullList, ok, ReplyError } from '../protocol/reply.ts';
 import { idOf } from '../values/ids.ts';
 import type { ConnectionCommand } from './definition.ts';
 import { requireKeys } from './permissions.ts';
 
 /** Limited because EXEC checks every watched key on the leader. */
 export const WATCHED_KEYS_MAX = 100_000;
-/** The state recorded for a key whose WATCH failed. No key has this expiry time, so EXEC fails. */
-const unwatchable = { revision: 0, expiresAt: 1 };
+/** Marks a failed WATCH among a connection's watched keys. No key has an empty ID. */
+const FAILED_ID = '';
+
+/**
+ * Makes the next EXEC abort, after a WATCH failed for a reason that Redis does not have. A client that has pipelined
+ * its transaction would otherwise run it without its condition.
+ */
+export function failWatch({ watched }: Pick<ClientSession, 'watched'>): void {
+  watched.set(FAILED_ID, { id: FAILED_ID, revision: 0, expiresAt: null });
+}
 
 const multi: ConnectionCommand['run'] = (session) => {
   if (session.transaction !== undefined) throw new ReplyError('ERR MULTI calls can not be nested');
@@ -24,12 +33,12 @@ const exec: ConnectionCommand['run'] = (session) => {
   if (transaction === undefined) throw new ReplyError('ERR EXEC without MULTI');
   session.transaction = undefined;
   transaction.watched = [...watched.values()];
+  const hasFailedWatch = watched.has(FAILED_ID);
   watched.clear();
-  if (transaction.isBroken) {
-    session.database = transaction.databaseBefore;
-    throw new ReplyError('EXECABORT Transaction discarded because of previous errors.');
-  }
-  return transaction;
+  if (!transaction.isBroken && !hasFailedWatch) return transaction;
+  session.database = transaction.databaseBefore;
+  if (transaction.isBroken) throw new ReplyError('EXECABORT Transaction discarded because of previous errors.');
+  return nullList;
 };
 
 const discard: ConnectionCommand['run'] = (session) => {
@@ -58,13 +67,11 @@ const watch: ConnectionCommand['run'] = async (session, args) => {
   requireKeys(session.requester, 'watch', ids);
   const { watched } = session;
   if (watched.size + ids.filter((id) => !watched.has(id)).length > WATCHED_KEYS_MAX) {
-    const [id = ''] = watched.size > 0 ? watched.keys() : ids;
-    watched.set(id, { id, ...unwatchable });
+    failWatch(session);
     throw new ReplyError(`ERR a connection can watch at most ${WATCHED_KEYS_MAX} keys: send UNWATCH, and watch fewer`);
   }
   const { revision, expiries } = await session.server.cluster.watch(session.requester, ids).catch((error) => {
-    // If this read fails, make EXEC fail too. Otherwise a pipelined transaction would run without its condition.
-    for (const id of ids) watched.set(id, { id, ...unwatchable });
+    failWatch(session);
     throw error;
   });
   for (const [at, id] of ids.entries())

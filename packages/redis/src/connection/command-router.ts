@@ -5,6 +5,7 @@ import { type BlockingPop, Call } from '../commands/call.ts';
 import type { Command, CommandGroup, ConnectionCommand } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-positions.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
+import { failWatch } from '../commands/transactions.ts';
 import { Abort } from '../execution/interruptions.ts';
 import { Pipeline } from '../execution/pipeline.ts';
 import {
@@ -148,8 +149,7 @@ export class CommandRouter {
     this.#session.tracker?.onRequest(command?.name);
     this.#meter.received(command?.name, this.#reader.requestBytes);
     if (this.#reader.isTruncated) {
-      this.#meter.rejected();
-      this.#refuse(new Abort(TOO_LONG), this.#session.transaction);
+      this.#reject(command, new Abort(TOO_LONG));
       return;
     }
     if (this.#session.transaction !== undefined && this.#replies.length > 0)
@@ -166,7 +166,7 @@ export class CommandRouter {
     this.#session.lastCommand = command.name;
     if (command.name === 'info') this.#knowsOutage = this.#session.server.backend.isCutOff();
     if (needsQuorum(command) && this.#session.server.backend.isCutOff()) {
-      this.#failAtOnce();
+      this.#failAtOnce(command);
       return;
     }
     this.#meter.accepted();
@@ -197,11 +197,21 @@ export class CommandRouter {
    *   it reconnect and resend forever.
    * - The pipeline has a write that may have been executed, which a library would resend after a disconnect.
    */
-  #failAtOnce(): void {
+  #failAtOnce(command: Command): void {
+    if (this.#knowsOutage || this.#repeats.hasWrites) {
+      this.#reject(command, new ReplyError(NO_QUORUM));
+      return;
+    }
     this.#meter.rejected();
-    if (this.#knowsOutage || this.#repeats.hasWrites)
-      this.#refuse(new ReplyError(NO_QUORUM), this.#session.transaction);
-    else this.#session.close();
+    this.#session.close();
+  }
+
+  /** Refuses a command that Redis would have accepted. */
+  #reject(command: Command | undefined, error: Error): void {
+    const { transaction } = this.#session;
+    this.#meter.rejected();
+    if (command?.name === 'watch' && transaction === undefined) failWatch(this.#session);
+    this.#refuse(error, transaction);
   }
 
   #refuse(error: unknown, transaction: Transaction | undefined): void {
