@@ -21,6 +21,10 @@ function exists(keyspace: Keyspace, call: Call): Reply {
   return mapKeys(keyspace, call, (key) => keyspace.has(key)).filter(Boolean).length;
 }
 
+function touch(keyspace: Keyspace, call: Call): Reply {
+  return mapKeys(keyspace, call, (key) => keyspace.touch(key)).filter(Boolean).length;
+}
+
 function rename(keyspace: Keyspace, call: Call): Reply {
   const [from = '', to = ''] = call.keys;
   if (!keyspace.has(from)) throw new ReplyError('ERR no such key');
@@ -80,7 +84,7 @@ export const keys: readonly KeyCommand[] = [
   { ...all, name: 'del', access: 'write', run: del, inParts: deleteMany },
   { ...all, name: 'unlink', access: 'write', run: del, inParts: deleteMany },
   { ...all, name: 'exists', access: 'read', run: exists },
-  { ...all, name: 'touch', access: 'read', run: exists },
+  { ...all, name: 'touch', access: 'read', run: touch },
   { kind: 'keys', name: 'memory', arity: -2, keys: [2, 2, 1], access: 'read', run: memory },
   { ...readsKey, name: 'type', arity: 2, run: type },
   { ...two, name: 'rename', access: 'write', run: rename },

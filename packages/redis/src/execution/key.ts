@@ -1,4 +1,5 @@
 import type { ChangeCause, SessionMetadata, ViewedSession } from '@holdfast/protocol';
+import { NativeArray } from '../values/native-array.ts';
 import { PagedValue } from '../values/paged-value.ts';
 import { EncodedValue, type Value } from '../values/value.ts';
 
@@ -38,5 +39,6 @@ export function treesOf({ collection }: PagedValue): number {
 
 export function copyOf(value: Value | EncodedValue): Value | EncodedValue {
   if (value instanceof EncodedValue) return new EncodedValue(value.data);
+  if (value instanceof NativeArray) return value.copy();
   return value instanceof Map ? new Map(value) : value instanceof Set ? new Set(value) : value;
 }

@@ -108,6 +108,13 @@ export class Keyspace {
     return key.loaded !== null;
   }
 
+  /** Like `has`, but counts as an access. The value is not kept, so its size is not limited. */
+  touch(id: string): boolean {
+    if (!this.has(id)) return false;
+    if (this.#key(id).isPresent === undefined) this.view.read(id, true);
+    return true;
+  }
+
   typeOf(id: string): ValueType | undefined {
     if (!this.has(id, true)) return undefined;
     const key = this.#key(id);

@@ -13,6 +13,7 @@ import {
   storeCommand,
 } from '@holdfast/protocol';
 import { changedMembers } from '../protocol/limits.ts';
+import { NativeArray } from '../values/native-array.ts';
 import { checkChange, PagedValue } from '../values/paged-value.ts';
 import { encodeString, encodeText } from '../values/text-value.ts';
 import { EncodedValue, encodeValue, type Hash, type Members, noValue } from '../values/value.ts';
@@ -48,6 +49,9 @@ class ValueWriter {
       this.#count(value.changes.length);
       return this.#treeEffect(value.collection.kind, value.source, value.changes, store);
     }
+    // Pages hold only text, so a native array stays one value while it only loses members.
+    const remainder = value instanceof NativeArray ? value.remainder() : undefined;
+    if (remainder !== undefined) return store(this.#counted(remainder));
     if (value instanceof Uint8Array || value instanceof EncodedValue || fitsInline(value, this.#pageBytes)) {
       return store(this.#counted(encodeValue(value)));
     }

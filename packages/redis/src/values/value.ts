@@ -11,6 +11,7 @@ import {
 } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
 import { fieldNameOf, fieldOf } from './ids.ts';
+import { NativeArray } from './native-array.ts';
 import { decodeText, encodeString, encodeText, nativeText, textsIn } from './text-value.ts';
 
 /** Encoded values by stored field name. Unchanged fields keep their original bytes. */
@@ -64,6 +65,8 @@ export function encodeValue(value: Value | EncodedValue): Uint8Array {
   if (value instanceof EncodedValue) return value.data;
   if (value instanceof Map) return dataOfFields(value);
   if (!(value instanceof Set)) return encodeText(value);
+  const remainder = value instanceof NativeArray ? value.remainder() : undefined;
+  if (remainder !== undefined) return remainder;
   return encodeArray(
     Array.from(value, (member) => {
       const bytes = Buffer.from(member, 'latin1');
@@ -92,5 +95,6 @@ function decodeSet(data: Uint8Array): Members {
   const items = decodeStored(data);
   if (!Array.isArray(items))
     throw new ReplyError('WRONGTYPE The session at this key contains a list that cannot be decoded');
-  return new Set(items.map((item: unknown) => nativeText(item).toString('latin1')));
+  const names = items.map((item: unknown) => nativeText(item).toString('latin1'));
+  return new NativeArray(names, { data, names });
 }

@@ -60,6 +60,10 @@ export class PlainKeyspace {
     return this.#get(id) !== undefined;
   }
 
+  touch(id: string): boolean {
+    return this.has(id);
+  }
+
   typeOf(id: string): Value['type'] | undefined {
     return this.#get(id)?.value.type;
   }
