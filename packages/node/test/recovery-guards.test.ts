@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { chown, mkdir, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { RequestError } from '@holdfast/protocol';
 import { DataDirectory, MemoryDisk, type NodeRecord, readNodeRecord } from '@holdfast/storage';
 import { addressOf, closeHosts, listening } from '../../../test-kit/src/hosts.ts';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
@@ -73,7 +74,9 @@ describe('the recovery of a data directory', () => {
   let record: NodeRecord;
 
   before(async () => {
-    const { machine } = (await new ScriptedCluster({ hasDiskEngine: false }).grow(1)).node(1);
+    const cluster = await new ScriptedCluster({ hasDiskEngine: false }).grow(1);
+    const { machine } = cluster.node(1);
+    for (const id of 'abcd') await cluster.complete(cluster.requester(machine).store(id, id.repeat(1_000)));
     machine.crash();
     const copy = new MemoryDisk();
     copy.restore(machine.disk.copy());
@@ -176,6 +179,15 @@ describe('the recovery of a data directory', () => {
       assert.match(await recover(options).then(String, (error) => JSON.stringify(error.failure)), refusal);
     });
   }
+
+  it('salvages a damaged log only on request', async () => {
+    for (const [name, bytes] of files) {
+      const at = Math.floor(0.5 * bytes.findLastIndex((byte) => byte !== 0));
+      if (name.startsWith('log/') && at > 0) await writeFile(join(path, name), bytes.with(at, ~(bytes[at] ?? 0)));
+    }
+    await assert.rejects(recover(), ({ failure }: RequestError) => /--salvage --dry-run/.test(JSON.stringify(failure)));
+    assert.ok((await recover({ salvage: true })).isRecovered);
+  });
 
   it("is refused to root in another user's directory", async function () {
     if (process.getuid?.() !== 0) skip(this, 'needs root');
