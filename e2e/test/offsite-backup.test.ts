@@ -121,6 +121,26 @@ describe('the off-site backup job', function () {
     assert.deepEqual(await readdir(remote), [needed, unfinished, current, 'other']);
   });
 
+  it('does not count a truncated full backup as a successor', async () => {
+    const [intact, current] = [daysAgo(70), daysAgo(0)];
+    const truncated = [
+      [daysAgo(60), '0001.manifest', 0],
+      [daysAgo(50), '0001.manifest', 60],
+      [daysAgo(40), '0001.data', 2],
+    ] as const;
+    for (const chain of [daysAgo(80), intact]) await addChain(remote, chain);
+    for (const [chain, file, size] of truncated) {
+      await addChain(remote, chain);
+      await truncate(join(remote, chain, file), size);
+    }
+    await addChain(local, current);
+    const unreadable = await run(['copy'], { REFUSED: 'cat' });
+    assert.deepEqual([unreadable.code, (await readdir(remote)).length], [0, 6]);
+    assert.match(unreadable.stderr, /is incomplete or unreadable/);
+    assert.equal((await run(['copy'])).code, 0);
+    assert.deepEqual(await readdir(remote), [intact, ...truncated.map(([chain]) => chain), current]);
+  });
+
   it("removes no chain early if the host's clock is ahead of the cluster's", async () => {
     const chains = [daysAgo(410), daysAgo(380), daysAgo(370), daysAgo(366)];
     for (const chain of [daysAgo(420), ...chains]) await addChain(remote, chain);
