@@ -125,7 +125,7 @@ groups:
 
       - alert: HoldfastBackupOld
         expr: |
-          time() - (max by (cluster, namespace, job) (holdfast_backup_last_timestamp_seconds)
+          time() - (max by (cluster, namespace, job) (holdfast_backup_last_timestamp_seconds <= time() + 60)
             or min by (cluster, namespace, job) (process_start_time_seconds))
             > 2 * min by (cluster, namespace, job) (holdfast_backup_interval_seconds)
         for: 1m

@@ -93,6 +93,12 @@ describe('the health verdict', () => {
     assert.deepEqual(codesOf({ ...none, startedAtMs: atMs - 60_000 }), []);
   });
 
+  it('ignores the time of a backup by a clock that has since been set back', () => {
+    const takenAt = (timeMs: number) => ({ backup: { ...backup, timeMs }, backupEveryMs: 3_600_000 });
+    assert.deepEqual(codesOf(takenAt(atMs - 8_000_000), takenAt(atMs + 86_400_000)), ['backup-old']);
+    assert.deepEqual(codesOf(takenAt(atMs - 8_000_000), takenAt(atMs + 5_000)), []);
+  });
+
   it('blames the one clock that differs, not all the others', () => {
     // As the node with the wrong clock sees it.
     const { findings } = verdictOf(clusterOf([{}, { clockOffsetMs: 5_000 }, { clockOffsetMs: 5_010 }]));

@@ -8,6 +8,8 @@ import { duration, keyOption } from './wording.ts';
 /** Backups are overdue after this many backup intervals, or `OVERDUE_MS_MIN` if that is longer. */
 const OVERDUE_FACTOR = 2;
 const OVERDUE_MS_MIN = 60_000;
+/** A time further in the future comes from a clock that has since been set back. The schedule ignores it too. */
+const AHEAD_MS_MAX = 60_000;
 
 export const backups: Check = {
   name: 'backups',
@@ -15,7 +17,7 @@ export const backups: Check = {
     const { atMs, nodes, offsiteBackup } = cluster;
     const age = (what: string, timeMs?: number | null) =>
       typeof timeMs === 'number' ? [`last ${what} ${duration(atMs - timeMs)} ago`] : [];
-    const ages = [...age('off-site copy', offsiteBackup?.copiedAtMs), ...age('backup', latestBackupMs(nodes))];
+    const ages = [...age('off-site copy', offsiteBackup?.copiedAtMs), ...age('backup', latestBackupMs(nodes, atMs))];
     return (ages.join('; ') || 'no backup reported') + cutoffSummary(cluster);
   },
   findings: (cluster) => [
@@ -50,7 +52,7 @@ function overdue({ atMs, nodes }: JudgedCluster): TitledFinding[] {
   const scheduled = nodes.filter(({ backupEveryMs }) => backupEveryMs !== null);
   if (scheduled.length === 0) return [];
   const everyMs = Math.min(...scheduled.flatMap(({ backupEveryMs }) => backupEveryMs ?? []));
-  const latestMs = latestBackupMs(nodes);
+  const latestMs = latestBackupMs(nodes, atMs);
   const ageMs = atMs - (latestMs ?? Math.min(...scheduled.map(({ startedAtMs }) => startedAtMs ?? atMs)));
   if (ageMs < Math.max(OVERDUE_FACTOR * everyMs, OVERDUE_MS_MIN)) return [];
   const what = latestMs === undefined ? 'There is no backup yet' : `The last backup is ${duration(ageMs)} old`;
@@ -82,7 +84,7 @@ function unscheduled({ nodes, offsiteBackup }: JudgedCluster): TitledFinding[] {
   return [notice('backup-unscheduled', text)];
 }
 
-function latestBackupMs(nodes: readonly JudgedNode[]): number | undefined {
-  const timesMs = nodes.flatMap(({ backup }) => backup?.timeMs ?? []);
+function latestBackupMs(nodes: readonly JudgedNode[], atMs: number): number | undefined {
+  const timesMs = nodes.flatMap(({ backup }) => backup?.timeMs ?? []).filter((timeMs) => timeMs <= atMs + AHEAD_MS_MAX);
   return timesMs.length === 0 ? undefined : Math.max(...timesMs);
 }

@@ -155,6 +155,11 @@ describe('alerts with service discovery', () => {
     );
   });
 
+  it('ignore the time of a backup by a clock that has since been set back', () => {
+    const backups = { holdfast_backup_interval_seconds: 120, holdfast_backup_last_timestamp_seconds: 86_400 };
+    assertFiring([pods('ahead', 3, backups)], { ahead: 'BackupOld' });
+  });
+
   it('do not count mapped files as used memory', () => {
     assertFiring(
       [
