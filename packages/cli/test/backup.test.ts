@@ -1,9 +1,10 @@
 /** Tests taking backup parts and reconstructing a restore point, without a cluster. */
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, truncate } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BackupDirectory, type BackupPart, Keyring, MasterKey, MemoryDisk } from '@holdfast/storage';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import type { BackupLinks } from '../../backup/src/backup-files.ts';
 import { localHost } from '../../backup/src/local-host.ts';
 import { stateAt } from '../../backup/src/replay-backup.ts';
@@ -167,6 +168,27 @@ describe('backup create', () => {
     const io = new FakeIo();
     io.env = { HOLDFAST_ENCRYPTION_KEY_FILE: 'keys' };
     assert.match((await io.run('backup create /dev/null')).stderr, /does not encrypt this backup/);
+  });
+
+  describe('with --series --json', () => {
+    const directory = useTemporaryDirectory();
+
+    it('lists its warnings in the result', async () => {
+      const cluster = await FakeCluster.start();
+      cluster.store(1_000, 'a');
+      const create = (nowMs: number) => {
+        const connect = async () => ({ ...cluster.client, close: async () => {} });
+        const io = Object.assign(new FakeIo(), { connect, nowMs: () => nowMs });
+        return io.run(['backup', 'create', directory, '--series', '--json']);
+      };
+      const first = JSON.parse((await create(1_000)).stdout);
+      assert.equal(first.warnings, undefined);
+      await truncate(join(first.path, '0001.data'), 1);
+      cluster.failsToHold = true;
+      const { exitCode, stdout, stderr } = await create(5_000);
+      assert.deepEqual([exitCode, stderr], [0, '']);
+      assert.match(JSON.parse(stdout).warnings.join(), /backup is damaged.*might not retain the log/);
+    });
   });
 
   it('refuses options that do not go with a series, and --keep without one', async () => {

@@ -30,6 +30,10 @@ interface CreateOptions extends ClusterOptions, KeyOptions {
   readonly data?: string;
 }
 
+interface TakeOptions extends CreateOptions {
+  readonly warn: (warning: string) => void;
+}
+
 interface Taken {
   readonly path: string;
   readonly backup: BackupDirectory;
@@ -107,34 +111,35 @@ async function createOffline(io: Io, data: string, directory: string, options: C
   printSummary(io, backup, directory, options);
 }
 
-async function create(io: Io, directory: string, options: CreateOptions): Promise<void> {
+async function create(io: Io, directory: string, flags: CreateOptions): Promise<void> {
+  const warnings: string[] = [];
+  const warn = flags.json ? (warning: string) => void warnings.push(warning) : warningsOf(io, flags);
+  const options = { ...flags, warn };
   if (options.encryptionKeyFile === undefined && io.env.HOLDFAST_ENCRYPTION_KEY_FILE)
-    warningsOf(io, options)('HOLDFAST_ENCRYPTION_KEY_FILE does not encrypt this backup; use --encryption-key-file');
+    warn('HOLDFAST_ENCRYPTION_KEY_FILE does not encrypt this backup; use --encryption-key-file');
   await withClient(io, options, async (client) => {
     const take = options.series ? takeInSeries : takeInChain;
     const { path, backup, holdProblem } = await take(io, client, directory, options);
     if (holdProblem !== undefined) {
-      io.stderr.write(
-        'the backup is complete, but the cluster might not retain the log for the next incremental backup: ' +
-          `${holdProblem}\n`,
+      warn(
+        `the backup is complete, but the cluster might not retain the log for the next incremental backup: ${holdProblem}`,
       );
     }
-    printSummary(io, backup, path, options);
+    printSummary(io, backup, path, options, warnings);
   });
 }
 
-async function takeInChain(io: Io, client: BackupClient, path: string, options: CreateOptions): Promise<Taken> {
+async function takeInChain(io: Io, client: BackupClient, path: string, options: TakeOptions): Promise<Taken> {
   const { backup, holdProblem } = await createBackup(client, path, {
     ...options,
-    warn: warningsOf(io, options),
     progressOf: (total) => progressOf(io, 'backup', total, options),
   });
   return { path, backup, holdProblem };
 }
 
 /** Appends to the newest chain below `directory`, or starts a new chain, as a node's scheduled backups do. */
-async function takeInSeries(io: Io, client: BackupClient, directory: string, options: CreateOptions): Promise<Taken> {
-  const warn = warningsOf(io, options);
+async function takeInSeries(io: Io, client: BackupClient, directory: string, options: TakeOptions): Promise<Taken> {
+  const { warn } = options;
   const log: Logger = (level, message, fields = {}) => {
     if (level === 'warn' || level === 'error') warn([message, ...Object.values(fields)].join(': '));
   };
@@ -209,12 +214,18 @@ function progressOf(io: Io, title: string, total: number, { json }: KeyFileFlags
   return new ProgressBar(io, title, total, json !== true);
 }
 
-function printSummary(io: Io, backup: BackupDirectory, directory: string, { json }: KeyFileFlags): void {
+function printSummary(
+  io: Io,
+  backup: BackupDirectory,
+  directory: string,
+  { json }: KeyFileFlags,
+  warnings: readonly string[] = [],
+): void {
   const output = new Output(io, json === true);
   const parts = linksOf(backup, directory);
   const summary = summaryOf(backup, directory, parts);
   if (output.json) {
-    output.document(summary);
+    output.document({ ...summary, ...(warnings.length > 0 && { warnings }) });
     return;
   }
   output.fields([
