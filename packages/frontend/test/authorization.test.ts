@@ -125,4 +125,15 @@ describe('a scoped token', () => {
       assert.deepEqual(await scopedCommand(sink, confinement, expected.operationCode, body, 1_000), expected);
     });
   }
+
+  for (const [prefix, listed] of [
+    ['web:shop:', 'web:shop:'],
+    ['w', 'web:'],
+  ] as const) {
+    it(`lists only the sessions that count towards a limit with the prefix ${prefix}`, () => {
+      const userLimit = { sessions: 1, whenFull: 'reject', prefix } as const;
+      const command = storeCommand('web:shop:1', new Uint8Array(1), { user: 'ann', userLimit });
+      assert.deepEqual(confinementOf(command, scope, () => false)?.filters, [{ prefix: listed, user: 'ann' }]);
+    });
+  }
 });

@@ -35,12 +35,17 @@ export function confinementOf(
   scope: Scope | undefined,
   mayHaveUntracked: (user: string) => boolean,
 ): Confinement | undefined {
+  const limited = prefixLimitsOf(command);
   if (scope === undefined) {
-    const filters = prefixLimitsOf(command);
-    if (!filters.some(({ user }) => mayHaveUntracked(user))) return undefined;
-    return { type: 'scoped-write', scope: { prefix: '', db: 0 }, filters };
+    if (!limited.some(({ user }) => mayHaveUntracked(user))) return undefined;
+    return { type: 'scoped-write', scope: { prefix: '', db: 0 }, filters: limited };
   }
-  const filters = affectedUsers(command).map((user) => ({ ...narrowToScope(scope, {}), user }));
+  const inScope = (user: string) => ({ ...narrowToScope(scope, {}), user });
+  // The scope may hold more of a user's sessions than a list can, so list only those that count towards the limits.
+  const filters =
+    limited.length > 0
+      ? limited.map((filter) => narrowToScope(scope, filter) ?? inScope(filter.user))
+      : affectedUsers(command).map(inScope);
   if (filters.length === 0) return undefined;
   return { type: isDeletion(command.type) ? 'scoped-delete' : 'scoped-write', scope, filters };
 }
