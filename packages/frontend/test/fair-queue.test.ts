@@ -95,7 +95,16 @@ describe('large writes of a node', () => {
     const { clock, proposed, native } = newNode();
     native(touch);
     native(touch);
-    await clock.pass(2_400);
+    await clock.pass(1_900);
+    proposed.shift()?.reply(0, 'touch', {});
+    assert.equal(proposed.length, 1);
+  });
+
+  it('do not take an outage for a slow turn', async () => {
+    const { clock, proposed, native } = newNode();
+    native(touch);
+    native(touch);
+    await clock.pass(3_500);
     proposed.shift()?.reply(0, 'touch', {});
     assert.equal(proposed.length, 1);
   });

@@ -1,5 +1,5 @@
 import { type Clock, Threshold, type Timer } from '@holdfast/base';
-import { type Failure, notExecuted } from '@holdfast/protocol';
+import { type Failure, notExecuted, timeouts } from '@holdfast/protocol';
 
 /** Limits the total expected execution time of a node's slow writes in flight. A single write may exceed it. */
 const budgetMs = new Threshold('redis.slowRunBudgetMs', 50, [1, 5]);
@@ -164,12 +164,16 @@ export class FairQueue {
     this.#count(costMs, sizeBytes);
     write.start((outage) => {
       this.#count(-costMs, -sizeBytes);
-      if (startedAtMs !== undefined)
-        this.#slowestTurnMs = Math.max(this.#slowestTurnMs, this.#clock.monotonicMs() - startedAtMs);
+      if (startedAtMs !== undefined) this.#recordTurn(this.#clock.monotonicMs() - startedAtMs);
       // If a large write reports no quorum, fail all queued writes, or they would time out one after another.
       if (outage !== undefined && sizeBytes > 0) for (const waiting of this.#waiting.splice(0)) waiting.refuse(outage);
       if (costMs + sizeBytes > 0) this.#advance();
     });
+  }
+
+  /** A turn that lasts as long as a failover has met an outage, and says nothing about the turns after it. */
+  #recordTurn(turnMs: number): void {
+    if (turnMs < timeouts.failoverMs) this.#slowestTurnMs = Math.max(this.#slowestTurnMs, turnMs);
   }
 
   #count(costMs: number, sizeBytes: number): void {
