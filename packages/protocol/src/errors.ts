@@ -121,7 +121,7 @@ export function describe(failure: Failure): string {
     case 'USER_LIMIT':
       return `user ${failure.user} has reached the limit of ${failure.sessionsMax} sessions`;
     case 'COMPACTED':
-      return `events before revision ${failure.revision} are no longer retained`;
+      return `events before revision ${failure.revision} are no longer retained, or the cursor is from another cluster`;
     case 'UNREACHABLE':
       return `no node answered at ${failure.addresses.join(', ')}: ${failure.problem}`;
     case 'TIMEOUT':
