@@ -9,7 +9,6 @@ import {
   type Verifier,
   verifierOf,
   type WriteSender,
-  type WriteValidity,
 } from '@holdfast/protocol';
 import type { Credential } from './credential.ts';
 import { localPrincipal, type Principal, rootPrincipal } from './principal.ts';
@@ -174,19 +173,16 @@ export class Authenticator {
     if (grant.principal.role === 'root') return undefined;
     // All writes of a batch ask with the same time, so they share one check.
     let checkedAtMs: number | undefined;
-    let result: WriteValidity = 'never';
-    const validity = (nowMs: number): WriteValidity => {
-      if (nowMs !== checkedAtMs) result = this.#writeValidity(grant, nowMs);
+    let hasEnded = true;
+    const validity: WriteSender['validity'] = (nowMs, _leaderSinceMs, _graceMs, waitedMs = 0) => {
+      if (nowMs !== checkedAtMs) hasEnded = this.#whyEnded(grant) !== undefined;
       checkedAtMs = nowMs;
-      return result;
+      if (hasEnded) return 'never';
+      // A proposal cannot be recalled, so a write with a long timeout gets a series of shorter ones. They grow as it
+      // waits, or none would outlast a slow link.
+      return this.#tokens?.isRecent ? nowMs + Math.max(timeouts.requestMs, waitedMs) : 'later';
     };
     return { hasStrictTimeout: true, validity };
-  }
-
-  /** A proposal cannot be recalled, so a write with a long timeout gets a series of shorter ones. */
-  #writeValidity(grant: Grant, nowMs: number): WriteValidity {
-    if (this.#whyEnded(grant) !== undefined) return 'never';
-    return this.#tokens?.isRecent ? nowMs + timeouts.requestMs : 'later';
   }
 
   #match({ address }: Caller, credentials: readonly Credential[]): Grant | undefined {

@@ -19,8 +19,9 @@ export interface WriteSender {
   /**
    * @param leaderSinceMs when this node learned of the leader that gets the proposal
    * @param graceMs for how long the proposal will outlast the returned time, because it is large
+   * @param waitedMs for how long the replica has had the write
    */
-  validity(nowMs: number, leaderSinceMs?: number, graceMs?: number): WriteValidity;
+  validity(nowMs: number, leaderSinceMs?: number, graceMs?: number, waitedMs?: number): WriteValidity;
 }
 
 /** Receives the responses for one connection, identified by request number. */

@@ -93,6 +93,16 @@ describe('a native write with an access token', () => {
     assert.ok((await cluster.complete(outcome)).ok);
   });
 
+  it('gets longer proposals as it waits, so that one outlasts a slow link', async () => {
+    await start();
+    holdProposals();
+    void write();
+    await cluster.run(10_000);
+    follower.machine.crash();
+    await releaseAfter(7_000);
+    assert.equal(await isApplied(), true);
+  });
+
   it('expires with its timeout, however short that is', async () => {
     await start();
     holdProposals();

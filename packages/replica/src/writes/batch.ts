@@ -65,7 +65,8 @@ export function consultSenders(
     if (command === undefined || waiter === undefined) continue;
     const isExpired = waiter.expiresAtMs <= nowMs;
     const { sender } = waiter.target;
-    const validity = isExpired ? 'never' : (sender?.validity(nowMs, leaderSinceMs, graceMs) ?? waiter.expiresAtMs);
+    const given = isExpired ? 'never' : sender?.validity(nowMs, leaderSinceMs, graceMs, nowMs - batch.openedAtMs);
+    const validity = given ?? waiter.expiresAtMs;
     if (typeof validity === 'number') expiresAtMs = Math.min(expiresAtMs, waiter.expiresAtMs, validity + graceMs);
     else if (validity === 'later' && batch.proposedAtMs !== undefined) mustWait = true;
     else {
