@@ -23,10 +23,10 @@ export interface StateView {
   readonly wallOffsetMs: number;
   readonly revision: number;
   /**
-   * Null: absent or expired. A read with data counts as an access.
+   * Null: absent or expired. By default, a read with data counts as an access.
    * @throws {RequestError} NOT_READY if the storage engine fails
    */
-  read(id: string, withData: boolean): ViewedSession | null;
+  read(id: string, withData: boolean, isAccess?: boolean): ViewedSession | null;
   /** Creates an empty collection, which is not part of the state. */
   newCollection(kind: CollectionKind): Collection;
   /** Whether the session was written or removed after `revision`. Also true if this node can no longer tell. */

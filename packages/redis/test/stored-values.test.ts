@@ -10,9 +10,11 @@ import { environment, unitsOf } from './test-units.ts';
 function run(value: unknown, ...lines: string[]) {
   const stored = encodeValue(value);
   let accesses = 0;
-  const read = (id: string, withData: boolean): object | null => {
+  let loads = 0;
+  const read = (id: string, withData: boolean, isAccess = withData): object | null => {
     if (id !== 'k') return null;
-    if (withData) accesses += 1;
+    if (isAccess) accesses += 1;
+    if (withData) loads += 1;
     return { metadata: { expiresAt: null, sizeBytes: stored.length }, data: withData ? stored : undefined };
   };
   const keyspace = new Keyspace({ nowMs: 0, read } as unknown as StateView, environment);
@@ -24,7 +26,7 @@ function run(value: unknown, ...lines: string[]) {
       .plan()
       .operations.flatMap((effect) => (effect.type === 'store' && effect.id === id ? [effect.data] : []))[0] ??
     assert.fail(`${id} is not stored as one value`);
-  return { stored, replies, accesses, written, keyspace };
+  return { stored, replies, accesses, loads, written };
 }
 
 describe('removing members from a native array', () => {
@@ -52,9 +54,9 @@ describe('removing members from a native array', () => {
 });
 
 describe('TOUCH', () => {
-  it('counts as an access, unlike EXISTS, and holds no value in memory', () => {
-    const { replies, accesses, keyspace } = run('value', 'TOUCH k missing');
-    assert.deepEqual([replies, accesses, keyspace.sizeBytes], [[1], 1, 0]);
+  it('counts as an access, unlike EXISTS, and loads no value', () => {
+    const { replies, accesses, loads } = run('value', 'TOUCH k missing');
+    assert.deepEqual([replies, accesses, loads], [[1], 1, 0]);
     assert.equal(run('value', 'EXISTS k').accesses, 0);
   });
 });

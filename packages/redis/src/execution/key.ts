@@ -39,6 +39,8 @@ export function treesOf({ collection }: PagedValue): number {
 
 export function copyOf(value: Value | EncodedValue): Value | EncodedValue {
   if (value instanceof EncodedValue) return new EncodedValue(value.data);
-  if (value instanceof NativeArray) return value.copy();
+  // Encoding an array scans all of it, which must happen here, within the time limit of the commands.
+  const remainder = value instanceof NativeArray ? value.remainder() : undefined;
+  if (remainder !== undefined) return new EncodedValue(remainder);
   return value instanceof Map ? new Map(value) : value instanceof Set ? new Set(value) : value;
 }

@@ -108,10 +108,10 @@ export class Keyspace {
     return key.loaded !== null;
   }
 
-  /** Like `has`, but counts as an access. The value is not kept, so its size is not limited. */
+  /** Like `has`, but counts as an access. */
   touch(id: string): boolean {
     if (!this.has(id)) return false;
-    if (this.#key(id).isPresent === undefined) this.view.read(id, true);
+    if (this.#key(id).isPresent === undefined) this.view.read(id, false, true);
     return true;
   }
 

@@ -15,7 +15,7 @@ interface Source {
 export class NativeArray extends Set<string> {
   #source: Source | undefined;
 
-  constructor(members: Iterable<string>, source: Source | undefined) {
+  constructor(members: Iterable<string>, source: Source) {
     super();
     for (const member of members) super.add(member);
     this.#source = source;
@@ -24,10 +24,6 @@ export class NativeArray extends Set<string> {
   override add(member: string): this {
     if (!this.has(member)) this.#source = undefined;
     return super.add(member);
-  }
-
-  copy(): NativeArray {
-    return new NativeArray(this, this.#source);
   }
 
   /** The array without the removed members. Undefined once a member has been added. */

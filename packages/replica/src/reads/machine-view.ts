@@ -71,10 +71,10 @@ export class MachineView implements QueryView {
     return (this.#overlay ?? this.#machine).revision;
   }
 
-  read(id: string, withData: boolean): ViewedSession | null {
+  read(id: string, withData: boolean, isAccess = withData): ViewedSession | null {
     const record = this.#live(id);
     if (record === null) return null;
-    if (withData) this.#count(record);
+    if (isAccess) this.#count(record);
     const metadata = this.#metadataOf(record);
     if (record.collectionBytes === 0) return { metadata, data: withData ? pooledCopy(record.data) : undefined };
     const collectionKind = collectionKindOf(record.data);

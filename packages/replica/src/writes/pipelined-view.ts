@@ -77,13 +77,13 @@ export class PipelinedView implements StateView {
     return Array.from(this.#reads, ([, read]) => read);
   }
 
-  read(id: string, withData: boolean): ViewedSession | null {
+  read(id: string, withData: boolean, isAccess = withData): ViewedSession | null {
     const { changed } = this.#overlay;
     this.#isPending(id);
-    // Reading data raises the session's access count, which identifies the session by its `createdRevision`. That
+    // An access raises the session's access count, which identifies the session by its `createdRevision`. That
     // revision is not final until the session's creation is applied, so the request must wait.
-    if (withData && (changed.get(id)?.createdRevision ?? 0) > this.#appliedRevision) this.#await(WHOLE_LOG);
-    const found = this.#view.read(id, withData);
+    if (isAccess && (changed.get(id)?.createdRevision ?? 0) > this.#appliedRevision) this.#await(WHOLE_LOG);
+    const found = this.#view.read(id, withData, isAccess);
     if (changed.has(id) || this.#reads.has(id)) return found;
     this.#reads.set(id, {
       id,
