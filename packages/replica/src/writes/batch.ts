@@ -64,8 +64,8 @@ export function consultSenders(
     const waiter = batch.waiters[position];
     if (command === undefined || waiter === undefined) continue;
     const isExpired = waiter.expiresAtMs <= nowMs;
-    const { sender } = waiter.target;
-    const given = isExpired ? 'never' : sender?.validity(nowMs, leaderSinceMs, graceMs, nowMs - batch.openedAtMs);
+    const { sender, sinceMs = nowMs } = waiter.target;
+    const given = isExpired ? 'never' : sender?.validity(nowMs, leaderSinceMs, graceMs, nowMs - sinceMs);
     const validity = given ?? waiter.expiresAtMs;
     if (typeof validity === 'number') expiresAtMs = Math.min(expiresAtMs, waiter.expiresAtMs, validity + graceMs);
     else if (validity === 'later' && batch.proposedAtMs !== undefined) mustWait = true;
