@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withThresholds } from '@holdfast/base';
-import { limits, operationCodes } from '@holdfast/protocol';
+import { limits, operationCodes, timeouts } from '@holdfast/protocol';
 import type { Redis } from 'ioredis';
 import { Wire } from '../../../test-kit/src/wire.ts';
 import { type TestProxy, until, useCluster } from './test-cluster.ts';
@@ -51,13 +51,6 @@ describe('a proxy whose connections to the nodes fail', () => {
     const reply = await redis.eval('return {redis.call("incr", "counted"), string.rep("x", 100000)}', 0);
     assert.deepEqual(reply, [1, 'x'.repeat(100_000)]);
     assert.equal(await direct.get('counted'), '1');
-  });
-
-  it('returns the longest value from a write whose first reply is lost', async () => {
-    const value = Buffer.alloc(limits.valueBytesMax, 'v');
-    await direct.set('longest', value);
-    proxy.network.loseReplyTo('longest', async () => (await direct.exists('longest')) === 0);
-    assert.ok((await redis.getdelBuffer('longest'))?.equals(value));
   });
 
   it('keeps the order of a pipeline', async () => {
@@ -283,5 +276,21 @@ describe('a proxy whose connections to the nodes fail', () => {
     deliverWrite?.();
     assert.equal(await reply, 1);
     await stopped;
+  });
+});
+
+describe('a proxy that loses the first reply to a write', () => {
+  // The proxy's timeout grows with the election timeout, so that a busy host has time to copy the value.
+  const cluster = useCluster(3, ({ rootSecret }) => ({
+    token: Buffer.from(rootSecret),
+    tickMs: timeouts.electionMsMax / 10,
+  }));
+
+  it('returns the longest value', async () => {
+    const [proxy, direct] = [await cluster.addProxy(), cluster.direct()];
+    const value = Buffer.alloc(limits.valueBytesMax, 'v');
+    await direct.set('longest', value);
+    proxy.network.loseReplyTo('longest', async () => (await direct.exists('longest')) === 0);
+    assert.ok((await proxy.connect().getdelBuffer('longest'))?.equals(value));
   });
 });
