@@ -64,6 +64,8 @@ describe('the files in deploy', () => {
       assert.match(dockerfile, new RegExp(`^COPY --from=build (.* )?${file} `, 'm'));
     }
     assert.match(dockerfile, /apt-get install .*\blibatomic1\b/);
+    // As process 1, Node.js would ignore a signal that arrives before its handlers exist.
+    assert.match(dockerfile, /^ENTRYPOINT \["tini",/m);
   });
 
   it('set variables that are options of their command', async () => {

@@ -19,7 +19,7 @@ export interface WriteSender {
   /**
    * @param leaderSinceMs when this node learned of the leader that gets the proposal
    * @param graceMs for how long the proposal will outlast the returned time, because it is large
-   * @param waitedMs for how long the node has had the write
+   * @param waitedMs for how long the write has been in progress, not counting its time in the connection's queue
    */
   validity(nowMs: number, leaderSinceMs?: number, graceMs?: number, waitedMs?: number): WriteValidity;
 }

@@ -113,6 +113,13 @@ describe('a Redis command', () => {
     assert.equal((await client.meta('number'))?.accessCount, 1);
   });
 
+  it('TOUCH is one read, unlike EXISTS', async () => {
+    const client = server.node.client();
+    await client.store('touched', 42);
+    assert.equal(await say('EXISTS touched', 'TOUCH touched'), ':1 :1');
+    assert.equal((await client.meta('touched'))?.accessCount, 1);
+  });
+
   it('EVAL knows the time of the cluster', async () => {
     const seconds = Number((await say(`EVAL "return tonumber(redis.call('TIME')[1])" 0`)).slice(1));
     assert.ok(Math.abs(seconds - Date.now() / 1_000) < 60, `${seconds}`);

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
-import { decodeBatch, operationCodes, type RequestIdentity, type WriteValidity } from '@holdfast/protocol';
+import {
+  decodeBatch,
+  operationCodes,
+  type RequestIdentity,
+  type WriteSender,
+  type WriteValidity,
+} from '@holdfast/protocol';
 import type { Reply } from '@holdfast/sessions';
 import { Proposals } from '../src/writes/proposals.ts';
 import { bytes } from './messages.ts';
@@ -67,6 +73,20 @@ describe('proposals that are sent more than once', () => {
       assert.deepEqual(Object.fromEntries(completed), { 2: { sequence: 2 }, 3: { sequence: 3 } });
     });
   }
+
+  it('tell a sender how long its own write has waited, not its batch', () => {
+    const waitsMs: unknown[] = [];
+    const validity: WriteSender['validity'] = (atMs, _leaderSinceMs, _graceMs, waitedMs) => {
+      waitsMs.push(waitedMs);
+      return atMs + 1_000;
+    };
+    for (nowMs of [0, 30_000]) {
+      const waiter = { sender: { validity }, sinceMs: nowMs, reply() {}, fail() {} };
+      proposals.submit(identity(1 + nowMs), 1, bytes(10), 60_000, waiter, 1);
+    }
+    proposals.flush();
+    assert.deepEqual(waitsMs, [30_000, 0]);
+  });
 
   describe('with a sender', () => {
     let validity: WriteValidity;
