@@ -8,9 +8,13 @@ export interface KeyFileFlags {
 }
 
 /** Returns the options for opening a stopped node's data directory, with the key file that `start` would use. */
-export function stoppedNodeOptions(io: Io, dataDirectory: string, flags: KeyFileFlags): StoppedNodeOptions {
+export function stoppedNodeOptions(
+  io: Io,
+  dataDirectory: string,
+  flags: KeyFileFlags,
+  warn: (warning: string) => void = warningsOf(io, flags),
+): StoppedNodeOptions {
   const encryptionKeyFile = flags.encryptionKeyFile ?? io.env.HOLDFAST_ENCRYPTION_KEY_FILE;
-  const warn = warningsOf(io, flags);
   return {
     dataDirectory,
     ...(encryptionKeyFile ? { encryptionKeyFile } : {}),

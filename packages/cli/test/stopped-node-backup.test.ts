@@ -57,4 +57,20 @@ describe('the backup of a stopped node', function () {
     const { restored, skippedDeleted } = JSON.parse(stdout);
     assert.deepEqual({ restored, skippedDeleted }, { restored: 3, skippedDeleted: 1 });
   });
+
+  it('lists its warnings in the JSON result', async () => {
+    await node?.stop();
+    await start();
+    await node?.stop();
+    const { stdout, stderr } = await holdfast(
+      'backup',
+      'create',
+      join(root, 'json'),
+      '--data',
+      join(root, 'n1'),
+      '--json',
+    );
+    assert.equal(stderr, '');
+    assert.match(String(JSON.parse(stdout).warnings), /later writes are not in the backup/);
+  });
 });

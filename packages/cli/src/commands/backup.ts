@@ -32,6 +32,8 @@ interface CreateOptions extends ClusterOptions, KeyOptions {
 
 interface TakeOptions extends CreateOptions {
   readonly warn: (warning: string) => void;
+  /** The warnings so far, which the JSON result lists. */
+  readonly warnings: readonly string[];
 }
 
 interface Taken {
@@ -82,7 +84,10 @@ function createCommand(io: Io): Command {
         .argParser(pathOption('--data'))
         .conflicts(['node', 'incremental']),
     )
-    .action((directory: string, options: CreateOptions) => {
+    .action((directory: string, flags: CreateOptions) => {
+      const warnings: string[] = [];
+      const warn = flags.json ? (warning: string) => void warnings.push(warning) : warningsOf(io, flags);
+      const options: TakeOptions = { ...flags, warn, warnings };
       if (options.keep !== undefined && options.series === undefined)
         throw usageError('--keep counts the chains of a series', 'add --series, or remove --keep');
       return options.data === undefined
@@ -92,29 +97,24 @@ function createCommand(io: Io): Command {
 }
 
 /** Backs up a stopped node's data directory. The node's encryption keys also encrypt the backup. */
-async function createOffline(io: Io, data: string, directory: string, options: CreateOptions): Promise<void> {
+async function createOffline(io: Io, data: string, directory: string, options: TakeOptions): Promise<void> {
   const { readStoppedNode } = await import('@holdfast/node/offline');
-  const { encryptionKeyFile, ...node } = stoppedNodeOptions(io, data, options);
+  const { encryptionKeyFile, ...node } = stoppedNodeOptions(io, data, options, options.warn);
   const keys = encryptionKeyFile === undefined ? {} : { encryptionKeyFile };
   const backup = await readStoppedNode({ ...node, ...keys }, (survivor) => {
     const { machine, record, commitIndex: index, committedRevision: revision } = survivor;
-    warningsOf(
-      io,
-      options,
-    )(
+    options.warn(
       `this node's log ends at ${formatTime(machine.logTimeMs + machine.wallOffsetMs)}; later writes are not in the backup`,
     );
     const progress = progressOf(io, 'backup', machine.info.sizeBytes, options);
     const committed = revision === undefined ? undefined : { index, revision };
     return backUpMachine(machine, directory, { ...keys, clusterId: record.clusterId, committed, progress });
   });
-  printSummary(io, backup, directory, options);
+  printSummary(io, backup, directory, options, options.warnings);
 }
 
-async function create(io: Io, directory: string, flags: CreateOptions): Promise<void> {
-  const warnings: string[] = [];
-  const warn = flags.json ? (warning: string) => void warnings.push(warning) : warningsOf(io, flags);
-  const options = { ...flags, warn };
+async function create(io: Io, directory: string, options: TakeOptions): Promise<void> {
+  const { warn, warnings } = options;
   if (options.encryptionKeyFile === undefined && io.env.HOLDFAST_ENCRYPTION_KEY_FILE)
     warn('HOLDFAST_ENCRYPTION_KEY_FILE does not encrypt this backup; use --encryption-key-file');
   await withClient(io, options, async (client) => {
