@@ -7,14 +7,18 @@ import {
   type EventFilter,
   type Failure,
   formatCursor,
+  formatStart,
   invalid,
+  isBefore,
   isRequestError,
   isRetryable,
-  parseCursor,
+  parseStart,
   type RequestOf,
   type SessionEvent,
   type SessionMetadata,
+  startAtRevision,
   timeouts,
+  type WatchStart,
 } from '@holdfast/protocol';
 import { type ClientClock, systemClock } from './environment.ts';
 import { checkSignal, type RequestOptions } from './options.ts';
@@ -92,6 +96,7 @@ export class Watch<T> implements WatchApi<T> {
   readonly #signal: AbortSignal;
   readonly #events: AsyncGenerator<WatchEvent<T>, undefined>;
   #cursor: EventCursor | undefined;
+  #start: WatchStart | undefined;
   #begun: Promise<number> | undefined;
 
   /** @throws {RequestError} VALIDATION if `signal` is not an AbortSignal */
@@ -120,7 +125,11 @@ export class Watch<T> implements WatchApi<T> {
    * events that do not match the filter, so it can remain valid after the `next` of the last event has been compacted.
    */
   get position(): string | undefined {
-    return this.#cursor && formatCursor(this.#cursor);
+    if (this.#cursor === undefined) return undefined;
+    const start = this.#start;
+    return start === undefined || isBefore(start.cursor, this.#cursor)
+      ? formatCursor(this.#cursor)
+      : formatStart(start);
   }
 
   next(): Promise<IteratorResult<WatchEvent<T>, undefined>> {
@@ -143,7 +152,8 @@ export class Watch<T> implements WatchApi<T> {
 
   async #begin(): Promise<number> {
     const { timeoutMs = this.#ports.timeoutMs } = this.#options;
-    const cursor = startCursor(this.#options) ?? (await this.#poll(null, timeoutMs)).next;
+    this.#start = startOf(this.#options);
+    const cursor = this.#start?.cursor ?? (await this.#poll(null, timeoutMs)).next;
     this.#cursor = cursor;
     return cursor.revision;
   }
@@ -151,10 +161,10 @@ export class Watch<T> implements WatchApi<T> {
   async *#run(): AsyncGenerator<WatchEvent<T>, undefined> {
     try {
       await this.begin();
-      const given = startCursor(this.#options);
-      if (given !== undefined) await checkReached(given, () => this.#page(null, false));
-      // Retry indefinitely only once a node has responded. `begin` contacts no node if the options supply the cursor.
-      let hasResponded = given === undefined;
+      const given = this.#start;
+      if (given?.mayBeAhead === false) checkReached(given.cursor, (await this.#page(null, false)).next);
+      // Retry indefinitely only once a node has responded. None has been asked yet if the start may be ahead.
+      let hasResponded = given?.mayBeAhead !== true;
       for (;;) {
         const page = await this.#page(this.#cursor ?? null, hasResponded);
         hasResponded = true;
@@ -200,9 +210,9 @@ export class Watch<T> implements WatchApi<T> {
 }
 
 /** @throws {RequestError} VALIDATION */
-function startCursor({ from, fromRevision }: WatchOptions): EventCursor | undefined {
-  if (from === undefined) return fromRevision === undefined ? undefined : { revision: fromRevision, order: 0 };
-  if (fromRevision === undefined) return parseCursor(from);
+function startOf({ from, fromRevision }: WatchOptions): WatchStart | undefined {
+  if (from === undefined) return fromRevision === undefined ? undefined : startAtRevision(fromRevision);
+  if (fromRevision === undefined) return parseStart(from);
   const problem = 'fromRevision and from are mutually exclusive';
   throw invalid(problem, 'specify only one of them');
 }

@@ -197,10 +197,25 @@ describe('a watch', () => {
     });
     const first = (options: WatchOptions) =>
       new Watch({ ask, timeoutMs: 20_000, closing: new AbortController().signal }, options).next();
-    for (const from of ['11.1', '400.1'])
+    for (const from of ['11.1', '12.0', '400.0', '400.1'])
       await assert.rejects(first({ from }), { failure: { code: 'COMPACTED', revision: 11 } });
-    for (const options of [{ from: '10.3' }, { from: '400.0' }, { fromRevision: 400 }])
+    for (const options of [{ from: '10.3' }, { from: '11.0' }, { fromRevision: 400 }])
       assert.equal((await first(options)).value?.id, 'a');
+  });
+
+  it('resumes from the position of a watch that waits for a future revision', async () => {
+    const ask: WatchPorts['ask'] = async ({ from }) => ({
+      events: from === null ? [] : [created('a', from.revision)],
+      next: from ?? { revision: 11, order: 0 },
+    });
+    const ports = { ask, timeoutMs: 20_000, closing: new AbortController().signal };
+    let watch = new Watch(ports, { fromRevision: 400 });
+    for (let restart = 0; restart < 2; restart++) {
+      assert.equal(await watch.begin(), 400);
+      watch = new Watch(ports, { from: watch.position });
+    }
+    assert.equal((await watch.next()).value?.revision, 400);
+    assert.equal(watch.position, '400.1');
   });
 
   it('fails at the first contact when no node answers in time', async () => {

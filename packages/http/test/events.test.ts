@@ -87,7 +87,9 @@ describe('events over HTTP', () => {
   it('are refused after a cursor that the cluster has not reached, but wait for such a revision', async () => {
     for (const [query, lastId, expected] of [
       ['from=900000.1', '', 410],
-      ['from=900000.0', '', 200],
+      ['from=900000.0', '', 410],
+      ['', '900000.0', 410],
+      ['', '899999.4294967295', 200],
       ['', '900000.1', 410],
       ['fromRevision=900000', '', 200],
       ['fromRevision=900000', '900000.0', 200],

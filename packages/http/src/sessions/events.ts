@@ -3,7 +3,17 @@
 import { eventDocument } from '@holdfast/api-json';
 import type { WatchApi, WatchEvent } from '@holdfast/client';
 import type { RequestService } from '@holdfast/frontend';
-import { checkReached, type EventCursor, formatCursor, invalid, parseCursor, RequestError } from '@holdfast/protocol';
+import {
+  checkReached,
+  type EventCursor,
+  formatStart,
+  invalid,
+  isBefore,
+  parseStart,
+  RequestError,
+  startAtRevision,
+  type WatchStart,
+} from '@holdfast/protocol';
 import { operation } from '../api/operation.ts';
 import { flag, integer, text } from '../api/parameter.ts';
 import { failureEvent, STREAM_TYPE } from '../exchange/event-source.ts';
@@ -29,16 +39,19 @@ export const events = operation({
     // A reconnecting browser repeats the original URL, so Last-Event-ID takes precedence.
     const from = request.headers['last-event-id']?.toString() || fromQuery;
     const { signal } = request;
-    const cursor = cursorOf(from, fromQuery, fromRevision);
+    let start = startOf(from, fromQuery, fromRevision);
     // Check the cursor now. Once streaming starts, the HTTP status cannot report an error.
     const poll = (at: EventCursor | null) =>
       requester.execute<'watch'>({ type: 'watch', from: at, filter, waitMs: 0 }, options);
-    if (cursor !== undefined) {
+    if (start !== undefined) {
+      const { cursor, mayBeAhead } = start;
       await poll(cursor);
-      await checkReached(cursor, () => poll(null));
+      const { next } = await poll(null);
+      if (!mayBeAhead) checkReached(cursor, next);
+      start = { cursor, mayBeAhead: isBefore(next, cursor) };
     }
     reserveStream(requester.service, signal);
-    const watch = requester.watch({ ...filter, ...(cursor && { from: formatCursor(cursor) }), ...options, signal });
+    const watch = requester.watch({ ...filter, ...(start && { from: formatStart(start) }), ...options, signal });
     await watch.begin();
     const isLines = /\b(x-ndjson|jsonl|json)\b/.test(request.headers.accept ?? '');
     const headers = { 'content-type': isLines ? LINES_TYPE : STREAM_TYPE, 'x-accel-buffering': 'no' };
@@ -47,12 +60,17 @@ export const events = operation({
 });
 
 /** @throws {RequestError} VALIDATION */
-function cursorOf(from: string | undefined, fromQuery: string | undefined, fromRevision: number | undefined) {
+function startOf(
+  from: string | undefined,
+  fromQuery: string | undefined,
+  fromRevision: number | undefined,
+): WatchStart | undefined {
   if (fromQuery !== undefined && fromRevision !== undefined) {
     throw invalid('from and fromRevision are mutually exclusive', 'specify only one of them');
   }
-  if (from !== undefined) return parseCursor(from);
-  return fromRevision === undefined ? undefined : { revision: fromRevision, order: 0 };
+  // Nodes of 0.7.0 send `REVISION.0` as the ID while they wait for `fromRevision`.
+  if (from !== undefined && (fromRevision === undefined || from !== `${fromRevision}.0`)) return parseStart(from);
+  return fromRevision === undefined ? undefined : startAtRevision(fromRevision);
 }
 
 /** @throws {RequestError} OVERLOADED */

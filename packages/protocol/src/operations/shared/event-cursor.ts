@@ -20,17 +20,38 @@ export function cursorAfter({ revision, order }: EventCursor): EventCursor {
   return { revision, order: order + 1 };
 }
 
+/** An order beyond every event of a revision. */
+const END_ORDER = 2 ** 32 - 1;
+
+export interface WatchStart {
+  readonly cursor: EventCursor;
+  /** The caller chose a revision, which may lie in the future. Any other cursor is one that its cluster had reached. */
+  readonly mayBeAhead: boolean;
+}
+
+export function startAtRevision(revision: number): WatchStart {
+  return { cursor: { revision, order: 0 }, mayBeAhead: true };
+}
+
+/** A start that may be ahead is written as the end of the previous revision, which is the same place in every release. */
+export function formatStart({ cursor, mayBeAhead }: WatchStart): string {
+  return formatCursor(mayBeAhead && cursor.revision > 1 ? { revision: cursor.revision - 1, order: END_ORDER } : cursor);
+}
+
+/** @throws {RequestError} VALIDATION */
+export function parseStart(text: string): WatchStart {
+  const cursor = parseCursor(text);
+  return cursor.order === END_ORDER ? startAtRevision(cursor.revision + 1) : { cursor, mayBeAhead: false };
+}
+
 /**
- * Refuses the cursor after an event that has not happened here. It comes from another cluster, such as one that this one
- * has replaced, and a watch from there would skip all events until the revision caught up. The start of a revision passes,
- * because a watch may wait for one.
- * @param poll fetches the page at which a new watch would start
+ * Refuses a saved cursor that is ahead of the cluster. It comes from another cluster, such as one that this one has
+ * replaced, and a watch from there would skip all events until the revision caught up.
+ * @param current the cursor at which a new watch would start
  * @throws {RequestError} COMPACTED
  */
-export async function checkReached(saved: EventCursor, poll: () => Promise<{ next: EventCursor }>): Promise<void> {
-  if (saved.order === 0) return;
-  const { next } = await poll();
-  if (isBefore(next, saved)) throw new RequestError({ code: 'COMPACTED', revision: next.revision });
+export function checkReached(saved: EventCursor, current: EventCursor): void {
+  if (isBefore(current, saved)) throw new RequestError({ code: 'COMPACTED', revision: current.revision });
 }
 
 export function formatCursor({ revision, order }: EventCursor): string {
