@@ -27,8 +27,8 @@ interface AbandonedWrite extends LateEffects {
 
 /**
  * Tracks writes that ended with an unknown outcome. A frozen node may still propose one, and so recreate a session that
- * this client has since deleted. To prevent that, the deletion fences the write: it carries a `lowestUnanswered` above
- * the write's sequence number, and the cluster refuses writes below that watermark.
+ * this client has since deleted. To prevent that, the deletion fences the write: it raises `lowestUnanswered` above
+ * the write's sequence number, and the cluster refuses writes below that watermark. `Fences` delivers the watermark.
  */
 export class AbandonedWrites {
   /** How many writes that may create a session were ever abandoned. */
@@ -48,7 +48,7 @@ export class AbandonedWrites {
     const { identity, sequence, operation } = request;
     if (identity === undefined || (isDeletion(operation) && !this.#fencesAll)) return;
     // Bound the list by dropping writes that are already below the watermark or no longer abandoned.
-    if (this.#writes.length >= 2 * limits.clientWindow) this.#prune(identity);
+    if (this.#writes.length >= 3 * limits.clientWindow) this.#prune(identity);
     if (this.#writes.some((write) => write.sequence === sequence && write.identity === identity)) return;
     const effects = lateEffectsOf(request);
     if (effects === undefined) return;
@@ -62,17 +62,38 @@ export class AbandonedWrites {
    */
   fence(request: OpenRequest, identity: Identity): boolean {
     if (this.#writes.length === 0) return true;
+    return this.#threatsTo(request, identity).every(({ sequence }) => identity.giveUpThrough(sequence));
+  }
+
+  /** Whether the cluster must confirm the watermark before this request is sent. A proxy reveals no request IDs. */
+  needsFence(request: OpenRequest, identity: Identity): boolean {
+    return this.#writes.length > 0 && !this.#fencesAll && this.#threatsTo(request, identity).length > 0;
+  }
+
+  /** Forgets a write whose retry has succeeded. */
+  remove({ identity, sequence }: OpenRequest): void {
+    this.#writes = this.#writes.filter((write) => write.sequence !== sequence || write.identity !== identity);
+  }
+
+  #threatsTo(request: OpenRequest, identity: Identity): AbandonedWrite[] {
     // Every write is decoded while the list has entries, so let it empty without scanning it for each write.
     const [oldest] = this.#writes;
-    if (oldest?.identity !== identity || !identity.isAbandoned(oldest.sequence)) this.#prune(identity);
+    if (oldest !== undefined && !this.#isLive(oldest, identity)) this.#prune(identity);
     const mayUndo = this.#fencesAll ? () => true : undoTest(request);
-    if (mayUndo === undefined) return true;
+    if (mayUndo === undefined) return [];
     this.#prune(identity);
-    return this.#writes.filter(mayUndo).every(({ sequence }) => identity.giveUpThrough(sequence));
+    // A retry keeps its place before newer writes. Fencing those would expire its own request ID.
+    const end = request.identity === identity ? request.sequence : Number.POSITIVE_INFINITY;
+    return this.#writes.filter((write) => write.sequence < end && mayUndo(write));
+  }
+
+  #isLive({ identity, sequence }: AbandonedWrite, current: Identity): boolean {
+    if (identity !== current) return false;
+    return identity.isAbandoned(sequence) || (!this.#fencesAll && identity.isUnconfirmed(sequence));
   }
 
   #prune(identity: Identity): void {
-    this.#writes = this.#writes.filter((write) => write.identity === identity && identity.isAbandoned(write.sequence));
+    this.#writes = this.#writes.filter((write) => this.#isLive(write, identity));
   }
 }
 

@@ -17,6 +17,7 @@ import type { Dialler } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
 import { Dispatcher } from './dispatcher.ts';
 import { EarlierClients } from './earlier-clients.ts';
+import { emptyDeletion } from './fences.ts';
 import { EarlierIdentity, parseRequestId } from './identity.ts';
 import { OpenRequest, type ResponseDecoder } from './open-request.ts';
 import { Operations } from './operations.ts';
@@ -118,8 +119,7 @@ export class Client extends Operations implements AsyncDisposable {
   protected override async fenceCreations(options: RequestOptions): Promise<void> {
     const creations = this.#dispatcher.abandonedCreations;
     if (creations === this.#fencedCreations && !this.#earlier.mayCreate) return;
-    const user = `fence:${Buffer.from(this.#settings.environment.randomBytes(16)).toString('hex')}`;
-    await this.execute({ type: 'delete-by-user', user }, options);
+    await this.execute(emptyDeletion(this.#settings.environment), options);
     this.#fencedCreations = creations;
   }
 
@@ -149,6 +149,7 @@ export class Client extends Operations implements AsyncDisposable {
     if (this.#closing.signal.aborted) throw this.#closing.signal.reason;
     request.fencing = this.#earlier.fence(request, id, signal);
     if (this.#dispatcher.hasClientId(id.clientId)) return this.#dispatcher.repeat(request, id.sequence, signal);
+    this.#dispatcher.fenceBefore(request, signal);
     return this.#earlier.repeat(request, id, signal);
   }
 

@@ -31,6 +31,7 @@ import type { Connection } from './connection.ts';
 import { Connector, type ConnectorEvents, isFinal } from './connector.ts';
 import { Deadlines } from './deadlines.ts';
 import { FailureDetector } from './failure-detector.ts';
+import { Fences } from './fences.ts';
 import type { Identity } from './identity.ts';
 import { LeaderRoute } from './leader-route.ts';
 import type { LeaveReason } from './leaving.ts';
@@ -68,6 +69,7 @@ export class Dispatcher implements ConnectorEvents {
   readonly #detector: FailureDetector;
   readonly #order = new SessionOrder();
   readonly #ids: RequestIds;
+  readonly #fences: Fences;
   readonly #signals = new SignalWatch((request) => this.#giveUp(request));
   readonly time: ClusterTime;
   readonly #open = new TransientMap<OpenRequest, OpenRequest>();
@@ -84,6 +86,14 @@ export class Dispatcher implements ConnectorEvents {
     const { clock } = environment;
     this.#settings = settings;
     this.#ids = new RequestIds(settings, identity);
+    this.#fences = new Fences(environment, this.#ids.abandoned, {
+      open: (fence, signal) => this.#track(fence, signal),
+      queue: (fence) => {
+        this.#ready.putFirst([fence]);
+        this.#scheduleFlush();
+      },
+      fail: (deletion, failure) => this.#fail(deletion, unlessUnknown(failure, deletion, this.#connectivity)),
+    });
     this.time = new ClusterTime(environment.steadyMs);
     this.#retries = new Retries(environment, (request) => this.#makeReady(request));
     this.#deadlines = new Deadlines({
@@ -144,6 +154,11 @@ export class Dispatcher implements ConnectorEvents {
     return this.submit(request, signal);
   }
 
+  /** Fences the writes of this client ID that could undo a retry under another. */
+  fenceBefore(retry: OpenRequest, signal: AbortSignal | undefined): void {
+    this.#fences.precede(retry, this.#ids.identity, signal);
+  }
+
   submit(request: OpenRequest, signal: AbortSignal | undefined): Promise<unknown> {
     return new Promise((resolve, reject) => {
       request.resolve = resolve;
@@ -158,10 +173,7 @@ export class Dispatcher implements ConnectorEvents {
       request.reject(refusal);
       return;
     }
-    this.#open.set(request, request);
-    this.#openBytes += request.body.length;
-    if (signal !== undefined) this.#signals.add(request, signal);
-    this.#deadlines.add(request);
+    this.#track(request, signal);
     // If a fence fails, the write stays unsent, and ends at its deadline.
     void request.fencing?.then((isFenced) => {
       if (!isFenced || request.settled) return;
@@ -170,6 +182,13 @@ export class Dispatcher implements ConnectorEvents {
     });
     if (this.#order.enter(request)) this.#makeReady(request);
     else if (request.isWrite) this.#ready.writes.blocked++;
+  }
+
+  #track(request: OpenRequest, signal: AbortSignal | undefined): void {
+    this.#open.set(request, request);
+    this.#openBytes += request.body.length;
+    if (signal !== undefined) this.#signals.add(request, signal);
+    this.#deadlines.add(request);
   }
 
   #refusalOf(request: OpenRequest, signal: AbortSignal | undefined): unknown {
@@ -221,12 +240,10 @@ export class Dispatcher implements ConnectorEvents {
     this.#ready.leaderReads.sendTo(forWrites, inFlightMax, () => true);
     let isFull = false;
     this.#ready.writes.sendTo(forWrites, inFlightMax, (request) => {
-      if (request.fencing !== undefined) return false;
       // Once a write has to wait for space in the cluster's response cache, later writes that need space wait too.
       // Otherwise many small responses could starve a large one.
       if (isFull && request.identity === undefined && request.cachedBytesMax !== 0) return false;
-      if (request.identity !== forWrites.identity && !this.#ids.abandoned.fence(request, forWrites.identity))
-        return false;
+      if (!this.#fences.admit(request, forWrites.identity)) return false;
       const isIdentified = this.#identify(request, forWrites);
       isFull ||= !isIdentified && !request.settled;
       return isIdentified;

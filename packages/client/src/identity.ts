@@ -51,6 +51,10 @@ export interface Identity {
   isAbandoned(sequence: number): boolean;
   /** Moves the lowest unanswered number past an abandoned write. False while an older write is pending. */
   giveUpThrough(sequence: number): boolean;
+  /** The cluster has applied a write that carried this lowest unanswered number, and refuses all writes below it. */
+  confirm(watermark: number): void;
+  /** Whether a write is below the lowest unanswered number, but the cluster may not know that yet. */
+  isUnconfirmed(sequence: number): boolean;
   /**
    * Called when a write is refused as OVERLOADED, which may mean that the cluster's response cache is full.
    * @param lowestUnanswered the value that the refused write carried
@@ -77,6 +81,7 @@ export class ClientIdentity implements Identity {
   createdMs: number | undefined;
   #next = 1;
   #lowest = 1;
+  #confirmed = 1;
   /** Indexed by sequence number modulo the window size. */
   readonly #states = new Uint8Array(limits.clientWindow);
   readonly #cachedBytes = new Uint32Array(limits.clientWindow);
@@ -126,6 +131,15 @@ export class ClientIdentity implements Identity {
   giveUpThrough(sequence: number): boolean {
     while (this.#lowest <= sequence) if (!this.#giveUpLowest()) return false;
     return true;
+  }
+
+  confirm(watermark: number): void {
+    this.#confirmed = Math.max(this.#confirmed, watermark);
+  }
+
+  isUnconfirmed(sequence: number): boolean {
+    // Whoever sends a request ID carries a watermark within one window of it, so older writes need no confirmation.
+    return sequence < this.#lowest && sequence >= Math.max(this.#confirmed, this.#lowest - limits.clientWindow);
   }
 
   refused(lowestUnanswered: number): void {
@@ -190,6 +204,12 @@ export class EarlierIdentity implements Identity {
 
   giveUpThrough(): boolean {
     return true;
+  }
+
+  confirm(): void {}
+
+  isUnconfirmed(): boolean {
+    return false;
   }
 
   refused(): void {}

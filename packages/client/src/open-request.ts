@@ -19,7 +19,7 @@ export class OpenRequest {
   hasDefaultTimeout = false;
   /** The maximum timeout of one attempt. It limits how long a node may still propose the write after the client has gone. */
   attemptMsMax = Number.POSITIVE_INFINITY;
-  /** On the monotonic clock. Set when the request is submitted. */
+  /** On the monotonic clock. Set when the request is submitted, unless it is a fence and has its deletion's. */
   deadlineMs = 0;
   /** How far the deadline was extended after a pause of the process. It is extended for that at most once. */
   graceMs = 0;
@@ -40,6 +40,10 @@ export class OpenRequest {
   blockers = 0;
   /** While set, the write is not sent. Resolves to whether the retries that could undo it are fenced: see `EarlierClients`. */
   fencing: Promise<boolean> | undefined;
+  /** The fence that this deletion waits for: see `Fences`. */
+  fence: OpenRequest | undefined;
+  /** If this is such a fence, the deletion that started it. */
+  fenceFor: OpenRequest | undefined;
   /** `identity` and `sequence` form a write's request ID. It is set at the first send or by the caller. Retries keep it. */
   identity: Identity | undefined;
   sequence = 0;
@@ -48,6 +52,8 @@ export class OpenRequest {
    * responses below it.
    */
   lowestUnanswered = 0;
+  /** The least `lowestUnanswered` of any attempt. A response proves no more, because it may be the first attempt's. */
+  watermark = 0;
   /** The connection on which the request is in flight. `sentAtMs` and `number` describe that attempt. */
   connection: { cancel(request: OpenRequest): void; forget(request: OpenRequest): void } | undefined;
   sentAtMs = 0;

@@ -41,8 +41,16 @@ export function unreachable({ addresses }: Connectivity, problem: string): Failu
   return { code: 'UNREACHABLE', addresses, problem };
 }
 
+/** The failure of a deletion that was not sent, because its fence failed in this way. */
+export function failureBehindFence(failure: Failure): Failure {
+  if (failure.code !== 'OUTCOME_UNKNOWN') return failure;
+  const problem = "the cluster did not confirm that this client's earlier writes have ended, so this one was not sent";
+  return { code: 'NO_QUORUM', problem };
+}
+
 export function outcomeAtDeadline(request: OpenRequest, connectivity: Connectivity): Failure {
   if (mayHappen(request)) return outcomeUnknown(request, connectivity);
+  if (request.fence !== undefined) return failureBehindFence(outcomeAtDeadline(request.fence, connectivity));
   const failure = request.lastFailure ?? connectivity.lastFailure;
   if (failure !== undefined) return failure;
   if (!request.isWrite) return { code: 'TIMEOUT', timeoutMs: request.timeoutMs };

@@ -252,5 +252,6 @@ function isFull(failure: Failure): boolean {
 
 /** Whether the request has certainly had no effect, and is waiting because of load rather than an outage. */
 function mayBeShed(request: OpenRequest): boolean {
+  if (request.fence !== undefined || request.fenceFor !== undefined) return false;
   return !mayHappen(request) && (request.lastFailure?.code ?? 'OVERLOADED') === 'OVERLOADED';
 }

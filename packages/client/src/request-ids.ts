@@ -40,11 +40,14 @@ export class RequestIds {
     if (sequence === undefined) return false;
     write.identity = identity;
     write.sequence = sequence;
+    write.watermark = identity.lowestUnanswered(sequence);
     return true;
   }
 
   onApplied(write: OpenRequest): void {
-    if (!write.isRepeat) this.#renewal?.onUsed();
+    write.identity?.confirm(write.watermark);
+    if (write.isRepeat) this.abandoned.remove(write);
+    else this.#renewal?.onUsed();
   }
 
   /** @param keptBytes the size of the write's response in the cluster's cache */

@@ -97,7 +97,7 @@ describe("a client's dispatcher", () => {
     assert.equal(await test.outcome(deletion, 0), 'pending');
     test.script.push({ answer: { deleted: 0, left: 0 } });
     test.a.breakAll();
-    assert.deepEqual([await test.outcome(deletion, 0), test.got.at(-1)?.wire.lowestUnanswered], ['ok', 3]);
+    assert.deepEqual([await test.outcome(deletion, 0), test.got.at(-1)?.wire.lowestUnanswered], ['ok', 4]);
   });
 
   it('lets no small cached response overtake a large one, except in a retry', async () => {

@@ -141,6 +141,43 @@ describe('a write with an unknown outcome', () => {
       assert.equal(isAccepted(), false);
     });
 
+    it('is fenced by one write, however many deletions wait or follow', async () => {
+      await Promise.all([client.delete('a'), client.deleteByUser('ada'), client.deleteByUser('bob')]);
+      await client.delete('a');
+      assert.equal(node.got.length, 2 + 1 + 4);
+    });
+
+    it('is not fenced by a response that may be that of an earlier attempt', async () => {
+      const pending = client.store('b', 1);
+      await codeOf(client.delete('x'));
+      node.decide = () => 'silence';
+      await codeOf(client.delete('a', { timeoutMs: 50 }));
+      node.decide = ({ request }) => (request.type === 'store' ? { answer: metadata } : 'silence');
+      node.answer(node.got.find(({ wire }) => wire.sequence === 3) ?? assert.fail(), unknown);
+      await pending;
+      assert.equal(await codeOf(client.delete('a', { timeoutMs: 50 })), 'NO_QUORUM');
+    });
+
+    it("fails that deletion unsent, with its fence's refusal", async () => {
+      for (const code of ['FORBIDDEN', 'NOT_READY', 'OVERLOADED'] as const) {
+        node.decide = () => failures[code];
+        assert.equal(await codeOf(client.delete('a', { timeoutMs: 500 })), code);
+      }
+      assert.ok(node.got.every(({ request }) => request.type !== 'delete'));
+    });
+
+    it('lets the caller abort that deletion, while another goes on', async () => {
+      const { decide } = node;
+      const caller = new AbortController();
+      node.decide = () => 'silence';
+      const [aborted, other] = [client.delete('a', { signal: caller.signal }), client.deleteByUser('ada')];
+      await node.received(3);
+      node.decide = decide;
+      caller.abort();
+      await assert.rejects(aborted, { name: 'AbortError' });
+      assert.equal(await other, 0);
+    });
+
     it('of other sessions can still be repeated', async () => {
       await client.delete('b');
       await client.execute({ type: 'revoke-sessions', user: 'bob', prefix: 'b' });
@@ -176,7 +213,7 @@ describe('a write with an unknown outcome', () => {
     });
 
     it('makes that deletion wait for older pending writes', async () => {
-      node.decide = ({ request }) => (request.type === 'delete' ? { answer: { deleted: 0, left: 0 } } : 'silence');
+      node.decide = ({ request }) => (request.type === 'store' ? 'silence' : { answer: { deleted: 0, left: 0 } });
       const older = client.store('b', 1);
       await codeOf(client.store('c', 1, { timeoutMs: 50 }));
       const deletions = [client.delete('c'), client.delete('d')];
@@ -184,7 +221,7 @@ describe('a write with an unknown outcome', () => {
       node.answer(node.got.find(({ wire }) => wire.sequence === 3) ?? assert.fail(), { answer: metadata });
       await Promise.all([older, ...deletions]);
       const last = node.got.at(-1) ?? assert.fail();
-      assert.deepEqual([last.request, last.wire.lowestUnanswered], [{ type: 'delete', ids: ['c'] }, 6]);
+      assert.deepEqual([last.request, last.wire.lowestUnanswered], [{ type: 'delete', ids: ['c'] }, 7]);
     });
   });
 });

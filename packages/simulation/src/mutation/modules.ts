@@ -26,7 +26,7 @@ export const modules: Readonly<Record<string, Module>> = {
   client: {
     sources: [
       ...sources('client/src', 'abandoned-writes dispatcher earlier-clients epochs identity identity-renewal'),
-      ...sources('client/src', 'epoch-fence leaving outcome request-ids retries session-order'),
+      ...sources('client/src', 'epoch-fence fences leaving outcome request-ids retries session-order'),
       ...sources('protocol/src', 'retry-policy'),
     ],
     tests: [
