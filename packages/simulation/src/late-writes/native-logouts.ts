@@ -8,13 +8,15 @@ import type { World } from '../world/world.ts';
 
 const CLIENTS = 6;
 const LOGOUT_TIMEOUT_MS = 1_500;
+const HANDOVER_MS = 20;
 
 type Logout = ClientCommand | { readonly type: 'deletion by filter'; readonly filter: ListFilter };
 
 /**
  * Native clients give up a write that is held up on its way to a node, and end the session through another node. The write
  * then arrives, and must not bring the session back. Each client pairs a way to create a session with a way to end it.
- * Some give up the retry of another client's request ID instead of a write of their own.
+ * Some give up the retry of another client's request ID instead of a write of their own. Some give up the logout too, and
+ * another client completes it by its request ID.
  */
 export async function abandonNatively(world: World, machines: readonly Machine[], random: Random): Promise<void> {
   const { scheduler, network, model } = world;
@@ -24,7 +26,7 @@ export async function abandonNatively(world: World, machines: readonly Machine[]
   const clients = Array.from({ length: CLIENTS }, (_, number) => {
     const id = `late:${scheduler.nowMs}:native:${number}`;
     const process = new ClientProcess(world, [first], undefined, undefined, false);
-    return { id, process, isRetry: random.chance(0.4), ...drawPair(id, random) };
+    return { id, process, isRetry: random.chance(0.4), handsOver: random.chance(0.4), ...drawPair(id, random) };
   });
   // Some sessions do not exist yet, so that a listing cannot find them. Their clients store another, to connect.
   const stored = await Promise.all(
@@ -34,13 +36,20 @@ export async function abandonNatively(world: World, machines: readonly Machine[]
   const requestIds = await Promise.all(
     clients.map(({ id, process, isRetry }) => (isRetry ? connectAsAnother(process, id, random) : undefined)),
   );
+  const successor = new ClientProcess(
+    world,
+    running.filter((machine) => machine !== first),
+  );
   network.setLink('client', first.name, 'stalled');
   const ended = await Promise.all(
-    clients.map(({ process, save, logout }, number) =>
-      process.call(save, 200, requestIds[number]).then(() => logOut(process, logout)),
+    clients.map(({ process, save, logout, handsOver }, number) =>
+      process
+        .call(save, 200, requestIds[number])
+        .then(() => logOut(process, logout, handsOver ? successor : undefined)),
     ),
   );
   network.setLink('client', first.name, 'open');
+  successor.close();
   await scheduler.sleep(200);
   for (const [number, { id, process, save, logout }] of clients.entries()) {
     process.close();
@@ -57,9 +66,16 @@ async function connectAsAnother(process: ClientProcess, id: string, random: Rand
   return `${clientId}:2`;
 }
 
-function logOut(process: ClientProcess, logout: Logout): Promise<Outcome<unknown>> {
-  if (logout.type !== 'deletion by filter') return process.call(logout, LOGOUT_TIMEOUT_MS);
-  return outcomeOf(process.client.deleteMatching(logout.filter, { timeoutMs: LOGOUT_TIMEOUT_MS }));
+async function logOut(process: ClientProcess, logout: Logout, successor?: ClientProcess): Promise<Outcome<unknown>> {
+  if (logout.type === 'deletion by filter')
+    return outcomeOf(process.client.deleteMatching(logout.filter, { timeoutMs: LOGOUT_TIMEOUT_MS }));
+  if (successor !== undefined) {
+    const outcome = await process.call(logout, HANDOVER_MS);
+    if (outcome.ok) return outcome;
+    const { failure } = outcome;
+    if (failure.code === 'OUTCOME_UNKNOWN') return successor.call(logout, LOGOUT_TIMEOUT_MS, failure.requestId);
+  }
+  return process.call(logout, LOGOUT_TIMEOUT_MS);
 }
 
 function storeOf(id: string): ReturnType<typeof storeCommand> {
