@@ -252,7 +252,8 @@ export class Connection {
     for (const request of requests) {
       assert(!request.settled && request.connection === undefined, 'a request is in flight once, and only while open');
       assert(request.blockers === 0, 'a request waits for the earlier writes of its sessions');
-      const size = request.body.length + REQUEST_HEAD_BYTES;
+      const { operationCode, body } = request.cancellation ?? request;
+      const size = body.length + REQUEST_HEAD_BYTES;
       if (wire.length > 0 && (bytes + size > FRAME_BYTES || wire.length === limits.itemsPerFrameMax)) {
         this.#channel.send(...encodeRequestFrame(wire));
         wire = [];
@@ -274,11 +275,11 @@ export class Connection {
       }
       wire.push({
         number: request.number,
-        operationCode: request.operationCode,
+        operationCode,
         timeoutMs: nodeTimeoutMs(Math.min(request.deadlineMs - nowMs, request.attemptMsMax)),
         sequence: request.sequence,
         lowestUnanswered: request.lowestUnanswered,
-        body: request.body,
+        body,
       });
     }
     if (wire.length > 0) this.#channel.send(...encodeRequestFrame(wire));

@@ -11,7 +11,7 @@
  * - A request is settled once. Until then it is in flight on at most one connection, and never overtakes an earlier
  *   write to its sessions.
  * - A write is sent only on a connection that has announced its client ID.
- * - A write in doubt keeps its request ID, and the client never rejects it as not executed.
+ * - A write in doubt keeps its request ID, and counts as not executed only once the cluster has fenced that ID.
  */
 import assert from 'node:assert/strict';
 import { TransientMap } from '@holdfast/base';
@@ -26,6 +26,7 @@ import {
   type WireReply,
 } from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
+import { cancelIfRefused, refusalIfCancelled } from './cancellation.ts';
 import { ClusterTime } from './cluster-time.ts';
 import type { Connection } from './connection.ts';
 import { Connector, type ConnectorEvents, isFinal } from './connector.ts';
@@ -271,7 +272,10 @@ export class Dispatcher implements ConnectorEvents {
     if (!this.#ready.isEmpty) this.#scheduleFlush();
     this.#ready.of(request).onReply(connection, request, reply);
     if (!reply.ok) {
-      this.#refused(connection, request, request.isRepeat ? expiredIfFenced(reply.failure) : reply.failure);
+      const failure = request.isWrite ? expiredIfFenced(reply.failure) : reply.failure;
+      const refusal = refusalIfCancelled(request, failure);
+      if (refusal === undefined) this.#refused(connection, request, failure);
+      else this.#fail(request, refusal);
       return;
     }
     connection.refusals = 0;
@@ -311,6 +315,7 @@ export class Dispatcher implements ConnectorEvents {
 
   #retry(connection: Connection, request: OpenRequest, failure: Failure): void {
     if (failure.code === 'OVERLOADED') request.identity?.refused(request.lowestUnanswered);
+    cancelIfRefused(request, failure, this.#settings.environment);
     if (needsAnotherNode(failure)) {
       // Any node may return one NO_QUORUM during an election. A second one suggests that this node is cut off.
       const isUnavailable = failure.code === 'NOT_READY' || ++connection.refusals > 1;

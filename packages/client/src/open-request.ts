@@ -64,6 +64,8 @@ export class OpenRequest {
   isRepeat = false;
   /** An attempt ended without a definite reply, so it may have been applied. */
   inDoubt = false;
+  /** What further attempts send instead of the write, and the failure to report if that cancels it: see `cancellation.ts`. */
+  cancellation: { readonly operationCode: number; readonly body: Uint8Array; readonly refusal: Failure } | undefined;
   attempts = 0;
   /** How often the cluster refused the write's client ID, so that it needed a new request ID. */
   renewals = 0;

@@ -23,7 +23,7 @@ export type Failure =
   /** The node cannot serve the request now, as during startup. Nothing was written. */
   | { readonly code: 'NOT_READY'; readonly problem: string }
   /** A queue or other capacity is exhausted. Nothing was written; retry later. With `isShed`, reduce the load first. */
-  | { readonly code: 'OVERLOADED'; readonly problem: string; readonly isShed?: true }
+  | { readonly code: 'OVERLOADED'; readonly problem: string; readonly isShed?: true; readonly reason?: FailureReason }
   /** Nodes lack disk space or memory. Nothing was written; reads, deletions and expiry still work. */
   | { readonly code: 'NO_SPACE'; readonly problem: string }
   | {
@@ -39,7 +39,7 @@ export type Failure =
   /** The write may have been applied, or may be applied later. Retrying with the same request id never applies it twice. */
   | { readonly code: 'OUTCOME_UNKNOWN'; readonly requestId: string }
   /** The client's deduplication record has expired, so a retry cannot be recognized. This attempt wrote nothing. */
-  | { readonly code: 'CLIENT_EXPIRED' }
+  | { readonly code: 'CLIENT_EXPIRED'; readonly reason?: FailureReason }
   /**
    * An earlier attempt with this request id was applied, and its result is no longer kept. Do not send the write anew.
    * Clients before 0.3.0 report it as INTERNAL.
@@ -62,6 +62,8 @@ export type FailureCode = Failure['code'];
  */
 export const failureReasons = [
   'backup-not-open',
+  'fenced',
+  'large-write',
   'redis-port-unavailable',
   'unknown-member',
   'unknown-operation',

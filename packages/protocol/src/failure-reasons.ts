@@ -20,8 +20,8 @@ export function reasonOf(failure: Failure): FailureReason | undefined {
 }
 
 /** The refusal of a request that was shed. Retrying it at once would only add to the overload. */
-export function notExecuted(problem: string): Failure {
-  return { code: 'OVERLOADED', problem: NOT_EXECUTED + problem, isShed: true };
+export function notExecuted(problem: string, reason?: FailureReason): Failure {
+  return { code: 'OVERLOADED', problem: NOT_EXECUTED + problem, isShed: true, ...(reason && { reason }) };
 }
 
 export function isShed(failure: Failure): boolean {

@@ -1,5 +1,5 @@
 /**
- * Fences one request ID of another client. The cluster executes only the first write under a request ID, and answers all
+ * Fences one request ID. The cluster executes only the first write under a request ID, and answers all
  * others with its result. So a write without effect under that ID stops every delayed copy of the original, and leaves the
  * client's other request IDs valid. That write must fail, or the original's caller would be told of a success.
  */
@@ -22,5 +22,7 @@ export function fenceCommand(id: string, nonce: string): RequestOf<'take'> {
 
 /** Reports the cached result of a fence as an expired request ID. NOT_FOUND would say that the write's session is missing. */
 export function expiredIfFenced(failure: Failure): Failure {
-  return failure.code === 'NOT_FOUND' && fenceId.test(failure.id) ? { code: 'CLIENT_EXPIRED' } : failure;
+  return failure.code === 'NOT_FOUND' && fenceId.test(failure.id)
+    ? { code: 'CLIENT_EXPIRED', reason: 'fenced' }
+    : failure;
 }

@@ -10,6 +10,13 @@ describe('the reason of a failure', () => {
     assert.equal(reasonOf(failure), 'backup-not-open');
   });
 
+  it('follows the mark of a shed request', () => {
+    const failure: Failure = { code: 'OVERLOADED', problem: 'busy', isShed: true, reason: 'large-write' };
+    const sent = encodeFailure(failure);
+    assert.deepEqual(decodeArray(sent, 'the failure'), ['OVERLOADED', 'busy', true, 'large-write']);
+    assert.deepEqual(decodeFailure(sent), failure);
+  });
+
   it('is left out if only a later release knows it', () => {
     assert.deepEqual(decodeFailure(encodeArray(['NOT_SUPPORTED', 'no', 'new'])), {
       code: 'NOT_SUPPORTED',

@@ -19,7 +19,9 @@ const MARGIN_MS = 1_000;
 /** Turns get slower during a burst, as checkpoints fall behind. A write needs this multiple of the slowest one to start. */
 const MARGIN_TURNS = 2;
 
-export const notItsTurn = notExecuted('the write is waiting for other slow or large writes');
+const WAITING = 'the write is waiting for other slow or large writes';
+export const notItsTurn = notExecuted(WAITING);
+const outOfTime = notExecuted(WAITING, 'large-write');
 export const behindOutage: Failure = { code: 'NO_QUORUM', problem: 'the cluster has not completed an earlier write' };
 
 export interface CostlyWrite {
@@ -98,7 +100,7 @@ export class FairQueue {
     const waitMs = (marginMs: number): number => Math.max(timeoutMs - marginMs, timeoutMs / 2);
     const timer: Timer = this.#clock.after(waitMs(MARGIN_MS), () => {
       this.withdraw(write);
-      refuse(notItsTurn);
+      refuse(outOfTime);
     });
     const write: CostlyWrite = {
       sizeBytes,

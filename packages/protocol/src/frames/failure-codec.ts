@@ -69,12 +69,11 @@ export function decodeFailure(body: Uint8Array): Failure {
   const read: [string, unknown][] = [['code', code]];
   // Extra values from a newer version are ignored, so that the failure still reaches the caller.
   for (const [name, kind] of Object.entries(failureFields[code])) read.push([name, fields[kind](name)]);
+  if (code === 'OVERLOADED' && values[read.length] === true) read.push(['isShed', true]);
   const reason = failureReasons.find((known) => known === values[read.length]);
   if (reason !== undefined) read.push(['reason', reason]);
   const failure = Object.fromEntries(read) as unknown as Failure;
-  return failure.code === 'OVERLOADED' && (values[2] === true || isShed(failure))
-    ? { ...failure, isShed: true }
-    : failure;
+  return failure.code === 'OVERLOADED' && isShed(failure) ? { ...failure, isShed: true } : failure;
 }
 
 function isFailureCode(code: string): code is FailureCode {
