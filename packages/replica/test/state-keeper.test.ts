@@ -293,6 +293,38 @@ describe('the state keeper', () => {
     assert.equal(created, 1);
   });
 
+  for (const entryBytes of [250_000, 3 * MEBIBYTE]) {
+    it(`writes no checkpoint that cannot free space, after entries of ${entryBytes} bytes`, async () => {
+      for (let i = 0; i < 10; i += 1) await write(entryBytes);
+      await keeper.checkpoint();
+      created = 0;
+      for (let i = 0; i < 10; i += 1) {
+        await write(100);
+        keeper.freeSpace();
+        await pass(500);
+      }
+      assert.equal(created, 0);
+      await fill(1.5 * MEBIBYTE);
+      const sizeBytes = log.sizeBytes();
+      assert.ok(keeper.freeSpace());
+      await pass(500);
+      assert.ok(log.sizeBytes() < sizeBytes);
+    });
+  }
+
+  it('writes no second checkpoint if it is told to free space during the first', async () => {
+    await fill(3 * MEBIBYTE);
+    let checkpoints = 0;
+    engine.checkpoint = async () => {
+      checkpoints += 1;
+      keeper.freeSpace();
+      return true;
+    };
+    keeper.freeSpace();
+    for (let i = 0; i < 4; i += 1) await pass(500);
+    assert.equal(checkpoints, 1);
+  });
+
   it('keeps the log for a backup, up to its limit, and gives it up for space on the disk', async () => {
     const trimmed = async () => {
       await clock.pass(2_000);

@@ -61,7 +61,7 @@ export class LogRetention {
   /** Whether a forced compaction might free space. */
   get canShrink(): boolean {
     const { log, logKeepBytes } = this.#ports;
-    if (log.sizeBytes() <= logKeepBytes * DUE_FACTOR_LATER) return false;
+    if (log.sizeBytes() <= logKeepBytes * DUE_FACTOR_LATER || !log.hasSurplusSegment) return false;
     return this.#isRetaining || log.sizeBytes() > this.#leftBytes;
   }
 

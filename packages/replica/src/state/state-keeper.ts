@@ -45,8 +45,9 @@ export class StateKeeper {
   #jobs = 0;
   #isBusy = false;
   #isWritingSnapshot = false;
-  /** What the next background checkpoint must at least do. Unless that is routine, it starts as soon as possible. */
-  #wanted: Urgency = 'routine';
+  /** What was asked of the next background checkpoint, which then starts as soon as possible. */
+  #isRequired = false;
+  #isSpaceWanted = false;
   #isStopped = false;
 
   constructor(ports: StateKeeperPorts) {
@@ -94,15 +95,14 @@ export class StateKeeper {
   /** Frees what it can on a disk that is nearly full. Returns whether a checkpoint will compact the log. */
   freeSpace(): boolean {
     void this.#retention.releaseSpares();
-    if (!this.#retention.canShrink) return false;
-    this.#wanted = 'forced';
-    this.#checkpointInBackground();
-    return true;
+    this.#isSpaceWanted = this.#retention.canShrink;
+    if (this.#isSpaceWanted) this.#checkpointInBackground();
+    return this.#isSpaceWanted;
   }
 
   /** Writes a checkpoint soon, including the snapshot file of an engine that is not durable. */
   requireCheckpoint(): void {
-    if (this.#wanted === 'routine') this.#wanted = 'required';
+    this.#isRequired = true;
     this.#checkpointInBackground();
   }
 
@@ -164,15 +164,21 @@ export class StateKeeper {
     const { machine, log } = this.#ports;
     if (log.noSpace !== undefined) void log.makeSpare();
     this.#retention.onTick();
-    if (this.#wanted !== 'routine' || this.#retention.isDue || this.#pace.isDue || this.#pace.isOverdue)
-      this.#checkpointInBackground();
+    // A checkpoint that was already running may have freed the space.
+    this.#isSpaceWanted &&= this.#retention.canShrink;
+    if (this.#urgency !== 'routine' || this.#pace.isDue || this.#pace.isOverdue) this.#checkpointInBackground();
     else if (machine().needsCompaction) this.#inBackground(async () => {});
+  }
+
+  get #urgency(): Urgency {
+    if (this.#isSpaceWanted) return 'forced';
+    return this.#isRequired || this.#retention.isDue ? 'required' : 'routine';
   }
 
   #checkpointInBackground(): void {
     this.#inBackground(() => {
-      const urgency = this.#wanted === 'routine' && this.#retention.isDue ? 'required' : this.#wanted;
-      this.#wanted = 'routine';
+      const urgency = this.#urgency;
+      this.#isRequired = this.#isSpaceWanted = false;
       return this.#checkpoint(urgency);
     });
   }

@@ -166,6 +166,12 @@ export class Log implements Omit<LogView, 'snapshot'> {
     return this.#writer.segments.reduce((sum, segment) => sum + segment.usedBytes, 0);
   }
 
+  /** Whether the log is long enough for `compact` to remove its oldest segment, once a checkpoint covers that. */
+  get hasSurplusSegment(): boolean {
+    const [oldest, next] = this.#writer.segments;
+    return oldest !== undefined && next !== undefined && this.sizeBytes() - oldest.usedBytes >= this.#keepSizeBytes;
+  }
+
   /** The IDs of the keys that the log's files are encrypted with. Empty without encryption. */
   get keyIds(): readonly string[] {
     const ids = [...this.#writer.segments, ...this.#trimmed].map(({ cipher }) => cipher?.keyId);
