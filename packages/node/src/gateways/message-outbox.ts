@@ -100,7 +100,9 @@ export class MessageOutbox {
       batch.isClosed = true;
       const isConnected = isPeerConnected(this.#nodeId);
       if (isConnected && this.#droppedAtMs !== undefined) await this.reportDropped();
-      if (isConnected && (await this.#send(batch))) this.#remove(1);
+      // The member counts no gap after an announced stop, so it must know of every loss by then.
+      const hidesLoss = batch.messages.length === 0 && this.#droppedAtMs !== undefined;
+      if (isConnected && !hidesLoss && (await this.#send(batch))) this.#remove(1);
       else if (this.#isClosed) this.#remove(this.#batches.length);
       else if (clock.monotonicMs() - batch.atMs > (isConnected ? CONNECTED_RETRY_MS : DISCONNECTED_RETRY_MS)) {
         this.#droppedAtMs = Math.max(this.#droppedAtMs ?? batch.atMs, batch.atMs);
