@@ -3,6 +3,7 @@ import { mock } from 'node:test';
 import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { RedisPeers } from '../../node/src/gateways/redis-peers.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
+import { distance, slowDown } from '../src/faults/slow-faults.ts';
 import { moveMessages } from '../src/proxies/message-moves.ts';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
@@ -150,6 +151,23 @@ describe('messages through a proxy that changes nodes', () => {
       );
       await cluster.run(3_000);
       assert.deepEqual([messages, proxy.counters?.messageGaps], dies ? [[], 1] : [['sent'], 0]);
+    });
+  }
+
+  for (const sent of [[], ['first', 'second']]) {
+    it(`count no gap if a node that has ${sent.length} messages to forward restarts beside a slow peer`, async () => {
+      const other = cluster.followers[1] ?? assert.fail();
+      const proxy = await proxyOf(follower);
+      const messages = await subscribe(proxy);
+      const endLag = slowDown(cluster.world, other.machine, distance(cluster.world, 650));
+      const publisher = connectRedis(other.machine);
+      for (const message of sent) await cluster.complete(publisher.send('PUBLISH', 'news', message));
+      await cluster.complete(other.machine.stop());
+      await cluster.run(2_000);
+      endLag();
+      await cluster.boot(other);
+      await cluster.run(3_000);
+      assert.deepEqual([messages, proxy.counters?.messageGaps], [sent, 0]);
     });
   }
 

@@ -11,8 +11,11 @@ import type { OwnListeners } from './sentinel-group.ts';
 const WAITING_BYTES_MAX = 32 * 1_048_576;
 /** How long a flush waits for peers to accept their queued messages. A slower peer may miss them. */
 const FLUSH_MS = 2_000;
-/** The same for a stopping node that has forwarded nothing, and only announces its stop. */
-const ANNOUNCE_MS = 300;
+/**
+ * The same for a stopping node, including the announcement of its stop. It leaves half of Docker's default grace period
+ * for the rest of the shutdown.
+ */
+const STOP_MS = 5_000;
 /** After this node's start, a peer that has not connected within this time counts as unreachable. */
 const CONNECT_MS = 2_000;
 /** After a peer's announced stop, it counts as unreachable unless it returns within this time. */
@@ -140,10 +143,9 @@ export class RedisPeers {
 
   /** Forwards the last messages, and announces the stop. Call it when no client can publish any more. */
   async close(): Promise<void> {
-    const withinMs = this.#outboxes.size > 0 ? FLUSH_MS : ANNOUNCE_MS;
     for (const nodeId of this.connectedPeers()) this.#outboxOf(nodeId);
     for (const outbox of this.#outboxes.values()) outbox.close();
-    if (this.#outboxes.size > 0) await this.#flush(withinMs);
+    if (this.#outboxes.size > 0) await this.#flush(STOP_MS);
   }
 
   #awaitRestart(nodeId: NodeId): void {
