@@ -102,6 +102,13 @@ describe('a scoped token', () => {
     assert.deepEqual(idIn('a', 0), ids[0]);
   });
 
+  const listing = (prefix: string, cursor: string | null = null): RequestSink => ({
+    submitWrite: () => assert.fail(),
+    submitQuery(query: Query, _timeoutMs, target) {
+      assert.deepEqual('filter' in query && query.filter, { prefix, user: 'ann' });
+      target.reply(0, 'list', { items: [{ id: 'web:1' }], cursor });
+    },
+  });
   const login = storeCommand('web:2', new Uint8Array(1), {
     user: 'ann',
     userLimit: { sessions: 1, whenFull: 'drop-oldest' },
@@ -112,13 +119,7 @@ describe('a scoped token', () => {
   ];
   for (const [command, type, cursor] of writes) {
     it(`logs a ${command.type} with the user's sessions in its scope`, async () => {
-      const sink: RequestSink = {
-        submitWrite: () => assert.fail(),
-        submitQuery(query: Query, _timeoutMs, target) {
-          assert.deepEqual('filter' in query && query.filter, { prefix: 'web:', user: 'ann' });
-          target.reply(0, 'list', { items: [{ id: 'web:1' }], cursor });
-        },
-      };
+      const sink = listing('web:', cursor);
       const [body, users] = [new Uint8Array(1), [{ user: 'ann', ids: ['web:1'], isComplete: cursor === null }]];
       const expected = { type, ...scope, users, operationCode: operationCodes[command.type], body };
       const confinement = confinementOf(command, scope, () => false) ?? assert.fail();
@@ -130,10 +131,13 @@ describe('a scoped token', () => {
     ['web:shop:', 'web:shop:'],
     ['w', 'web:'],
   ] as const) {
-    it(`lists only the sessions that count towards a limit with the prefix ${prefix}`, () => {
+    it(`lists only the sessions that count towards a limit with the prefix ${prefix}`, async () => {
       const userLimit = { sessions: 1, whenFull: 'reject', prefix } as const;
       const command = storeCommand('web:shop:1', new Uint8Array(1), { user: 'ann', userLimit });
-      assert.deepEqual(confinementOf(command, scope, () => false)?.filters, [{ prefix: listed, user: 'ann' }]);
+      const confinement = confinementOf(command, scope, () => false) ?? assert.fail();
+      const { users, prefixLimits } = await scopedCommand(listing(listed), confinement, 1, new Uint8Array(1), 1_000);
+      const lists = [{ prefix, user: 'ann', ids: ['web:1'], isComplete: true }];
+      assert.deepEqual([users, prefixLimits], [[], { isScoped: true, lists }]);
     });
   }
 });

@@ -49,7 +49,7 @@ export type * from './operations/internal/expire.ts';
 export type { FlushCommand } from './operations/internal/flush.ts';
 export type * from './operations/internal/members.ts';
 export type { RefreshCommand, RefreshResult } from './operations/internal/refresh.ts';
-export type { ListedUser, ScopedCommand } from './operations/internal/scoped.ts';
+export { type ListedUser, type ScopedCommand, scopeOfCommand } from './operations/internal/scoped.ts';
 export * from './operations/limit-prefix.ts';
 export * from './operations/lookup.ts';
 export type * from './operations/proxy/queries.ts';

@@ -137,7 +137,11 @@ export async function* each<T>(items: readonly T[]): AsyncGenerator<T> {
 }
 
 /** A write as a node logs it for a token that is limited to `prefix`. */
-export function scopedWrite(prefix: string, command: Command, users: RequestOf<'scoped-write'>['users'] = []): Command {
+export function scopedWrite(
+  prefix: string,
+  command: Command,
+  users: RequestOf<'scoped-write'>['users'] = [],
+): RequestOf<'scoped-write'> {
   const wrapped = { operationCode: operationCodes[command.type], body: encodeCommandBody(command) };
   return { type: 'scoped-write', prefix, db: 0, users, ...wrapped };
 }

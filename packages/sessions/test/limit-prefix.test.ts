@@ -1,5 +1,13 @@
 import assert from 'node:assert/strict';
-import { type Command, encodeValue, limits, saveCommand, sinceVersion, type UserLimit } from '@holdfast/protocol';
+import {
+  type Command,
+  encodeValue,
+  limits,
+  type RequestOf,
+  saveCommand,
+  sinceVersion,
+  type UserLimit,
+} from '@holdfast/protocol';
 import { audit, type Driven, openAtVersion, scopedWrite, store } from './harness.ts';
 import { backUp } from './restore-harness.ts';
 
@@ -60,7 +68,11 @@ describe('a per-user limit with a prefix', () => {
 
   describe('of a user whose index another prefix has filled', () => {
     const others = Array.from({ length: limits.sessionsPerUserMax }, (_, i) => `blog:${i}`);
-    const listing = (command: Command, ...ids: string[]) => scopedWrite('', command, [{ user, ids, isComplete: true }]);
+    const listingIn = (scope: string, prefix: string, command: Command, ids: string[]): Command => ({
+      ...scopedWrite(scope, command),
+      prefixLimits: { isScoped: scope !== '', lists: [{ prefix, user, ids, isComplete: true }] },
+    });
+    const listing = (command: Command, ...ids: string[]): Command => listingIn('', 'shop:', command, ids);
 
     it('is refused for a retry until it carries a list of the sessions with the prefix', async () => {
       const node = await holding([...others, 'shop:1']);
@@ -71,6 +83,44 @@ describe('a per-user limit with a prefix', () => {
       node.done(1, listing(command, 'shop:1'));
       assert.deepEqual(await idsIn(node, 'shop:'), ['shop:2']);
       assert.equal(await node.machine.count({ prefix: 'blog:' }), limits.sessionsPerUserMax);
+    });
+
+    const regenerate = (id: string, newId: string) => ({ type: 'regenerate', id, newId }) as const;
+    const txn = (...thenDo: RequestOf<'txn'>['thenDo']): Command => ({ type: 'txn', guards: [], thenDo, elseDo: [] });
+
+    it('is refused for a retry if a listed session has moved, unless its own transaction moved it', async () => {
+      const node = await holding([...others, 'shop:1']);
+      const command = login('shop:new', single('shop:'));
+      node.done(1, regenerate('shop:1', 'shop:2'));
+      assert.equal(node.failed(1, listing(command, 'shop:1')).code, 'OVERLOADED');
+      node.done(1, listing(txn(regenerate('shop:2', 'shop:3'), command), 'shop:2'));
+      assert.deepEqual(await idsIn(node, 'shop:'), ['shop:new']);
+    });
+
+    it("does not lend its list to the transaction's limit without a prefix", async () => {
+      const node = await holding([...others, 'blog:more']);
+      const command = txn(login('shop:1', single('shop:')), login('blog:new', single('')));
+      assert.equal(node.failed(1, listing(command)).code, 'VALIDATION');
+    });
+
+    it('has a list that earlier versions refuse as malformed', async () => {
+      const node = await openAtVersion(sinceVersion.limitPrefix - 1);
+      assert.equal(node.failed(1, listing(store('shop:1'))).code, 'VALIDATION');
+    });
+
+    it('counts a login since its list was made, whose transaction regenerated the session', async () => {
+      const node = await holding([...others, 'blog:more']);
+      node.done(1, listing(txn(login('shop:1', single('shop:')), regenerate('shop:1', 'shop:2'))));
+      node.done(1, listing(login('shop:3', single('shop:'))));
+      assert.deepEqual(await idsIn(node, 'shop:'), ['shop:3']);
+      await audit(node.machine);
+    });
+
+    it("counts a login since its list was made, if the token's scope is narrower than the prefix", async () => {
+      const node = await holding([...others, 'blog:more']);
+      for (const id of ['blog:eu:1', 'blog:eu:2'])
+        node.done(1, listingIn('blog:eu:', 'blog:', login(id, single('blog:')), []));
+      assert.deepEqual(await idsIn(node, 'blog:eu:'), ['blog:eu:2']);
     });
 
     for (const name of ['store', 'save', 'transaction'])

@@ -5,25 +5,26 @@
  */
 import {
   type Answers,
-  affectedUsers,
   type ClientCommand,
   isDeletion,
   type ListedUser,
   type ListFilter,
   limits,
   narrowToScope,
-  prefixLimitsOf,
   type RequestSink,
   responseTo,
   type Scope,
   type ScopedCommand,
+  usersOf,
 } from '@holdfast/protocol';
 
 /** The scope that a write is confined to, and the sessions that must be listed for it. */
 export interface Confinement {
   readonly type: ScopedCommand['type'];
-  readonly scope: Scope;
-  readonly filters: readonly (ListFilter & { readonly user: string })[];
+  /** Undefined if the token has none. */
+  readonly scope: Scope | undefined;
+  /** The prefix is that of a per-user limit. If it is empty, the list covers the scope. */
+  readonly lists: readonly { readonly user: string; readonly prefix: string }[];
 }
 
 /**
@@ -35,19 +36,16 @@ export function confinementOf(
   scope: Scope | undefined,
   mayHaveUntracked: (user: string) => boolean,
 ): Confinement | undefined {
-  const limited = prefixLimitsOf(command);
-  if (scope === undefined) {
-    if (!limited.some(({ user }) => mayHaveUntracked(user))) return undefined;
-    return { type: 'scoped-write', scope: { prefix: '', db: 0 }, filters: limited };
+  const lists: Confinement['lists'][number][] = [];
+  for (const change of usersOf(command)) {
+    if (change.action === 'assign' && change.limit === null) continue;
+    const { user } = change;
+    const prefix = change.action === 'assign' ? (change.limit?.prefix ?? '') : '';
+    if (scope === undefined && (prefix === '' || !mayHaveUntracked(user))) continue;
+    if (!lists.some((list) => list.user === user && list.prefix === prefix)) lists.push({ user, prefix });
   }
-  const inScope = (user: string) => ({ ...narrowToScope(scope, {}), user });
-  // The scope may hold more of a user's sessions than a list can, so list only those that count towards the limits.
-  const filters =
-    limited.length > 0
-      ? limited.map((filter) => narrowToScope(scope, filter) ?? inScope(filter.user))
-      : affectedUsers(command).map(inScope);
-  if (filters.length === 0) return undefined;
-  return { type: isDeletion(command.type) ? 'scoped-delete' : 'scoped-write', scope, filters };
+  if (lists.length === 0) return undefined;
+  return { type: isDeletion(command.type) ? 'scoped-delete' : 'scoped-write', scope, lists };
 }
 
 /**
@@ -56,33 +54,33 @@ export function confinementOf(
  */
 export async function scopedCommand(
   sink: RequestSink,
-  { type, scope, filters }: Confinement,
+  { type, scope, lists: wanted }: Confinement,
   operationCode: number,
   body: Uint8Array,
   timeoutMs: number,
 ): Promise<ScopedCommand> {
-  const users = new Map<string, ListedUser>();
-  const lists = await Promise.all(filters.map((filter) => listUser(sink, filter, timeoutMs)));
-  // A transaction can limit one user under several prefixes.
-  for (const { user, ids, isComplete } of lists) {
-    const earlier = users.get(user) ?? { ids: [], isComplete };
-    users.set(user, {
-      user,
-      ids: [...new Set([...earlier.ids, ...ids])],
-      isComplete: isComplete && earlier.isComplete,
-    });
-  }
-  return { type, prefix: scope.prefix, db: scope.db, users: [...users.values()], operationCode, body };
+  const listed = await Promise.all(
+    wanted.map(async (filter) => {
+      const narrowed = scope === undefined ? filter : narrowToScope(scope, filter);
+      return { ...filter, ...(await listIds(sink, narrowed, timeoutMs)) };
+    }),
+  );
+  const users = listed.flatMap(({ prefix, ...list }) => (prefix === '' ? list : []));
+  const lists = listed.filter(({ prefix }) => prefix !== '');
+  const command = { type, prefix: scope?.prefix ?? '', db: scope?.db ?? 0, users, operationCode, body };
+  return lists.length === 0 ? command : { ...command, prefixLimits: { isScoped: scope !== undefined, lists } };
 }
 
-async function listUser(
+/** @param filter undefined if no session can match */
+async function listIds(
   sink: RequestSink,
-  filter: Confinement['filters'][number],
+  filter: ListFilter | undefined,
   timeoutMs: number,
-): Promise<ListedUser> {
+): Promise<Omit<ListedUser, 'user'>> {
+  if (filter === undefined) return { ids: [], isComplete: true };
   const query = { type: 'list', filter, limit: limits.sessionsPerUserMax, cursor: null } as const;
   const { items, cursor } = await responseTo<Answers['list']>((target) =>
     sink.submitQuery(query, timeoutMs, target, 0),
   );
-  return { user: filter.user, ids: items.map(({ id }) => id), isComplete: cursor === null };
+  return { ids: items.map(({ id }) => id), isComplete: cursor === null };
 }

@@ -1,6 +1,5 @@
 /** Which sessions a command may change. */
 import { definitionOf } from './lookup.ts';
-import { isInOtherDatabase } from './shared/scope.ts';
 import type { Command } from './table.ts';
 
 /** The users whose sessions a client's command may count or delete without naming them. */
@@ -9,23 +8,6 @@ export function affectedUsers(command: Command): readonly string[] {
   if (definition.kind !== 'write') return [];
   const changes = definition.usersOf(command).filter((change) => change.action === 'revoke' || change.limit !== null);
   return changes.length === 0 ? [] : [...new Set(changes.map(({ user }) => user))];
-}
-
-/**
- * The per-user limits of a client's command, if it affects users only through limits that have a prefix in database 0.
- * Confining such a command to that database does not change its result. Applying the log uses this rule.
- */
-export function prefixLimitsOf(command: Command): readonly { readonly user: string; readonly prefix: string }[] {
-  const definition = definitionOf(command.type);
-  const found: { readonly user: string; readonly prefix: string }[] = [];
-  for (const change of definition.kind === 'write' ? definition.usersOf(command) : []) {
-    if (change.action === 'revoke') return [];
-    if (change.limit === null) continue;
-    const { prefix = '' } = change.limit;
-    if (prefix === '' || isInOtherDatabase(prefix)) return [];
-    found.push({ user: change.user, prefix });
-  }
-  return found;
 }
 
 /**

@@ -7,6 +7,7 @@ import {
   RequestError,
   type RequestOf,
   type ScopedCommand,
+  scopeOfCommand,
   sinceVersion,
 } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
@@ -36,7 +37,7 @@ import { runPersist } from './persist-command.ts';
 import type { AppliedChanges } from './session-changes.ts';
 import { runDelete, runExpire, runStore, runTouch } from './session-commands.ts';
 import { runTxn } from './txn.ts';
-import { finishPrefixLimits, runDeleteByUser, runDeleteUnchanged, runRevokeSessions } from './user-commands.ts';
+import { runDeleteByUser, runDeleteUnchanged, runRevokeSessions, trackAdmitted } from './user-commands.ts';
 
 const MARKS_MAX = 8;
 /** Thrown errors that become a command's reply. Others, such as CORRUPT, concern only this node and must propagate. */
@@ -124,11 +125,13 @@ function withinQuotas<C extends { readonly id: string; readonly newId?: string }
   };
 }
 
-function runScoped(context: Context, scope: ScopedCommand): Reply {
+function runScoped(context: Context, command: ScopedCommand): Reply {
+  const { prefixLimits, operationCode, body } = command;
+  const scope = scopeOfCommand(command) === undefined ? undefined : command;
   // The cast is safe: only the request service creates scoped commands, and it wraps only client commands.
   return runCommand(
-    { ...context, scope },
-    decodeLoggedCommand(context, scope.operationCode, scope.body) as ClientCommand,
+    { ...context, scope, prefixLimits },
+    decodeLoggedCommand(context, operationCode, body) as ClientCommand,
   );
 }
 
@@ -157,7 +160,8 @@ export class CommandRunner {
   run(command: Command | Failure, index: LogIndex): Reply {
     if ('code' in command) return refused(command);
     const { state } = this.#context;
-    const reply = finishPrefixLimits(this.#context, command, this.#runOrRefuse(command, index));
+    const reply = this.#runOrRefuse(command, index);
+    trackAdmitted(this.#context, reply);
     recordMisses(this.#context, command, reply);
     // All changes of a command share one revision.
     if (this.#changes.endCommand()) state.revision += 1;

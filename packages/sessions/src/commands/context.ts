@@ -26,9 +26,10 @@ export interface Context {
   readonly changes: SessionChanges;
   /**
    * Changes the stored sessions immediately, whereas `changes` may buffer a transaction. Used only to evict sessions,
-   * to commit buffered changes, and to charge an atomic write to the work budget before it changes anything.
+   * to commit buffered changes, to read the state before a transaction, and to charge an atomic write to the work
+   * budget before it changes anything.
    */
-  readonly applied: Pick<AppliedChanges, 'applyStep' | 'chargeMove' | 'evict'>;
+  readonly applied: Pick<AppliedChanges, 'applyStep' | 'chargeMove' | 'evict' | 'peek'>;
   readonly work: WorkMeter;
   readonly pages: PageStore;
   readonly reclaimer: Reclaimer;
@@ -55,9 +56,10 @@ export interface Context {
    * Set for a scoped token's command that has a per-user limit or deletes by user. Both then ignore sessions outside
    * the scope.
    */
-  readonly scope?: ScopedCommand;
+  readonly scope?: ScopedCommand | undefined;
+  readonly prefixLimits?: ScopedCommand['prefixLimits'];
   /** Collects the sessions that the running command admits under a per-user limit with a prefix. */
-  readonly admitted?: { readonly id: string; readonly user: string; readonly prefix: string }[];
+  readonly admitted?: { id: string; readonly user: string; readonly prefix: string }[];
 }
 
 /** Returns the session unless it has expired. Its data counts against the command's work budget. */

@@ -14,7 +14,8 @@ import { PARSE_BYTES } from './work-meter.ts';
  * Moves a session to a new ID. The session gets a new `createdRevision`, so that a client that has read an earlier
  * session under `newId` cannot save over it.
  */
-export function runRegenerate({ state, changes, times }: Context, { id, newId }: RequestOf<'regenerate'>): Reply {
+export function runRegenerate(context: Context, { id, newId }: RequestOf<'regenerate'>): Reply {
+  const { state, changes, times, admitted = [] } = context;
   const { timeMs } = times;
   const record = changes.get(id, hashId(id));
   if (record === undefined || !isLive(record, timeMs)) return notFound(id);
@@ -31,6 +32,7 @@ export function runRegenerate({ state, changes, times }: Context, { id, newId }:
   moved.lastAccessedAt = Math.max(record.lastAccessedAt, timeMs);
   moved.createdRevision = revision;
   moved.revision = revision;
+  for (const login of admitted) if (login.id === id) login.id = newId;
   return done('regenerate', changes.put(existing, moved));
 }
 

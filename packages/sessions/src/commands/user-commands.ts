@@ -1,9 +1,9 @@
 /** Per-user session limits, deletions by user, and `delete-unchanged`. */
 
 import {
-  type Command,
+  type Failure,
   isInScope,
-  prefixLimitsOf,
+  type ListedUser,
   type RequestOf,
   sinceVersion,
   type UserLimit,
@@ -22,6 +22,9 @@ import { LOOKUP_BYTES } from './work-meter.ts';
  */
 const ATOMIC_LOOKUP_SURCHARGE_BYTES = 3 * LOOKUP_BYTES;
 
+/** This refusal is not cached, so the retry carries a new list. */
+const mustList: Failure = { code: 'OVERLOADED', problem: "the node must list the user's sessions to keep their limit" };
+
 type Age = Pick<SessionRecord, 'id' | 'createdRevision'>;
 
 /**
@@ -37,10 +40,15 @@ export function enforceUserLimit(
   limit: UserLimit | null,
 ): Reply | undefined {
   if (limit === null || to === null || from === to) return undefined;
-  const { ids, untracked } = sessionsOf(context, to);
+  const sessions = limit.prefix ? sessionsForPrefix(context, to, limit.prefix) : sessionsOf(context, to);
+  if (sessions === undefined) return refused(mustList);
+  const { ids, untracked } = sessions;
   // The IDs of untracked sessions are unknown, so any of them may have the limit's prefix.
   if (untracked > 0) return refused(tooMany(to, ids.length + untracked));
-  if (limit.prefix) context.admitted?.push({ id, user: to, prefix: limit.prefix });
+  if (limit.prefix) {
+    const prefix = context.scope?.prefix.startsWith(limit.prefix) ? context.scope.prefix : limit.prefix;
+    context.admitted?.push({ id, user: to, prefix });
+  }
   // Keep only IDs and revisions, because the records together can be large.
   const live: Age[] = [];
   for (const other of ids) {
@@ -61,23 +69,16 @@ export function enforceUserLimit(
 }
 
 /**
- * Completes a command's limits with a prefix, for users whose index is incomplete. Those limits rely on the sessions that
- * the node has listed before proposing the command.
- * @returns the reply to send
+ * Indexes the sessions that a command has admitted under limits with a prefix, even if the user's index is full. A
+ * concurrent login's list lacks them, so that login must find them in the index.
  */
-export function finishPrefixLimits(context: Context, command: Command, reply: Reply): Reply {
-  const { admitted = [], changes, contents } = context;
+export function trackAdmitted({ admitted = [], changes, contents }: Context, reply: Reply): void {
   const { userIndexes } = contents.live;
-  // A concurrent login's list lacks the new session, so that login must find it in the index.
   for (let login = admitted.shift(); login !== undefined; login = admitted.shift()) {
     const { id, user, prefix } = login;
     if (reply.ok && userIndexes.hasUntracked(user) && changes.peek(id, hashId(id))?.user === user)
       userIndexes.track(user, id, prefix);
   }
-  if (reply.ok || reply.failure.code !== 'VALIDATION') return reply;
-  // The node did not know yet that it had to list. This refusal is not cached, so the retry carries the list.
-  if (!prefixLimitsOf(command).some(({ user }) => userIndexes.hasUntracked(user))) return reply;
-  return refused({ code: 'OVERLOADED', problem: "the node must list the user's sessions to keep their limit" });
 }
 
 export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by-user'>): Reply {
@@ -116,14 +117,29 @@ export function runDeleteUnchanged(context: Context, { sessions }: RequestOf<'de
  * The user's sessions within the token's scope. The per-user index is bounded, and may be full of sessions from other
  * scopes. If the index is incomplete, the session IDs that the command carries in `scope.users` are added.
  */
-function sessionsOf({ changes, scope }: Context, user: string): UserIndex {
+function sessionsOf(
+  { changes, scope }: Context,
+  user: string,
+  listed: ListedUser | undefined = scope?.users.find((each) => each.user === user),
+): UserIndex {
   const userIndex = changes.userIndexOf(user);
-  if (scope === undefined) return userIndex;
-  const tracked = userIndex.ids.filter((id) => isInScope(scope, id));
+  if (scope === undefined && listed === undefined) return userIndex;
+  const tracked = userIndex.ids.filter((id) => scope === undefined || isInScope(scope, id));
   if (userIndex.untracked === 0) return { ids: tracked, untracked: 0 };
-  const listed = scope.users.find((each) => each.user === user);
   const current = listed?.ids.filter((id) => changes.peek(id, hashId(id))?.user === user) ?? [];
   return { ids: [...new Set([...tracked, ...current])], untracked: listed?.isComplete === true ? 0 : 1 };
+}
+
+/**
+ * Like `sessionsOf`, with the list for a limit's prefix. Undefined if that list is needed, but is missing or outdated: a
+ * listed session that is gone may have moved to an ID that is in neither the list nor the index.
+ */
+function sessionsForPrefix(context: Context, user: string, prefix: string): UserIndex | undefined {
+  const { applied, contents, prefixLimits } = context;
+  if (!contents.live.userIndexes.hasUntracked(user)) return sessionsOf(context, user);
+  const listed = prefixLimits?.lists.find((each) => each.user === user && each.prefix === prefix);
+  const isCurrent = listed?.ids.every((id) => applied.peek(id, hashId(id))?.user === user);
+  return isCurrent ? sessionsOf(context, user, listed) : undefined;
 }
 
 /** Oldest first. Sessions created by one transaction share a revision, so their IDs break the tie deterministically. */

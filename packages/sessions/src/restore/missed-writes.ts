@@ -2,7 +2,7 @@
  * Records deletions of sessions that are missing now, but that a restore could bring back. Any write that finds its
  * session missing counts, because it may be a logout, and its caller was told that the session is gone.
  */
-import { type Command, definitionOfWrite, type Scope, type TxnAnswer } from '@holdfast/protocol';
+import { type Command, definitionOfWrite, type Scope, scopeOfCommand, type TxnAnswer } from '@holdfast/protocol';
 import { type Context, peekLive } from '../commands/context.ts';
 import { isRoutine, namedIds, unwrapped } from '../commands/named-ids.ts';
 import { hashId } from '../hash.ts';
@@ -18,7 +18,7 @@ export function recordMisses(context: Context, logged: Command, reply: Reply): v
   const isScoped = 'operationCode' in logged;
   const command = isScoped ? unwrapped(logged.operationCode, logged.body) : logged;
   if (command === undefined || isRoutine(command)) return;
-  const scope = isScoped ? { prefix: logged.prefix, db: logged.db } : null;
+  const scope = isScoped ? (scopeOfCommand(logged) ?? null) : null;
   (misses.isRecording ? record : recordAtVersion5)(context, command, scope, reply);
 }
 

@@ -6,7 +6,6 @@ import {
   type ExecuteCommand,
   encodeCommandBody,
   operationCodes,
-  prefixLimitsOf,
   type RequestIdentity,
   type Scope,
   storeCommand,
@@ -126,9 +125,7 @@ export function watchExecutions(
 /** A key that identifies equal requests. The token's scope matters only for deletions by user and per-user limits. */
 export function nameOfCommand(command: Command, scope?: Scope): string {
   const body = encodeCommandBody(command);
-  // A node may confine any token's limits with a prefix to database 0, which does not change their result.
-  const isImplied = scope?.db === 0 && scope.prefix === '' && prefixLimitsOf(command).length > 0;
-  const isScoped = scope !== undefined && !isImplied && affectedUsers(command as never).length > 0;
+  const isScoped = scope !== undefined && affectedUsers(command as never).length > 0;
   const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString('latin1');
   return `${command.type} ${isScoped ? `${scope.db}:${scope.prefix}` : ''} ${text}`;
 }

@@ -9,6 +9,7 @@ import {
   type RefreshCommand,
   type RequestIdentity,
   type Scope,
+  scopeOfCommand,
 } from '@holdfast/protocol';
 import { decodeInput, decodeOutput, executableOf } from '@holdfast/redis/simulated';
 import type { ApplyObserver, Reply, SessionMachine } from '@holdfast/sessions';
@@ -211,7 +212,11 @@ export class Model {
     else if (command.type === 'effects') this.#followEffects(command, step);
     else if (command.type === 'evict') this.#followRemovals(command.ids, step);
     else if (command.type === 'scoped-write' || command.type === 'scoped-delete')
-      this.#followWrite(decodeCommandBody(command.operationCode, command.body) as ClientCommand, step, command);
+      this.#followWrite(
+        decodeCommandBody(command.operationCode, command.body) as ClientCommand,
+        step,
+        scopeOfCommand(command),
+      );
     else this.#followWrite(command as ClientCommand, step);
   }
 

@@ -1,13 +1,27 @@
 /**
  * Some commands count or delete all sessions of a user: `delete-by-user`, `revoke-sessions`, and writes with a per-user
  * session limit. If a scoped token sends one, the node wraps it in a command from this file, which restricts it to the
- * sessions in the token's scope. The reply is that of the wrapped command. The node also wraps a per-user limit with a
- * prefix if the user's index is incomplete, and then lists only the sessions with that prefix.
+ * sessions in the token's scope. The reply is that of the wrapped command. The node also wraps any other token's
+ * per-user limit with a prefix if the user's index is incomplete, to add a list of the sessions with that prefix.
  */
 
-import { boolean, bytes, each, integer, members, nested, request, response, text, texts } from '../../bytes/parts.ts';
-import { sinceVersion } from '../../machine-versions.ts';
+import {
+  boolean,
+  bytes,
+  each,
+  integer,
+  members,
+  nested,
+  type Part,
+  request,
+  response,
+  text,
+  texts,
+  trailing,
+} from '../../bytes/parts.ts';
+import { decodesVersion, sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
+import type { Scope } from '../shared/scope.ts';
 
 /**
  * A user's sessions in the token's scope. The node lists them before proposing the command, because the state machine
@@ -19,21 +33,44 @@ export interface ListedUser {
   readonly isComplete: boolean;
 }
 
+interface PrefixLimits {
+  /** If false, the token has no scope, and the command's `prefix` and `db` are ignored. */
+  readonly isScoped: boolean;
+  /** The sessions that count towards each per-user limit with a prefix. */
+  readonly lists: readonly (ListedUser & { readonly prefix: string })[];
+}
+
 export interface ScopedCommand<T extends string = 'scoped-write' | 'scoped-delete'> {
   readonly type: T;
   /** `prefix` and `db` are the token's scope. */
   readonly prefix: string;
   readonly db: number;
+  /** For deletions by user, and limits without a prefix. */
   readonly users: readonly ListedUser[];
   /** The wrapped command. */
   readonly operationCode: number;
   readonly body: Uint8Array;
+  readonly prefixLimits?: PrefixLimits | undefined;
 }
+
+/** Undefined if the token has no scope. */
+export function scopeOfCommand({ prefix, db, prefixLimits }: ScopedCommand): Scope | undefined {
+  return prefixLimits?.isScoped === false ? undefined : { prefix, db };
+}
+
+const listedUser = { user: text, ids: texts, isComplete: boolean };
+const { write, read } = trailing(
+  nested(members<PrefixLimits>({ isScoped: boolean, lists: each(members({ prefix: text, ...listedUser })) })),
+);
+const prefixLimits: Part<PrefixLimits | undefined> = {
+  write,
+  read: (from, name) => (decodesVersion(sinceVersion.limitPrefix) ? read(from, name) : undefined),
+};
 
 const fields = {
   prefix: text,
   db: integer,
-  users: nested(each(members({ user: text, ids: texts, isComplete: boolean }))),
+  users: nested(each(members<ListedUser>(listedUser))),
   operationCode: integer,
   body: bytes,
 };
@@ -47,7 +84,7 @@ export const scopedWrite = systemWrite({
   budget: 'writes',
   isDeletion: false,
   rewrites: false,
-  request: request<ScopedCommand<'scoped-write'>>('scoped-write', fields),
+  request: request<ScopedCommand<'scoped-write'>>('scoped-write', { ...fields, prefixLimits }),
   answer: response<Record<never, never>>({}),
 });
 
@@ -60,6 +97,6 @@ export const scopedDelete = systemWrite({
   budget: 'deletions',
   isDeletion: true,
   rewrites: false,
-  request: request<ScopedCommand<'scoped-delete'>>('scoped-delete', fields),
+  request: request<Omit<ScopedCommand<'scoped-delete'>, 'prefixLimits'>>('scoped-delete', fields),
   answer: scopedWrite.answer,
 });
