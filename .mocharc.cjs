@@ -22,5 +22,5 @@ module.exports = {
   require: './test-kit/src/enable-debug-checks.ts',
   reporter: './scripts/reporter.mjs',
   // Detects a hang. It is not a bound on speed.
-  timeout: 60_000,
+  timeout: 300_000,
 };

@@ -9,8 +9,7 @@ interface Status {
   readonly nodes: readonly { name: string; role: string | null; state: string }[];
 }
 
-describe('a cluster of processes', function () {
-  this.timeout(120_000);
+describe('a cluster of processes', () => {
   let cluster: ClusterProcess;
   before(async () => {
     cluster = await ClusterProcess.start(3);

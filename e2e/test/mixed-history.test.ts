@@ -3,8 +3,7 @@ import { Random } from '../../test-kit/src/random.ts';
 import { lies } from '../src/mixed-history/lies.ts';
 import { MixedHistory } from '../src/mixed-history/mixed-history.ts';
 
-describe('clients of Redis, of Holdfast and of HTTP together', function () {
-  this.timeout(120_000);
+describe('clients of Redis, of Holdfast and of HTTP together', () => {
   let mixed: MixedHistory;
   before(async () => {
     mixed = await MixedHistory.start(new Random(1).next);

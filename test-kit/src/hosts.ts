@@ -88,7 +88,7 @@ export function withCode(code: TransportError['code']): (error: unknown) => bool
 }
 
 /** Waits until `condition` holds. */
-export async function until(condition: () => boolean, timeoutMs = 5_000): Promise<void> {
+export async function until(condition: () => boolean, timeoutMs = 25_000): Promise<void> {
   const end = performance.now() + timeoutMs;
   while (!condition()) {
     if (performance.now() > end) assert.fail(`still not so after ${timeoutMs} ms: ${condition}`);

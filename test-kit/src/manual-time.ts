@@ -65,18 +65,23 @@ export class SteppedTime implements Disposable {
     return new Promise((resolve) => setClockTimeout(resolve, durationMs));
   }
 
-  [Symbol.dispose](): void {
+  /** From now on, only the caller advances the time. Pending timers are kept. */
+  stop(): ManualTime {
     this.#isRunning = false;
-    this.#time[Symbol.dispose]();
+    return this.#time;
+  }
+
+  [Symbol.dispose](): void {
+    this.stop()[Symbol.dispose]();
   }
 }
 
 /** Runs each test of a suite in `SteppedTime`. */
-export function useSteppedTime(): Pick<SteppedTime, 'pass'> {
+export function useSteppedTime(): Pick<SteppedTime, 'pass' | 'stop'> {
   let time: SteppedTime;
   beforeEach(() => {
     time = new SteppedTime();
   });
   afterEach(() => time[Symbol.dispose]());
-  return { pass: (durationMs) => time.pass(durationMs) };
+  return { pass: (durationMs) => time.pass(durationMs), stop: () => time.stop() };
 }

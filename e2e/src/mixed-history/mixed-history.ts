@@ -33,6 +33,8 @@ const DEAD_MS = 500;
 const CALM_MS = 300;
 /** So many operations of each client, about, that is told lies. */
 const LIED_TO = 40;
+/** A slow host continues after the faults until its history is this long. */
+const OPERATIONS_MIN = 250;
 
 export interface Round {
   readonly operations: readonly Operation[];
@@ -103,6 +105,7 @@ export class MixedHistory implements AsyncDisposable {
       const isServed = ({ operations }: RecordingClient) => operations.some(({ status }) => status === 'ok');
       await until('an answer for every client', async () => clients.every(isServed));
       await this.#disturb(partition);
+      await untilRecorded(clients, OPERATIONS_MIN);
     });
   }
 
@@ -125,10 +128,7 @@ export class MixedHistory implements AsyncDisposable {
 
   /** Nothing fails, but clients are told lies. */
   withLies(lie: Lie): Promise<Round> {
-    return this.#record(this.#endpoints.map(lie), async (clients) => {
-      const requestCount = () => clients.reduce((sum, { operations }) => sum + operations.length, 0);
-      await until('enough lies', async () => requestCount() >= LIED_TO * clients.length);
-    });
+    return this.#record(this.#endpoints.map(lie), (clients) => untilRecorded(clients, LIED_TO * clients.length));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -187,6 +187,11 @@ export class MixedHistory implements AsyncDisposable {
   }
 }
 
+async function untilRecorded(clients: readonly RecordingClient[], count: number): Promise<void> {
+  const recorded = () => clients.reduce((sum, { operations }) => sum + operations.length, 0);
+  await until(`${count} operations`, async () => recorded() >= count);
+}
+
 interface Ports {
   readonly name: string;
   readonly host: string;
@@ -207,7 +212,7 @@ async function addNode(cluster: ClusterProcess, tokenFile: string, nodeHost: Nod
 
 /** By a new client: an older one may have moved to another node. */
 async function leaderAt(address: string): Promise<string | null> {
-  await using client = new Client({ nodes: [address], token });
+  await using client = new Client({ nodes: [address], token, timeoutMs: 60_000 });
   return (await client.status()).leader;
 }
 

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeValue, RequestError } from '@holdfast/protocol';
-import { SteppedTime } from '../../../test-kit/src/manual-time.ts';
+import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { Client } from '../src/index.ts';
 import { clientOf, closeAll, startNode, withCode } from './fake-node.ts';
@@ -18,6 +17,7 @@ const unknownId = async (request: Promise<unknown>): Promise<string> => {
 };
 
 describe('a client', () => {
+  const clock = useSteppedTime();
   afterEach(closeAll);
 
   it('sends all requests of one turn in one frame, and matches replies that come in another order', async () => {
@@ -127,7 +127,7 @@ describe('a client', () => {
     const respondToNext = async (count: number) => {
       await node.received(count);
       // Time for one that should have waited.
-      await sleep(20);
+      await clock.pass(20);
       assert.equal(node.got.length, count);
       for (const got of node.got.splice(0)) node.answer(got);
     };
@@ -145,13 +145,12 @@ describe('a client', () => {
   });
 
   it('keeps at most the given number in flight; the others follow, and far too many are refused', async () => {
-    using _time = new SteppedTime();
     const node = await startNode();
     const client = clientOf([node], { inFlightMax: 10, timeoutMs: 2_000 });
     node.decide = () => 'silence';
     const requests = Array.from({ length: 35 }, (_, at) => client.get(`${at}`));
     await node.received(10);
-    await sleep(50);
+    await clock.pass(50);
     assert.equal(node.got.length, 10);
     node.decide = ({ request }) => ({ answer: { id: 'x', data: encodeValue(request.type), metadata } });
     for (const got of [...node.got]) node.answer(got);
@@ -160,7 +159,6 @@ describe('a client', () => {
   });
 
   it('never lets the window of unanswered writes grow over what the cluster remembers', async () => {
-    using _time = new SteppedTime();
     const node = await startNode();
     node.leader = node.address;
     node.decide = ({ wire }) => (wire.sequence === 1 ? 'silence' : { answer: metadata });
@@ -179,7 +177,6 @@ describe('a client', () => {
   });
 
   it('keeps working after many writes were abandoned', async () => {
-    using _time = new SteppedTime();
     const node = await startNode();
     const client = clientOf([node]);
     await client.store('a', 1);

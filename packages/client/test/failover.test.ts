@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { RequestError } from '@holdfast/protocol';
 import { type Channel, createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
 import { takeAll, until } from '../../../test-kit/src/hosts.ts';
-import { ManualTime, SteppedTime } from '../../../test-kit/src/manual-time.ts';
+import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { clientOf, closeAll, type Got, startNode, withCode } from './fake-node.ts';
 
@@ -18,12 +17,13 @@ async function nowhere(): Promise<string> {
 }
 
 describe('failover', () => {
+  const clock = useSteppedTime();
   afterEach(closeAll);
 
   it('passes over nodes that are down at once', async () => {
     const node = await startNode();
     const client = clientOf([await nowhere(), await nowhere(), node]);
-    using _stopped = new ManualTime();
+    clock.stop();
     assert.equal((await client.get('a'))?.id, 'a');
   });
 
@@ -36,7 +36,7 @@ describe('failover', () => {
     const mute = await startNode();
     mute.silentHandshake = true;
     const client = clientOf([`127.0.0.1:${address.port}`, mute, node]);
-    using time = new ManualTime();
+    const time = clock.stop();
     const read = client.get('a');
     await once(silent, 'connection');
     await time.advance(499);
@@ -49,7 +49,6 @@ describe('failover', () => {
   });
 
   it('stays on the first node that answered', async () => {
-    using _time = new SteppedTime();
     const nodes = [await startNode(), await startNode()];
     const client = clientOf(nodes);
     for (let at = 0; at < 5; at++) await client.get('a');
@@ -63,9 +62,9 @@ describe('failover', () => {
     const [one, two] = [await startNode(), await startNode()];
     one.decide = () => 'silence';
     const client = clientOf([one, two]);
-    using time = new ManualTime();
+    const time = clock.stop();
     const requests = [client.store('a', 1), client.get('b'), client.store('c', 1)];
-    while (one.got.length < 3) await sleep(5);
+    await one.received(3);
     one.breakAll();
     // The broken connection causes the failover after one backoff, long before any timeout.
     await until(() => time.nextTimerInMs <= 20);
@@ -99,7 +98,6 @@ describe('failover', () => {
   });
 
   it('pauses before it asks another node, when one is not ready: all of them may be', async () => {
-    using _time = new SteppedTime();
     const nodes = [await startNode(), await startNode()];
     for (const node of nodes) node.decide = () => ({ code: 'NOT_READY', problem: 'a backup is being taken over' });
     const client = clientOf(nodes);
@@ -130,7 +128,6 @@ describe('failover', () => {
   });
 
   it('redials the only node when its connection is dead, however short the deadlines', async () => {
-    using _time = new SteppedTime();
     const node = await startNode();
     const client = clientOf([node]);
     await client.get('a');
@@ -160,32 +157,31 @@ describe('failover', () => {
   });
 
   it('comes back to a node that was restarted', async () => {
-    using time = new SteppedTime();
     const first = await startNode();
     const client = clientOf([first]);
     await client.store('a', 1);
     const { address } = first;
     await first.host.close();
     const write = client.store('b', 1);
-    await time.pass(200);
+    await clock.pass(200);
     const second = await startNode(address);
     await write;
     assert.deepEqual(second.sequences, [2]);
   });
 
   it('stops trying when nobody waits any more', async () => {
-    using time = new SteppedTime();
     const address = await nowhere();
     const client = clientOf([address]);
     await assert.rejects(client.get('a', { timeoutMs: 100 }), withCode('UNREACHABLE'));
     const node = await startNode(address);
-    await time.pass(300);
+    await clock.pass(300);
     assert.equal(node.hellos.length, 0);
     await client.get('a');
   });
 });
 
 describe('at the deadline', () => {
+  const clock = useSteppedTime();
   afterEach(closeAll);
 
   it('a request that was never sent says that no node was reachable', async () => {
@@ -195,7 +191,6 @@ describe('at the deadline', () => {
   });
 
   it('a write that was sent is unknown, with the id to repeat it', async () => {
-    using _time = new SteppedTime();
     const node = await startNode();
     node.decide = () => 'silence';
     const client = clientOf([node]);
@@ -209,14 +204,13 @@ describe('at the deadline', () => {
   });
 
   it('a write that was in flight when its node died is unknown, whatever others said later', async () => {
-    using _time = new SteppedTime();
     const [one, two] = [await startNode(), await startNode()];
     one.decide = () => 'silence';
     two.decide = () => ({ code: 'NO_QUORUM', problem: 'no leader' });
     const client = clientOf([one, two]);
     const write = client.store('a', 1, { timeoutMs: 500 });
     const refused = assert.rejects(write, withCode('OUTCOME_UNKNOWN'));
-    while (one.got.length === 0) await sleep(5);
+    await one.received(1);
     await one.host.close();
     await refused;
     assert.ok(two.got.length > 1);
@@ -228,7 +222,7 @@ describe('at the deadline', () => {
       const { decide } = node;
       node.decide = (got) => (got.request.type === 'count' ? decide(got) : { code: 'NO_QUORUM', problem: 'no leader' });
       const client = clientOf([node]);
-      using time = new ManualTime();
+      const time = clock.stop();
       // No attempt is in flight at this deadline: the second starts within 20 ms, and a third not before 30 ms.
       const options = { timeoutMs: 25 };
       const request: Promise<unknown> =
@@ -248,7 +242,6 @@ describe('at the deadline', () => {
   }
 
   it('a read times out, or reports the cause of its delay', async () => {
-    using _time = new SteppedTime();
     const node = await startNode();
     node.decide = () => 'silence';
     const client = clientOf([node]);
@@ -261,7 +254,7 @@ describe('at the deadline', () => {
     const node = await startNode();
     node.decide = () => 'silence';
     const client = clientOf([node]);
-    using time = new ManualTime();
+    const time = clock.stop();
     const errors: unknown[] = [];
     client.get('a', { timeoutMs: 300 }).catch((error) => errors.push(error));
     await until(() => node.got.length === 1);
@@ -273,11 +266,11 @@ describe('at the deadline', () => {
 });
 
 describe('the handshake', () => {
+  const clock = useSteppedTime();
   afterEach(closeAll);
   const token = Buffer.from('a secret');
 
   it('pins the cluster met first', async () => {
-    using _time = new SteppedTime();
     const [one, two] = [await startNode(), await startNode()];
     two.clusterId = 'cluster-2';
     const client = clientOf([one, two], { timeoutMs: 1_000 });
@@ -289,7 +282,7 @@ describe('the handshake', () => {
 
   it('refuses another cluster than the one asked for, at once', async () => {
     const node = await startNode();
-    using _stopped = new ManualTime();
+    clock.stop();
     await assert.rejects(clientOf([node], { clusterId: 'other' }).get('a'), withCode('WRONG_CLUSTER'));
   });
 
@@ -342,7 +335,6 @@ describe('the handshake', () => {
   });
 
   it("reports the node's reason for a refusal", async () => {
-    using _time = new SteppedTime();
     const node = await startNode();
     node.refusal = { code: 'NOT_AUTHORISED', problem: 'no', hint: '' };
     await assert.rejects(clientOf([node]).get('a'), withCode('NOT_AUTHORISED'));

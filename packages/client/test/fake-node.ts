@@ -33,6 +33,7 @@ import {
 } from '@holdfast/protocol';
 import { type Channel, createHost, type Host } from '@holdfast/transport';
 import { metadata } from '../../../test-kit/src/metadata.ts';
+import { setTimeout } from '../../transport/src/timers.ts';
 import { Client, type ClientOptions } from '../src/index.ts';
 
 /** A request as the node got it. */

@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { createDialler } from '@holdfast/transport/dialler';
 import { until } from '../../../test-kit/src/hosts.ts';
-import { ManualTime } from '../../../test-kit/src/manual-time.ts';
+import { type ManualTime, useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { monotonicMs } from '../../transport/src/timers.ts';
 import { Dispatcher } from '../src/dispatcher.ts';
 import { OpenRequest } from '../src/open-request.ts';
@@ -12,6 +12,7 @@ import { settingsOf } from '../src/options.ts';
 import { clientOf, closeAll, startNode } from './fake-node.ts';
 
 describe('a client whose node is frozen', () => {
+  const clock = useSteppedTime();
   afterEach(closeAll);
 
   async function connectAndFreeze() {
@@ -40,7 +41,7 @@ describe('a client whose node is frozen', () => {
   });
 
   it('stays with a node that is slow to answer a request, but answers probes', async () => {
-    using time = new ManualTime();
+    const time = clock.stop();
     const { client, frozen: slow, healthy } = await connectAndFreeze();
     slow.isDead = () => false;
     slow.decide = () => 'silence';
@@ -51,7 +52,7 @@ describe('a client whose node is frozen', () => {
   });
 
   it('gives the node up after 2.5 s of silence, even if no other has a quorum', async () => {
-    using time = new ManualTime();
+    const time = clock.stop();
     const { client, healthy } = await connectAndFreeze();
     healthy.probeFailure = { code: 'NO_QUORUM', problem: 'no leader confirmed the read' };
     const startMs = monotonicMs();
@@ -75,7 +76,7 @@ describe('a client whose node is frozen', () => {
   }
 
   it('leaves it during a backup, but only after 2.5 s', async () => {
-    using time = new ManualTime();
+    const time = clock.stop();
     const { client, healthy } = await connectAndFreeze();
     healthy.decide = () => ({ code: 'VALIDATION', problem: 'no such backup', hint: '' });
     const startMs = monotonicMs();
@@ -89,7 +90,7 @@ describe('a client whose node is frozen', () => {
   });
 
   it('gives each call one grace period while the event loop is slow', async () => {
-    using time = new ManualTime();
+    const time = clock.stop();
     const { client, frozen, healthy } = await connectAndFreeze();
     // A failover would answer the calls before their deadlines.
     healthy.silentHandshake = true;
@@ -107,7 +108,7 @@ describe('a client whose node is frozen', () => {
   });
 
   it('takes a reply that waited for a slow turn of the event loop to end', async () => {
-    using time = new ManualTime();
+    const time = clock.stop();
     const { client, frozen, healthy } = await connectAndFreeze();
     healthy.silentHandshake = true;
     const response = client.get('b', { timeoutMs: 700 });
@@ -122,7 +123,7 @@ describe('a client whose node is frozen', () => {
   });
 
   it('fails over while the event loop is slow', async () => {
-    using time = new ManualTime();
+    const time = clock.stop();
     const { client, frozen, healthy } = await connectAndFreeze();
     const response = client.get('b', { timeoutMs: 60_000 });
     response.catch(() => {});
@@ -132,7 +133,7 @@ describe('a client whose node is frozen', () => {
   });
 
   it('gives a handshake, which takes many turns, more time while the event loop is slow', async () => {
-    using time = new ManualTime();
+    const time = clock.stop();
     const node = await startNode();
     node.silentHandshake = true;
     clientOf([node])
@@ -144,7 +145,8 @@ describe('a client whose node is frozen', () => {
       time.block(350);
       await time.advance(1);
     }
-    await sleep(50);
+    // A close would arrive before this exchange with another node ends.
+    await clientOf([await startNode()]).get('a');
     assert.ok(node.channels.has(channel));
     await time.advance(3_000);
     await until(() => !node.channels.has(channel));
@@ -153,7 +155,7 @@ describe('a client whose node is frozen', () => {
   it('frees the calls that failed while there was no connection', async () => {
     setFlagsFromString('--expose-gc');
     const collectGarbage = runInNewContext('gc') as () => void;
-    using time = new ManualTime();
+    const time = clock.stop();
     const node = await startNode();
     node.silentHandshake = true;
     const dialler = createDialler();

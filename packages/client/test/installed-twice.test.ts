@@ -9,9 +9,7 @@ import { isRequestError, RequestError } from '../src/index.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-describe('two installed copies of the client', function () {
-  this.timeout(60_000);
-
+describe('two installed copies of the client', () => {
   it("recognize each other's errors", () => {
     class RequestErrorOfOther extends Error {
       override readonly name = 'RequestError';

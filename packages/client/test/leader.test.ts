@@ -1,9 +1,11 @@
 /** Writes go to the leader itself, once it is known. */
 import assert from 'node:assert/strict';
+import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import type { Client } from '../src/index.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 
 describe('writes to the leader', () => {
+  const clock = useSteppedTime();
   let follower: FakeNode;
   let leader: FakeNode;
   let client: Client;
@@ -28,7 +30,7 @@ describe('writes to the leader', () => {
     const before = node.sequences.length;
     for (let i = 0; node.sequences.length === before; i += 1) {
       await client.store(`s${i}`, i);
-      await new Promise((resolve) => setTimeout(resolve, 5));
+      await clock.pass(5);
     }
   }
 
@@ -51,14 +53,14 @@ describe('writes to the leader', () => {
 
   it('are joined by linearizable reads of sessions if the cluster uses lease reads', async () => {
     follower.extensions = { leaseReads: true };
-    while (leader.got.length === 0) await Promise.all([client.get('a'), tick()]);
+    while (leader.got.length === 0) await Promise.all([client.get('a'), clock.pass(10)]);
     const before = [follower.got.length, leader.got.length];
     await Promise.all([client.get('a'), client.get('b', { stale: true })]);
     assert.deepEqual(follower.got.slice(before[0])[0]?.request, { type: 'get', id: 'b', stale: true });
     assert.deepEqual(leader.got.slice(before[1])[0]?.request, { type: 'get', id: 'a', stale: false });
     leader.decide = () => 'silence';
     const read = client.get('c');
-    while (leader.got.length < (before[1] ?? 0) + 2) await tick();
+    await leader.received((before[1] ?? 0) + 2);
     leader.breakAll();
     await read;
     assert.deepEqual(follower.got.at(-1)?.request, { type: 'get', id: 'c', stale: false });
@@ -108,7 +110,3 @@ describe('writes to the leader', () => {
     assert.deepEqual(follower.sequences, [1, 2, 3, 4]);
   });
 });
-
-function tick(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, 10));
-}

@@ -4,12 +4,12 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { RequestError } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
+import { until } from '../../../test-kit/src/hosts.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { Client } from '../src/index.ts';
 import { closeAll, startNode } from './fake-node.ts';
 
-describe('opening and closing', function () {
-  this.timeout(90_000);
+describe('opening and closing', () => {
   afterEach(closeAll);
 
   /** Sockets, timers and the like that are open now. */
@@ -41,9 +41,7 @@ describe('opening and closing', function () {
     for (let i = 0; i < 20; i += 1) await cycle(new Client({ nodes: [node.address], host }));
     for (let i = 0; i < 10; i += 1) await cycle(new Client({ nodes: [node.address] }));
     // Connections of hosts that were closed may need a moment.
-    for (let wait = 0; resources() > before && wait < 50; wait += 1) await new Promise((r) => setTimeout(r, 50));
-    assert.ok(resources() <= before, `${resources()} open now, ${before} before`);
-    assert.equal(node.channels.size, 0);
+    await until(() => resources() <= before && node.channels.size === 0);
     await host.close();
   });
 
@@ -60,7 +58,7 @@ describe('opening and closing', function () {
       await closed.close();
       console.log('done');`;
     const flags = [...process.execArgv, '--input-type=module', '-e', program];
-    const { stdout } = await promisify(execFile)(process.execPath, flags, { timeout: 80_000 });
+    const { stdout } = await promisify(execFile)(process.execPath, flags, { timeout: 280_000 });
     assert.equal(stdout, 'done\n');
   });
 

@@ -5,9 +5,7 @@ import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 
-describe('loading the network code', function () {
-  this.timeout(60_000);
-
+describe('loading the network code', () => {
   it('the first request makes no new globals', async () => {
     const built = new URL('../dist/index.js', import.meta.url);
     // On its own: other tests load what makes some.

@@ -5,7 +5,8 @@ import { encodeLeader } from '@holdfast/protocol';
 import type { Dialler, Host } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
 import { until } from '../../../test-kit/src/hosts.ts';
-import { ManualTime } from '../../../test-kit/src/manual-time.ts';
+import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
+import { setTimeout } from '../../transport/src/timers.ts';
 import { environmentOption, systemEnvironment } from '../src/environment.ts';
 import type { Client, ClientOptions } from '../src/index.ts';
 import { NodeList } from '../src/node-list.ts';
@@ -13,6 +14,7 @@ import { nodeListOption, proxyOption } from '../src/options.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 
 describe('the choice of a node', () => {
+  const clock = useSteppedTime();
   let [one, two, three] = [] as unknown as [FakeNode, FakeNode, FakeNode];
   beforeEach(async () => {
     [one, two, three] = [await startNode(), await startNode(), await startNode()];
@@ -22,7 +24,7 @@ describe('the choice of a node', () => {
   /** Sends a request every few milliseconds, without waiting for replies. All of them must succeed. */
   async function sendUntil(send: (id: string) => Promise<unknown>, isDone: () => boolean): Promise<void> {
     const sent: Promise<unknown>[] = [];
-    for (; !isDone(); await sleep(5)) {
+    for (; !isDone(); await clock.pass(5)) {
       assert.ok(sent.length < 2_000, 'the client has not moved');
       sent.push(send(`s${sent.length}`));
     }
@@ -43,7 +45,7 @@ describe('the choice of a node', () => {
     const dialler = createDialler();
     await dialler.dial(two.address, '/holdfast/client/1', {});
     await dialler.close();
-    using time = new ManualTime();
+    const time = clock.stop();
     for (let passedMs = 0; passedMs < durationMs; passedMs += stepMs) {
       await send();
       await time.advance(50);
@@ -123,7 +125,7 @@ describe('the choice of a node', () => {
   it('dials no other node if replies are slow because its own process is starved', async () => {
     const client = clientOf([one, two]);
     await client.get('a');
-    using time = new ManualTime();
+    const time = clock.stop();
     for (let turn = 0; turn < 12; turn++) {
       const read = client.get('a');
       await new Promise(setImmediate);
@@ -162,7 +164,7 @@ describe('the choice of a node', () => {
   it('dials no other node during the election that follows a killed leader', async () => {
     for (const node of [one, two]) node.leader = two.address;
     const client = clientOf([one, three], { timeoutMs: 60_000 });
-    using time = new ManualTime();
+    const time = clock.stop();
     while (two.got.length === 0) await client.store('a', 1);
     one.isDead = () => true;
     two.decide = () => 'silence';
@@ -180,7 +182,7 @@ describe('the choice of a node', () => {
     one.leader = one.address;
     two.leader = two.address;
     const client = clientOf([one, two], { timeoutMs: 60_000 });
-    using time = new ManualTime();
+    const time = clock.stop();
     one.isDead = () => true;
     const writes = Array.from({ length: 17 }, (_, at) => client.store(`s${at}`, new Uint8Array(500_000)));
     await one.received(17);
@@ -204,7 +206,7 @@ describe('the choice of a node', () => {
   it("does not wait for a frozen node to refuse a proxy's password", async () => {
     two.silentHandshake = true;
     for (const node of [one, three]) node.token = Buffer.from('right');
-    using time = new ManualTime();
+    const time = clock.stop();
     const nodes = new NodeList([one.address, two.address, three.address], undefined);
     const options = { token: 'wrong', [proxyOption]: {}, [nodeListOption]: nodes } as Partial<ClientOptions>;
     const check = () => assert.rejects(clientOf([one], options).get('a'), { code: 'NOT_AUTHORISED' });
@@ -236,7 +238,8 @@ describe('the choice of a node', () => {
     const dial: Dialler['dial'] = async (address, ...rest) => {
       const channel = await dialler.dial(address, ...rest);
       const send = channel.send.bind(channel);
-      if (address === node.address) channel.send = (...parts) => void setTimeout(send, delayMs, Buffer.concat(parts));
+      if (address === node.address)
+        channel.send = (...parts) => void setTimeout(send.bind(null, Buffer.concat(parts)), delayMs);
       return channel;
     };
     return { dial, [Symbol.asyncDispose]: () => dialler.close() } as unknown as Host & AsyncDisposable;

@@ -1,13 +1,14 @@
 /** A client never ends the process of an application: each failure is told to whoever asked, and to nobody else. */
 import assert from 'node:assert/strict';
 import type { EventEmitter } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { Client } from '../src/index.ts';
 import { CrashingNode } from './crashing-node.ts';
 import { closeAll, startNode } from './fake-node.ts';
 
 describe('unhandled rejections', () => {
+  const clock = useSteppedTime();
   const events = ['unhandledRejection', 'uncaughtException'];
   const ofProcess: EventEmitter = process;
   const unowned: unknown[] = [];
@@ -61,11 +62,11 @@ describe('unhandled rejections', () => {
     });
     for (let round = 0; round < 6; round += 1) {
       const node = nodes[round % 2];
-      for (const target = done + 24 + 5 * round; done < target; ) await sleep(5);
+      for (const target = done + 24 + 5 * round; done < target; ) await clock.pass(5);
       node?.kill();
       // In the third round both are away.
       if (round === 2) nodes[1]?.kill();
-      await sleep(50 + 100 * (round % 3));
+      await clock.pass(50 + 100 * (round % 3));
       await node?.start();
       if (round === 2) await nodes[1]?.start();
     }
@@ -74,7 +75,7 @@ describe('unhandled rejections', () => {
     for (const client of clients) void client.close();
     for (const node of nodes) node.kill();
     await Promise.all([...work, ...clients.map((client) => client.close())]);
-    await sleep(300);
+    await clock.pass(300);
     assert.deepEqual(unowned, []);
     assert.ok(done > 0, 'no request was served');
   });

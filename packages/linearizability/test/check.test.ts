@@ -223,7 +223,7 @@ describe('npm run check-history', () => {
     const broken = run('{}');
     assert.equal(broken.status, 2);
     assert.match(broken.stderr, /^error: line 1: not a skv-history\/1 header\n$/);
-  }).timeout(30_000);
+  });
 });
 
 describe('the operations of a violation', () => {

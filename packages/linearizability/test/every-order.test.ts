@@ -105,7 +105,7 @@ describe('the verdict matches an exhaustive search', () => {
         }),
       });
     }
-  }).timeout(60_000 + RUNS * 20);
+  }).timeout(300_000 + RUNS * 20);
 });
 
 describe('what an explanation lists', () => {

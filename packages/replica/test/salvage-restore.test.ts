@@ -43,8 +43,7 @@ async function salvage(checkpoints: Command[][], tail: Command[], damaged: strin
   return { values: Object.fromEntries(found), losses, dropped: losses.sessions.map(({ id }) => id) };
 }
 
-describe('salvaging a data directory during a restore', function () {
-  this.timeout(60_000);
+describe('salvaging a data directory during a restore', () => {
   useDirectories();
   const old = [[write('old', 'live'), write('both', 'live')], [write('lost', large('damaged'))]];
   const later = write('later', 'live');

@@ -43,8 +43,7 @@ const damages = {
   },
 };
 
-describe('a salvage after random damage, and a merge of an older backup', function () {
-  this.timeout(120_000);
+describe('a salvage after random damage, and a merge of an older backup', () => {
   useDirectories();
 
   for (const seed of new Set([...Array.from({ length: SEEDS }, (_, i) => i + 1), REFUSED_TOKEN_SEED])) {

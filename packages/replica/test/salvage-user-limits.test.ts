@@ -4,8 +4,7 @@ import { store } from '../../sessions/test/harness.ts';
 import { salvageSurvivor } from '../src/index.ts';
 import { directoryWith, overwriteText, record, useDirectories } from './stored-directories.ts';
 
-describe("a salvage that has lost one of a user's sessions", function () {
-  this.timeout(60_000);
+describe("a salvage that has lost one of a user's sessions", () => {
   useDirectories();
 
   for (const whenFull of ['reject', 'drop-oldest'] as const) {

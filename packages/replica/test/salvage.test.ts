@@ -26,8 +26,7 @@ const write = (id: string, version = 0) =>
 /** Lets the log be trimmed, so that it cannot rebuild the state. */
 const padding = [0, 1].map(() => ids.slice(0, 40).map((id) => write(id)));
 
-describe('salvaging a data directory', function () {
-  this.timeout(60_000);
+describe('salvaging a data directory', () => {
   const random = new Random(1);
   useDirectories();
 

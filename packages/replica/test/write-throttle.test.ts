@@ -84,9 +84,7 @@ class FloodedNode {
   }
 }
 
-describe('a flood of entries that take long to apply', function () {
-  this.timeout(60_000);
-
+describe('a flood of entries that take long to apply', () => {
   it('slows down without stopping, and leaves time for all compaction', async () => {
     const node = new FloodedNode();
     await node.runUntil(() => node.compactions === 3);

@@ -49,7 +49,7 @@ async function run(seed: number, outcomes: Set<string>): Promise<void> {
 
 describe('random commands with boundary inputs', () => {
   it('never throw, change nothing when refused, and do the same bounded work with and without a cache', async function () {
-    this.timeout(10_000 * seeds);
+    this.timeout(this.timeout() + 10_000 * seeds);
     const outcomes = new Set<string>();
     for (let seed = 1; seed <= seeds; seed++) {
       await withThresholds(thresholds, () => run(seed, outcomes)).catch((cause: unknown) => {

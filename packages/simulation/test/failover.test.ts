@@ -8,8 +8,7 @@ import { withRequester } from '../src/redis/simulated-target.ts';
 import { ClientProcess } from '../src/workload/native-client.ts';
 import { checkUntil } from './run-seeds.ts';
 
-describe('failover in virtual time', function () {
-  this.timeout(120_000);
+describe('failover in virtual time', () => {
   let cluster: VirtualCluster;
   let leader: Machine;
   let follower: Machine;
@@ -147,9 +146,7 @@ describe('failover in virtual time', function () {
   });
 });
 
-describe('simulated clients', function () {
-  this.timeout(120_000);
-
+describe('simulated clients', () => {
   it('have their HTTP and Redis requests forwarded', async () => {
     const faults = ['pause', 'one-way', 'stream-reset'] as const;
     const wanted = { failovers: 1, forwardedFrames: 10 };

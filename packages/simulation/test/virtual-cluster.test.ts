@@ -2,9 +2,7 @@ import assert from 'node:assert/strict';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 
-describe('a virtual cluster', function () {
-  this.timeout(120_000);
-
+describe('a virtual cluster', () => {
   it('keeps a write through a follower when its leader loses power', async () => {
     const cluster = await VirtualCluster.start();
     const leader = cluster.leader?.machine;

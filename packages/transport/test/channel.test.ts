@@ -178,12 +178,11 @@ for (const [name, pair] of Object.entries(connections)) {
       await near.close();
       near.send(Buffer.from('late'));
       assert.equal(near.queuedBytes, 0);
-      await sleep(20);
+      brokenOff(await closing(far));
       assert.deepEqual(
         closes.map((error) => error?.message),
         ['enough'],
       );
-      brokenOff(await closing(far));
     });
 
     it('reports that the peer disconnected within a frame', async () => {

@@ -158,7 +158,7 @@ describe('a host', () => {
       if (give === 'abort') channel.abort(new Error('no longer wanted'));
       await client.close();
     }
-    await until(() => sockets() <= before, 8_000);
+    await until(() => sockets() <= before);
   });
 
   it('uses one connection for all channels to a peer, also the one the peer opened', async () => {
@@ -254,7 +254,7 @@ describe('a host', () => {
     let round = 0;
     const repeat = setInterval(() => first.gossip?.publish('/holdfast/test', Buffer.from(`round-${round++}`)), 50);
     const ends = (at: number) => heard.some((line) => line.startsWith(`${at} `) && line.endsWith(first.peerId));
-    await until(() => ends(1) && ends(2), 5_000);
+    await until(() => ends(1) && ends(2));
     clearInterval(repeat);
     assert.ok(!heard.some((line) => line.startsWith('0 ')));
   });

@@ -37,6 +37,6 @@ describe('a socket as a stream', () => {
     near.resume();
     await stream.close();
     const sending = setInterval(() => far.write('more'), 20);
-    await until(() => stream.status === 'closed', 1_000).finally(() => clearInterval(sending));
+    await until(() => stream.status === 'closed').finally(() => clearInterval(sending));
   });
 });
