@@ -66,7 +66,7 @@ describe('a backup chain', function () {
     await client.delete('deleted');
     await client.delete('kept');
     await client.store('kept', { later: true });
-    await new Promise((resolve) => setTimeout(resolve, 2_100));
+    await until('the short session expires', async () => (await client.meta('short')) === undefined);
     const restored = await commandJson(['restore', dir, '--replace', '--yes', '--node', node]);
     assert.equal(restored.restored, 0);
     const all = await commandJson(['restore', dir, '--replace', '--yes', '--include-deleted', '--node', node]);

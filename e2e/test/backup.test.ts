@@ -38,22 +38,23 @@ describe('a backup', function () {
     assert.equal((await commandJson(['backup', 'inspect', dir])).revision, created.revision);
     assert.equal((await holdfast(['backup', 'create', dir, '--node', source.addresses[0] ?? ''])).code, 2);
 
-    await using target = await ClusterProcess.start(3);
+    await using target = await ClusterProcess.start(3, ['--log-level', 'info']);
     const nodes = target.addresses.join();
     await commandJson(['store', 'before', '{}', '--node', nodes]);
     assert.equal((await holdfast(['restore', dir, '--node', nodes])).code, 2);
     assert.equal((await holdfast(['restore', dir, '--node', nodes, '--replace'])).code, 2);
+    const leader = await until('a leader', () => target.leader());
     const restoring = commandJson(['restore', dir, '--node', nodes, '--replace', '--yes']);
-    await new Promise((resolve) => setTimeout(resolve, 600));
-    const leader = await target.leader();
-    await leader?.kill();
+    const hasBegun = async () => target.nodes.some(({ stderr }) => stderr.includes('audit: restore-begin'));
+    await until('the restore begins', hasBegun, undefined, 5);
+    await leader.kill();
     const restored = await restoring;
     assert.deepEqual([restored.restored, restored.skipped], [created.sessions, 0]);
     await using reader = new Client({ nodes: target.addresses, timeoutMs });
     assert.equal(await reader.count(), created.sessions);
     assert.deepEqual((await reader.get('s2999'))?.data, { n: 2_999, x: 'x'.repeat(400) });
     assert.equal(await reader.get('before'), undefined);
-    await leader?.restart();
+    await leader.restart();
     const report = await until('every node reports its hashes', async () => {
       const checked = await reader.check();
       return checked.nodes.every(({ shardHashes }) => shardHashes !== null) && checked;

@@ -74,7 +74,7 @@ describe('holdfast proxy with --max-memory', function () {
 
   it('pauses a client that does not read, and then gives it every reply', async () => {
     const socket = send('GET large\r\n'.repeat(150));
-    await sleep(500).then(settled);
+    await until('the first reply arrives', async () => socket.bytesRead > 0).then(settled);
     assert.deepEqual(await good.send([['INCR', 'meanwhile']]), [':1']);
     assert.equal(await receivedBytes(socket), 150 * bulk(value).length);
     assert.equal(await disconnected(), 0);

@@ -87,7 +87,7 @@ export function withCode(code: TransportError['code']): (error: unknown) => bool
   };
 }
 
-/** Waits until `condition` holds. */
+/** Waits until `condition` holds. The default is below the 30 s after which a leaked socket is destroyed anyway. */
 export async function until(condition: () => boolean, timeoutMs = 25_000): Promise<void> {
   const end = performance.now() + timeoutMs;
   while (!condition()) {

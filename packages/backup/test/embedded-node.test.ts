@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { startNode } from '@holdfast/node';
 import { isRequestError } from '@holdfast/protocol';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { createBackup, linksOf, openBackup, restoreBackup, verifyBackup } from '../src/index.ts';
 
 describe('backups of an embedded node', () => {
@@ -94,7 +94,7 @@ describe('backups of an embedded node', () => {
     await Promise.all(Array.from({ length: 4_000 }, (_, number) => client.store(`s${number}`, number)));
     await createBackup(client, backup);
     await client.store('s7', 'short', { ttlMs: 1 });
-    await sleep(20);
+    await until('it expires', async () => (await client.meta('s7')) === undefined);
     assert.equal((await restoreBackup(client, backup, { mode: 'merge', includeDeleted: true })).restored, 1);
     assert.equal((await client.get('s7'))?.data, 7);
   });
@@ -132,7 +132,7 @@ describe('backups of an embedded node', () => {
     await client.store('a', 1, { ttlMs: 3_600_000 });
     await createBackup(client, backup);
     await client.touch('a', { ttlMs: 1 });
-    await sleep(20);
+    await until('it expires', async () => (await client.meta('a')) === undefined);
     const { restored, skippedDeleted } = await restoreBackup(client, backup, { mode: 'replace' });
     assert.deepEqual([restored, skippedDeleted, await client.get('a')], [0, 1, undefined]);
   });

@@ -198,7 +198,9 @@ describe('a proxy whose connections to the nodes fail', () => {
 
     it('does not let it undo a logout through the same proxy', async () => {
       const held = await abandonSave();
-      await sleep(50);
+      await until('the proxy has seen the close', async () =>
+        /^connected_clients:1\s/m.test(await redis.info('clients')),
+      );
       await redis.del('session');
       await assertLoggedOut(held);
     });

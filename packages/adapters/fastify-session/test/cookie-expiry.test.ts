@@ -13,11 +13,11 @@ describe('the expiry of sessions in a Fastify application', () => {
   const open = storesOf(HoldfastStore, nodes);
 
   /** Injects the requests, because virtual time does not wait for a socket. */
-  async function serve(store: HoldfastStore, maxAge = 60_000): Promise<Browser> {
+  async function serve(store: HoldfastStore, end: object = { maxAge: 60_000 }): Promise<Browser> {
     const app = fastify();
     await app.register(fastifyCookie);
     const secret = 'a secret with the length of thirty-two characters';
-    await app.register(fastifySession, { store, secret, saveUninitialized: false, cookie: { secure: false, maxAge } });
+    await app.register(fastifySession, { store, secret, saveUninitialized: false, cookie: { secure: false, ...end } });
     app.get('/login/ada', async (request) => {
       await request.session.regenerate();
       request.session.user = 'ada';
@@ -47,9 +47,32 @@ describe('the expiry of sessions in a Fastify application', () => {
     assert.equal(later?.revision, first?.revision);
   });
 
+  it('leaves a fixed expiry of cookies where it is, however often a session is changed', async () => {
+    const { store } = open();
+    const end = new Date(Date.now() + 60_000);
+    const cookie = { expires: end, originalMaxAge: null };
+    await store.set('s', { cookie, a: 0 } as never);
+    for (let a = 1; a <= 20; a += 1) {
+      await nodes.sleep(10);
+      const session = (await store.get('s')) ?? assert.fail('it is gone');
+      assert.equal(new Date(session.cookie.expires ?? Number.NaN).getTime(), end.getTime());
+      await store.set('s', Object.assign(session, { a }));
+    }
+
+    const soon = new Date(Date.now() + 2_000);
+    const browser = await serve(store, { expires: soon });
+    await browser.get('/login/ada');
+    while (Date.now() < soon.getTime() - 300) {
+      assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
+      await nodes.sleep(10);
+    }
+    await nodes.sleep(500);
+    assert.deepEqual((await browser.get('/')).body, {});
+  });
+
   it('ends sessions when their cookies end', async () => {
     const { store } = open();
-    const browser = await serve(store, 1_500);
+    const browser = await serve(store, { maxAge: 1_500 });
     await browser.get('/login/ada');
     assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
     await nodes.sleep(1_600);

@@ -36,7 +36,7 @@ describe('a Fastify application', () => {
   const listen = useServers();
 
   /** Requests to `/slow/…` are held. */
-  async function serve(store: SessionStore, end: number | Date | null = 60_000) {
+  async function serve(store: SessionStore, maxAge: number | null = 60_000) {
     const requests = new HeldRequests();
     const app = fastify();
     await app.register(fastifyCookie);
@@ -44,7 +44,7 @@ describe('a Fastify application', () => {
       store,
       secret: 'a secret with the length of thirty-two characters',
       saveUninitialized: false,
-      cookie: { secure: false, ...(end instanceof Date ? { expires: end } : end === null ? {} : { maxAge: end }) },
+      cookie: { secure: false, ...(maxAge !== null && { maxAge }) },
     });
     app.get<{ Params: { user: string } }>('/login/:user', async (request) => {
       await request.session.regenerate();
@@ -165,31 +165,6 @@ describe('a Fastify application', () => {
     const dropped = new RequestError({ code: 'RESULT_DROPPED', problem: 'applied' });
     for (const options of [{}, { format: 'json' }])
       await logInAgain((send) => send().then(() => Promise.reject(dropped)), options);
-  });
-
-  it('leaves a fixed expiry of cookies where it is, however often a session is changed', async () => {
-    const { store } = open();
-    const end = new Date(Date.now() + 60_000);
-    const cookie = { expires: end, originalMaxAge: null };
-    await store.set('s', { cookie, a: 0 } as never);
-    for (let a = 1; a <= 20; a += 1) {
-      await sleep(10);
-      const session = (await store.get('s')) ?? assert.fail('it is gone');
-      assert.equal(new Date(session.cookie.expires ?? Number.NaN).getTime(), end.getTime());
-      await store.set('s', Object.assign(session, { a }));
-    }
-
-    const soon = new Date(Date.now() + 2_000);
-    const { browser } = await serve(store, soon);
-    await browser.get('/login/ada');
-    while (Date.now() < soon.getTime() - 300) {
-      const { body } = await browser.get('/');
-      // A delayed request may rightly find the session expired.
-      if (Date.now() < soon.getTime()) assert.deepEqual(body, { user: 'ada' });
-      await sleep(10);
-    }
-    await sleep(500);
-    assert.deepEqual((await browser.get('/')).body, {});
   });
 
   it('keeps sessions whose cookies have no expiry for the TTL in the options', async () => {

@@ -48,10 +48,11 @@ export function keyvSuite(client: () => Client): void {
     const store = new Keyv6Holdfast({ client: client(), prefix: 'six:' });
     const keyv = new Keyv6({ store, namespace: 'n' });
     await keyv.set('short', 1, 30);
+    const startMs = Date.now();
     await keyv.set('long', { deep: [2] }, 60_000);
     await keyv.setMany([{ key: 'always', value: 3 }]);
     const { ttlMs } = (await client().meta('six:n:long')) ?? {};
-    assert.ok(Number(ttlMs) > 59_000 && Number(ttlMs) <= 60_000, String(ttlMs));
+    assert.ok(Number(ttlMs) >= 60_000 - (Date.now() - startMs) && Number(ttlMs) <= 60_000, String(ttlMs));
     await sleep(40);
     assert.equal(await store.get('short'), undefined);
     assert.deepEqual(await keyv.getMany(['short', 'long', 'always']), [undefined, { deep: [2] }, 3]);
