@@ -10,7 +10,7 @@ import { Violation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
 import type { Target } from './fault.ts';
 import { type FormerMember, setAside } from './former-members.ts';
-import { checkSalvage, readIntact } from './salvage.ts';
+import { checkSalvage, damageLog, destroyBlock, readIntact } from './salvage.ts';
 
 const CRASHES_MAX = 4;
 /** An injected crash happens within this many disk operations, roughly the length of a recovery. */
@@ -92,7 +92,14 @@ export async function recoverCluster(world: World, disaster: Disaster): Promise<
 
 async function trySalvage(world: World, { machine }: Disaster): Promise<void> {
   const intact = await onCopy(world, machine, readIntact);
-  await onCopy(world, machine, (ports, record) => checkSalvage(world, ports, record, intact));
+  await onCopy(world, machine, async (ports, record) => {
+    await destroyBlock(world, ports);
+    await checkSalvage(world, ports, record, intact);
+  });
+  await onCopy(world, machine, async (ports, record) => {
+    const remains = await damageLog(world, machine.disk, ports, record);
+    await checkSalvage(world, ports, record, intact, remains);
+  });
 }
 
 /** Calls `run` on the machine's disk, and then undoes all its changes. */

@@ -1,12 +1,12 @@
 /**
- * Checks offline repair (salvage) of a node whose storage engine has one damaged block. Neither the repair, nor merging
- * a backup afterwards, may leave a session (a stored key) in an outdated state.
+ * Checks offline repair (salvage) of a node with one damaged engine block or log file. Neither the repair, nor merging a
+ * backup afterwards, may leave a session (a stored key) in an outdated state, unless its last write is unreadable.
  */
 import { crc32 } from 'node:zlib';
 import { type Answers, type Command, encodeBatch, encodeCommandBody, operationCodes } from '@holdfast/protocol';
 import { openStorage, openSurvivor, type StorageBootPorts, salvageSurvivor } from '@holdfast/replica';
-import { restoreChunks, type SessionMachine } from '@holdfast/sessions';
-import { checksum, type NodeRecord } from '@holdfast/storage';
+import { restoreChunks, type SessionMachine, writesOf } from '@holdfast/sessions';
+import { checksum, Log, type MemoryDisk, type NodeRecord } from '@holdfast/storage';
 import { SimulatedEngine } from '../disk/simulated-engine.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
@@ -25,14 +25,39 @@ export async function readIntact(ports: StorageBootPorts, record: NodeRecord) {
   return { backup, expected, expectedAfterMerge };
 }
 
-/** Destroys one block, repairs the node offline, and checks its sessions. The caller must restore the disk. */
-export async function checkSalvage(
-  { random, counts }: World,
+/** What damage to one log file has left readable. */
+interface LogRemains {
+  /** The last committed entry in the files before it. */
+  readonly commitIndex: number;
+  /** The sessions that the files after it name. */
+  readonly laterIds: readonly string[];
+}
+
+/** Flips one bit in a log file. */
+export async function damageLog(
+  { random }: World,
+  disk: MemoryDisk,
   ports: StorageBootPorts,
-  record: NodeRecord,
-  { backup, expected, expectedAfterMerge }: Awaited<ReturnType<typeof readIntact>>,
-): Promise<void> {
-  const { disk, directory } = ports;
+  { clusterId, nodeId }: NodeRecord,
+): Promise<LogRemains> {
+  const directory = ports.directory.logDirectory;
+  const names = (await ports.disk.list(directory)).filter((name) => name.endsWith('.log')).sort();
+  const position = random.nemesis.below(names.length);
+  const options = { directory, clusterId, nodeId, randomBytes: ports.randomBytes, readOnly: true };
+  const open = (files: string[]) => (files.length === 0 ? undefined : Log.open(ports.disk, { ...options, files }));
+  const [before, after] = [await open(names.slice(0, position)), await open(names.slice(position + 1))];
+  const commitIndex = Math.min(before?.initialState().hardState.commit ?? 0, before?.lastIndex() ?? 0);
+  const laterIds = (after?.entries(after.firstIndex(), after.lastIndex() + 1, Number.MAX_SAFE_INTEGER) ?? [])
+    .filter(({ type }) => type === 'EntryNormal')
+    .flatMap(({ index, term, data }) => [...writesOf({ index, term, payload: data })].flatMap(({ ids }) => ids));
+  for (const log of [before, after]) await log?.close();
+  const path = `${directory}/${names[position]}`;
+  const usedBytes = disk.contents(path).findLastIndex((byte) => byte !== 0) + 1;
+  if (usedBytes > 0) disk.corrupt(path, random.nemesis.below(usedBytes), 1 << random.nemesis.below(8));
+  return { commitIndex, laterIds };
+}
+
+export async function destroyBlock({ random, counts }: World, { disk, directory }: StorageBootPorts): Promise<void> {
   const engine = await SimulatedEngine.open({
     disk,
     directory: directory.engineDirectory,
@@ -41,8 +66,18 @@ export async function checkSalvage(
   });
   await engine.loseBlock(random.nemesis);
   await engine.close();
+}
 
+/** Repairs the damaged node offline, and checks its sessions. The caller must restore the disk. */
+export async function checkSalvage(
+  { counts }: World,
+  ports: StorageBootPorts,
+  record: NodeRecord,
+  { backup, expected, expectedAfterMerge }: Awaited<ReturnType<typeof readIntact>>,
+  logRemains?: LogRemains,
+): Promise<void> {
   const { machine, losses, close } = await salvageSurvivor({ ...ports, report: () => {} }, record);
+  const readIndex = losses.entries?.lastIndex ?? machine.appliedIndex;
   const found = await sessionDigests(machine);
   const { salvageRevision = Number.POSITIVE_INFINITY } = machine.restores;
   const awaitsBackup = backup.revision < salvageRevision || machine.restores.isInDoubt(backup);
@@ -53,8 +88,17 @@ export async function checkSalvage(
   };
   const outdated = (actual: Map<string, string> | undefined, wanted: Map<string, string> | undefined) =>
     [...(actual ?? [])].flatMap(([id, digest]) => (digest === wanted?.get(id) ? [] : [id]));
-  check('a salvage keeps nothing outdated', outdated(found, expected), 'are stale or were deleted');
+  // A reported log problem excuses the writes in the damaged file, but not those on either side of it.
+  const remains = losses.logProblem === null ? undefined : logRemains;
+  const stale = outdated(found, expected).filter((id) => remains?.laterIds.includes(id) ?? true);
+  check('a salvage keeps nothing outdated', stale, 'are stale or were deleted');
   check('a merge after a salvage undoes nothing', outdated(merged, expectedAfterMerge), 'are stale or were deleted');
+  if (remains !== undefined) {
+    const skipped = readIndex < remains.commitIndex ? [`entries ${readIndex + 1} to ${remains.commitIndex}`] : [];
+    check('a salvage reports its losses', skipped, 'are readable, but neither replayed nor listed');
+    counts.salvagesOfBrokenLogs += 1;
+    return;
+  }
   const named = new Set(losses.sessions.map(({ id }) => id));
   if (!awaitsBackup) check('a salvage reports its losses', [...named], 'are dropped, but await no merge');
   const unnamed = [...expected.keys()].filter((id) => !found.has(id) && !named.has(id));

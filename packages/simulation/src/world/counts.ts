@@ -126,6 +126,7 @@ export function newCounts() {
     losslessRecoveries: 0,
     lossyRecoveries: 0,
     salvages: 0,
+    salvagesOfBrokenLogs: 0,
     sessionsLostInSalvages: 0,
     checkpoints: 0,
     /** Trial starts from a copy of a disk after a simulated power cut. */
