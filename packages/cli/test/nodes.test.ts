@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { RequestError } from '@holdfast/protocol';
+import { until } from '../../../test-kit/src/hosts.ts';
 import { FakeIo } from './fake-io.ts';
 
 /** A node that runs until told otherwise. */
@@ -19,10 +20,6 @@ function runningNode(failed: Promise<Error> = new Promise(() => undefined)) {
     tellBackup: () => undefined,
   };
   return node;
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 1));
 }
 
 describe('start', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Losses } from '@holdfast/node/offline';
+import { type Losses, noLosses } from '../../replica/src/recovery/losses.ts';
 import { Output } from '../src/output.ts';
 import { printLosses } from '../src/recovery-losses.ts';
 import { FakeIo } from './fake-io.ts';
@@ -7,20 +7,7 @@ import { FakeIo } from './fake-io.ts';
 function linesOf(losses: Partial<Losses>): string[] {
   const lines: string[] = [];
   const output = Object.assign(new Output(new FakeIo(), false), { line: (line: string) => lines.push(line) });
-  printLosses(output, {
-    entries: null,
-    logProblem: null,
-    sessions: [],
-    unidentifiedSessions: 0,
-    ranges: [],
-    uncertainWrites: [],
-    tombstones: 0,
-    systemRecords: 0,
-    unfinishedRestore: false,
-    lostRestore: false,
-    backupsInDoubt: false,
-    ...losses,
-  });
+  printLosses(output, { ...noLosses, ...losses });
   return lines.map((line) => line.replace(/\t| {2,}/, ' = '));
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
+import { until } from '../../../test-kit/src/hosts.ts';
 import { FakeIo } from './fake-io.ts';
 
 describe('start with a Redis listener', () => {
@@ -20,7 +21,7 @@ describe('start with a Redis listener', () => {
       'start --data d --redis 127.0.0.1:6379 --redis-cert c.pem --redis-key k.pem --redis-advertise n1:6379 ' +
         '--redis-sentinel 127.0.0.1:26379 --redis-sentinel-advertise n1:26380 --redis-sentinel-name sessions',
     );
-    while (!io.errors.includes('rediss://127.0.0.1:6379')) await new Promise((done) => setTimeout(done, 1));
+    await until(() => io.errors.includes('rediss://127.0.0.1:6379'));
     io.stop('SIGTERM');
     assert.equal((await running).exitCode, 0);
     const certificate = { certificateFile: resolve('c.pem'), keyFile: resolve('k.pem') };

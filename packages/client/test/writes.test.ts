@@ -122,14 +122,14 @@ describe('writes of a client', () => {
     node.decide = () => 'silence';
     const txn = client.txn({ guards: [{ type: 'exists', id: 'a' }], thenDo: [{ type: 'touch', id: 'b' }] });
     const touches = ['a', 'b', 'c'].map((id) => client.touch(id));
-    while (node.got.length < 3) await new Promise((resolve) => setTimeout(resolve, 1));
+    await node.received(3);
     const ids = node.got.slice(1).map(({ request }) => ('id' in request ? request.id : request.type));
     assert.deepEqual(ids, ['txn', 'c']);
     for (const got of node.got.slice(1)) {
       node.answer(got, { answer: got.request.type === 'txn' ? { succeeded: true, results: [] } : metadata });
     }
     await txn;
-    while (node.got.length < 5) await new Promise((resolve) => setTimeout(resolve, 1));
+    await node.received(5);
     for (const got of node.got.slice(3)) node.answer(got, { answer: metadata });
     await Promise.all(touches);
   });
