@@ -138,6 +138,8 @@ describe('a scoped token', () => {
       const { users, prefixLimits } = await scopedCommand(listing(listed), confinement, 1, new Uint8Array(1), 1_000);
       const lists = [{ prefix, user: 'ann', ids: ['web:1'], isComplete: true }];
       assert.deepEqual([users, prefixLimits], [[], { isScoped: true, lists }]);
+      const unscoped = [false, true].map((isCrowded) => confinementOf(command, undefined, () => isCrowded)?.lists);
+      assert.deepEqual(unscoped, [undefined, [{ prefix, user: 'ann' }]]);
     });
   }
 });

@@ -75,13 +75,15 @@ describe('a node that joins through the leader', () => {
     await assert.rejects(joining, /in use/);
   });
 
-  it('may keep a name that its key shares with another stopped member', async () => {
-    const { join, state, members } = admissionOn();
-    Object.assign(members[1] ?? {}, { name: 'n3' });
-    state.running = [1];
-    await join({ peerId: 'p3', name: 'n3' });
-    assert.equal(state.steps.at(-1), 'add');
-  });
+  for (const shared of [{ name: 'n3' }, { peerId: 'p3' }]) {
+    it(`may keep its name and key if another stopped member has ${JSON.stringify(shared)} too`, async () => {
+      const { join, state, members } = admissionOn();
+      Object.assign(members[1] ?? {}, shared);
+      state.running = [1];
+      await join({ peerId: 'p3', name: 'n3' });
+      assert.equal(state.steps.at(-1), 'add');
+    });
+  }
 
   it('has its name to itself for three seconds', async () => {
     const { join, state } = admissionOn();

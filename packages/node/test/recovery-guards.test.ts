@@ -140,6 +140,9 @@ describe('the recovery of a data directory', () => {
     await assert.rejects(recover({ confirm: async () => respond() === undefined }), /still running at 127/);
   });
 
+  it('passes on an unexpected error as it is', () =>
+    assert.rejects(recover({ confirm: () => Promise.reject(new RangeError('bug')) }), RangeError));
+
   it('goes ahead, without a warning, beside a node of another cluster', async () => {
     (await addPeer('-other'))();
     assert.ok((await recover({ log: (level) => assert.notEqual(level, 'warn') })).isRecovered);
@@ -170,7 +173,7 @@ describe('the recovery of a data directory', () => {
       () => writeFile(join(path, 'recovery.json'), '{'),
       /old files are in this directory/,
     ],
-    ['its files are damaged', damage, /--salvage --dry-run/],
+    ['its files are damaged', damage, /Use another node.*--data \/\S+ --salvage --dry-run/],
     ['a salvage finds nothing', damage, /^(?!.*--salvage --dry-run).*"hint"/, { salvage: true }],
   ];
   for (const [name, prepare, refusal, options] of obstacles) {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { RaftConfig } from '../src/config.ts';
+import type { LeaseTiming, RaftConfig } from '../src/config.ts';
 import { checkConfig } from '../src/config.ts';
 import { RawNode } from '../src/raw-node.ts';
 import { MemoryLog } from './memory-log.ts';
@@ -40,6 +40,8 @@ describe('configuration', () => {
     [{ electionTicks: 1 }, /electionTicks/],
     [{ inflightMessagesMax: 0 }, /inflightMessagesMax/],
     [{ readPolicy: 'lease', checkQuorum: false }, /checkQuorum/],
+    [{ leaseTiming: { promiseMs: 0 } as LeaseTiming }, /promiseMs/],
+    [{ leaseTiming: { promiseMs: 1.5 } as LeaseTiming }, /promiseMs/],
   ] as const) {
     it(`is refused with ${JSON.stringify(options)}`, () => {
       assert.throws(
@@ -119,8 +121,8 @@ describe('incoming messages', () => {
       'MsgStorageApply',
       'MsgStorageApplyResp',
     ] as const) {
-      const problem = raw.step(message({ type, from: 2, to: 1, term: 9, index: 9 }));
-      assert.equal(problem, 'local-message', type);
+      for (const from of [0, 2])
+        assert.equal(raw.step(message({ type, from, to: 1, term: 9, index: 9 })), 'local-message', type);
     }
     assert.deepEqual(raw.save(), before);
   });

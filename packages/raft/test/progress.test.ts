@@ -13,6 +13,9 @@ describe('peer that is unreachable', () => {
     const before = cluster.node(1).raw.save();
     for (const id of [2, 9]) cluster.node(1).raw.reportUnreachable(id);
     assert.deepEqual(cluster.node(1).raw.save(), before);
+    cluster.inject('MsgAppResp', 1, { from: 2, term: 2, index: 2, reject: true });
+    assert.deepEqual([progress()?.state, progress()?.next], ['StateProbe', 3], 'a late rejection keeps the match');
+    assert.equal(progress()?.canBumpCommit(5), false, 'an empty append commits nothing beyond the probe');
   });
 
   it('is left alone while a snapshot is on its way to it', () => {
@@ -24,6 +27,23 @@ describe('peer that is unreachable', () => {
 
 describe('peer that is sent a snapshot', () => {
   const progress = (cluster: Cluster) => cluster.node(1).raw.status().progress.get(3);
+
+  it('is not sent another for an acknowledgement from before the log', () => {
+    const cluster = snapshotInFlight();
+    cluster.inject('MsgAppResp', 1, { from: 3, term: 2, index: 2 });
+    cluster.work(1);
+    assert.deepEqual([progress(cluster)?.match, cluster.sent('MsgSnap')], [2, []]);
+  });
+
+  it('waits while the leader has none to send', () => {
+    const cluster = snapshotInFlight();
+    const { raw, log } = cluster.node(1);
+    log.snapshot = () => undefined;
+    raw.reportSnapshot(3, false);
+    cluster.inject('MsgAppResp', 1, { from: 3, term: 2, index: 2 });
+    cluster.work(1);
+    assert.deepEqual([progress(cluster)?.match, cluster.messages], [2, []]);
+  });
 
   it('resumes as soon as it acknowledges an index within the log, however it got there', () => {
     for (const [index, state] of [

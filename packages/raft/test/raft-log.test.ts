@@ -129,6 +129,7 @@ describe('log of stable and unstable entries', () => {
     log.commitTo(8);
     const conflict = () => log.maybeAppend({ index: 6, term: 2 }, [entry(7, 9)], 8);
     assert.throws(conflict, /entry 7 conflicts with committed entry \(committed index 8\)/);
+    assert.throws(() => log.maybeAppend({ index: 7, term: log.term(7) ?? 0 }, [entry(8, 9)], 8), /entry 8 conflicts/);
     assert.throws(() => log.append([entry(8, 9)]), /append at 8 would replace committed entries/);
     assert.equal(log.append([entry(9, 9)]), 9);
     assert.equal(log.append([]), 9);
@@ -149,7 +150,7 @@ describe('log of stable and unstable entries', () => {
   it('refuses to have applied what is not committed, or less than before', () => {
     const log = newLog();
     log.commitTo(8);
-    log.appliedTo(7, 0);
+    for (const index of [7, 7]) log.appliedTo(index, 0);
     assert.throws(() => log.appliedTo(6, 0), /applied index 6 is out of range \[7, 8\]/);
     assert.throws(() => log.appliedTo(9, 0), /applied index 9 is out of range \[7, 8\]/);
   });

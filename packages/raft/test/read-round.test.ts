@@ -89,6 +89,15 @@ describe('a read round', () => {
     cluster.settle();
     assert.deepEqual(sent, [2, 3, 4]);
   });
+
+  it('forgets who was quick in an earlier term', () => {
+    const cluster = leaderOf(3);
+    for (const id of [1, 2]) {
+      cluster.node(id).raw.stepDown(3 - id);
+      cluster.settle();
+    }
+    assert.deepEqual(contacted(cluster, 2), [2, 3]);
+  });
 });
 
 describe('a read that its requester confirms', () => {

@@ -13,6 +13,8 @@ describe('stepping down on request', () => {
     assert.equal(raw.lead, 0);
     assert.equal(raw.term, term);
     assert.equal(raw.propose(bytes('a')).ok, false);
+    raw.heartbeat();
+    assert.equal(raw.hasReady(), false);
   });
 
   it('has a successor elected without a tick', () => {

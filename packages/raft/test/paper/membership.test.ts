@@ -246,4 +246,13 @@ describe('thesis §4 membership', () => {
       [3, 2],
     );
   });
+
+  it('counts as pending until it is applied', () => {
+    const cluster = led();
+    const { raw } = cluster.node(1);
+    raw.proposeConfChange(singleChange('ConfChangeRemoveNode', 3));
+    assert.equal(raw.hasPendingConfChange, true);
+    cluster.settle();
+    assert.equal(raw.hasPendingConfChange, false);
+  });
 });

@@ -73,4 +73,16 @@ describe('thesis §9.6 pre-vote', () => {
     const [response] = cluster.messages;
     assert.deepEqual([response?.reject, response?.term], [true, 3]);
   });
+
+  it('sends its commit index only to a rejecting peer that lags', () => {
+    const cluster = new Cluster({ ...PRODUCT, voters: 5 });
+    const { raw } = cluster.elect(1);
+    raw.stepDown();
+    raw.campaign();
+    for (const commit of [1, 2])
+      cluster.inject('MsgPreVoteResp', 1, { from: 1 + commit, term: 2, reject: true, commit });
+    cluster.work(1);
+    const told = cluster.sent('MsgPreVote').flatMap(({ to, commit }) => (commit > 0 ? [to] : []));
+    assert.deepEqual(told, [2]);
+  });
 });

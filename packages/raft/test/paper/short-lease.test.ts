@@ -81,6 +81,18 @@ describe('thesis §6.4.1 lease reads, measured with a clock', () => {
     }
   });
 
+  it('are renewed only in their second half, and by one round at a time', () => {
+    readsAlone();
+    const { raw } = cluster.node(1);
+    const heartbeats = [LEASE_MS / 2, 1, 1].map((passedMs) => {
+      nowMs += passedMs;
+      raw.readIndex(++context);
+      cluster.work(1);
+      return cluster.sent('MsgHeartbeat').length;
+    });
+    assert.deepEqual([heartbeats, raw.hasLease], [[0, 1, 1], true]);
+  });
+
   it('are renewed by ticks for a while after the last read, and then delay no election', () => {
     const pass = (ticks: number) => {
       for (let done = 0; done < ticks; done++) {
@@ -129,6 +141,9 @@ describe('thesis §6.4.1 lease reads, measured with a clock', () => {
       return cluster.take(3, { type: 'MsgVoteResp' })[0];
     };
     assert.equal(vote(), undefined);
+    cluster.inject('MsgPreVote', 2, { from: 3, term: 4 });
+    cluster.work(2);
+    assert.equal(cluster.take(3, { type: 'MsgPreVoteResp' })[0]?.term, 5, 'an outdated candidate learns the term');
     nowMs += PROMISE_MS;
     assert.equal(vote()?.reject, false);
   });
