@@ -78,7 +78,7 @@ export class SafeDrain {
           if (isForced && isRequestError(error)) return this.#force();
           throw error;
         }
-        const problem = error instanceof DrainRefusal ? error.problem : problemOf(error);
+        const problem = problemOf(error);
         if (problem !== reported) report(`waiting: ${problem}`);
         reported = problem;
       }
@@ -249,13 +249,11 @@ function failedReloadsOf({ target }: Survey): string[] {
 }
 
 class DrainRefusal extends RequestError {
-  readonly problem: string;
   /** Whether another attempt is worthwhile. */
   readonly mayPass: boolean;
 
   constructor(problem: string, mayPass: boolean) {
     super({ code: 'NO_QUORUM', problem });
-    this.problem = problem;
     this.mayPass = mayPass;
   }
 }
