@@ -4,11 +4,12 @@ import { type Command, decodeValue, encodeStreamRow, encodeValue } from '@holdfa
 import { checksum, Keyring, MasterKey, openEngine } from '@holdfast/storage';
 import { Random } from '../../../test-kit/src/random.ts';
 import { addition, additions, collectionAt, edit, effects } from '../../sessions/test/collection-harness.ts';
-import { type Driven, store } from '../../sessions/test/harness.ts';
+import { type Driven, openAtVersion, store } from '../../sessions/test/harness.ts';
 import { bitmapKey, blockKey } from '../../tables/src/blocks/keys.ts';
 import { openSurvivor, type Survivor, salvageSurvivor } from '../src/index.ts';
 import {
   copyOf,
+  directoryOfLog,
   directoryWith,
   filesOf,
   overwrite,
@@ -401,6 +402,25 @@ describe('salvaging a data directory', () => {
         await close();
       });
     }
+
+    it('replays the intact files if the damaged one holds the record of that checkpoint', async () => {
+      const node = await openAtVersion(7);
+      for (const command of [store('early'), ...filler(100)]) node.applyAll(1, [command]);
+      const { appliedIndex } = node.machine;
+      for (const command of [logOut('early'), store('first'), ...filler(200)]) node.log.add(1, [command]);
+      const { entries } = node.log;
+      const ports = await directoryOfLog(entries, [appliedIndex], appliedIndex, undefined, entries.at(-1)?.index);
+      const { logDirectory } = ports.directory;
+      const names = readdirSync(logDirectory).filter((name) => name.endsWith('.log'));
+      overwrite(`${logDirectory}/${names.sort().at(-1)}`, 0);
+      const { machine, losses, close } = await salvageSurvivor(ports, record);
+      assert.deepEqual(
+        ['early', 'first'].filter((id) => machine.get(id) !== undefined),
+        ['first'],
+      );
+      assert.ok(losses.backupsInDoubt);
+      await close();
+    });
   });
 
   it('keeps the checkpoint if the log is damaged, and says so', async () => {

@@ -74,12 +74,16 @@ export async function directoryWith(
   return { ports, appliedIndex, revision };
 }
 
-/** The engine has the entries up to the last of `checkpoints`. The log keeps at least those after `keptIndex`. */
+/**
+ * The engine has the entries up to the last of `checkpoints`. The log keeps at least those after `keptIndex`.
+ * @param recordedAfter the entry that precedes the log's record of that checkpoint
+ */
 export async function directoryOfLog(
   entries: readonly LogEntry[],
   checkpoints: readonly number[],
   keptIndex: number,
   keyring?: Keyring,
+  recordedAfter = Math.max(...checkpoints),
 ): Promise<StorageBootPorts> {
   const ports = newPorts(keyring);
   await ports.disk.makeDirectory(ports.directory.path);
@@ -94,12 +98,16 @@ export async function directoryOfLog(
       hardState: { term, vote: 1, commit: index },
     };
     log.append(work, assert.ifError);
-    if (index > lastCheckpoint) continue;
-    machine.apply(entry);
+    if (index <= lastCheckpoint) machine.apply(entry);
     if (checkpoints.includes(index)) await machine.flush({ compacts: false });
-    if (index < lastCheckpoint) continue;
+    if (index !== recordedAfter) continue;
     await engine.checkpoint();
-    await log.checkpoint({ index, term, conf: machine.conf, data: new Uint8Array(0) });
+    await log.checkpoint({
+      index: lastCheckpoint,
+      term: machine.appliedTerm,
+      conf: machine.conf,
+      data: new Uint8Array(0),
+    });
     await log.compact(keptIndex);
   }
   await machine.close();

@@ -38,7 +38,9 @@ export async function openSalvageLog(
 ): Promise<SalvagedLog> {
   const { parts, firstProblem } = await readParts(ports, record);
   const checkpointIndex = parts.at(-1)?.log.lastCheckpoint.index ?? 0;
-  const position = parts.findLastIndex(({ log }) => log.firstIndex() - 1 <= checkpointIndex);
+  const found = parts.findLastIndex(({ log }) => log.firstIndex() - 1 <= checkpointIndex);
+  // Damage at the end of the log can hide the record of the checkpoint from which the oldest part continues.
+  const position = found < 0 && parts.at(-1)?.problem !== undefined ? 0 : found;
   const part = parts[position];
   const isUseless =
     part?.problem !== undefined && snapshots.some(({ index, term }) => endsBefore(part.log, index, term));

@@ -77,7 +77,7 @@ export async function checkSalvage(
   logRemains?: LogRemains,
 ): Promise<void> {
   const { machine, losses, close } = await salvageSurvivor({ ...ports, report: () => {} }, record);
-  const readIndex = losses.entries?.lastIndex ?? machine.appliedIndex;
+  const { appliedIndex } = machine;
   const found = await sessionDigests(machine);
   const { salvageRevision = Number.POSITIVE_INFINITY } = machine.restores;
   const awaitsBackup = backup.revision < salvageRevision || machine.restores.isInDoubt(backup);
@@ -94,8 +94,8 @@ export async function checkSalvage(
   check('a salvage keeps nothing outdated', stale, 'are stale or were deleted');
   check('a merge after a salvage undoes nothing', outdated(merged, expectedAfterMerge), 'are stale or were deleted');
   if (remains !== undefined) {
-    const skipped = readIndex < remains.commitIndex ? [`entries ${readIndex + 1} to ${remains.commitIndex}`] : [];
-    check('a salvage reports its losses', skipped, 'are readable, but neither replayed nor listed');
+    const skipped = appliedIndex < remains.commitIndex ? [`entries ${appliedIndex + 1} to ${remains.commitIndex}`] : [];
+    check('a salvage reports its losses', skipped, 'are readable, but were not replayed');
     counts.salvagesOfBrokenLogs += 1;
     return;
   }
