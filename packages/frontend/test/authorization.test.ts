@@ -113,14 +113,15 @@ describe('a scoped token', () => {
     user: 'ann',
     userLimit: { sessions: 1, whenFull: 'drop-oldest' },
   });
-  const writes: readonly [ClientCommand, type: string, cursor: string | null][] = [
-    [{ type: 'delete-by-user', user: 'ann' }, 'scoped-delete', null],
-    [login, 'scoped-write', 'more'],
+  const writes: readonly [ClientCommand, type: string, cursor: string | null, isComplete: boolean][] = [
+    [{ type: 'delete-by-user', user: 'ann' }, 'scoped-delete', null, false],
+    [login, 'scoped-write', null, true],
+    [login, 'scoped-write', 'more', false],
   ];
-  for (const [command, type, cursor] of writes) {
-    it(`logs a ${command.type} with the user's sessions in its scope`, async () => {
+  for (const [command, type, cursor, isComplete] of writes) {
+    it(`logs a ${command.type} with ${isComplete ? 'a complete' : 'an incomplete'} list of the user's sessions in its scope`, async () => {
       const sink = listing('web:', cursor);
-      const [body, users] = [new Uint8Array(1), [{ user: 'ann', ids: ['web:1'], isComplete: cursor === null }]];
+      const [body, users] = [new Uint8Array(1), [{ user: 'ann', ids: ['web:1'], isComplete }]];
       const expected = { type, ...scope, users, operationCode: operationCodes[command.type], body };
       const confinement = confinementOf(command, scope, () => false) ?? assert.fail();
       assert.deepEqual(await scopedCommand(sink, confinement, expected.operationCode, body, 1_000), expected);

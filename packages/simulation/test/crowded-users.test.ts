@@ -11,6 +11,16 @@ const limited = (prefix: string, whenFull: UserLimit['whenFull'] = 'drop-oldest'
 });
 const login = (id: string, prefix: string) => ({ type: 'store', id, data: 1, ...limited(prefix) }) as const;
 
+async function clientsOf(cluster: ScriptedCluster, isScoped: boolean) {
+  const machines = [cluster.followers[0]?.machine ?? assert.fail()];
+  const admin = new ClientProcess(cluster.world, machines);
+  const token = formatToken('web', new Uint8Array(TOKEN_SECRET_BYTES));
+  const rights = { name: 'web', role: 'app', prefix: 'web:', db: 0, validMs: null } as const;
+  await cluster.complete(admin.call({ type: 'create-token', ...rights, ...verifierOf(Buffer.from(token)) }));
+  const connect = () => new ClientProcess(cluster.world, machines, isScoped ? token : undefined).client;
+  return { root: admin.client, connect };
+}
+
 for (const isScoped of [false, true]) {
   describe(`${isScoped ? 'a scoped' : 'an unscoped'} token's limit with a prefix, for a user with over 1,000 sessions under another`, () => {
     const [blog, shop, wiki] = ['web:blog:', 'web:shop:', 'web:wiki:'];
@@ -20,13 +30,8 @@ for (const isScoped of [false, true]) {
     let connect: () => Operations;
     beforeEach(async () => {
       cluster = await new ScriptedCluster().grow(3);
-      const machines = [cluster.followers[0]?.machine ?? assert.fail()];
-      const admin = new ClientProcess(cluster.world, machines);
-      const token = formatToken('web', new Uint8Array(TOKEN_SECRET_BYTES));
-      const rights = { name: 'web', role: 'app', prefix: 'web:', db: 0, validMs: null } as const;
-      await cluster.complete(admin.call({ type: 'create-token', ...rights, ...verifierOf(Buffer.from(token)) }));
-      connect = () => new ClientProcess(cluster.world, machines, isScoped ? token : undefined).client;
-      [root, client] = [admin.client, connect()];
+      ({ root, connect } = await clientsOf(cluster, isScoped));
+      client = connect();
     });
 
     const crowd = (): Promise<unknown> =>
@@ -96,3 +101,25 @@ for (const isScoped of [false, true]) {
     });
   });
 }
+
+describe("a scoped token's deletion, for a user whose index is full of sessions from another scope", () => {
+  const deletions = {
+    'by user': (client: Operations) => client.deleteByUser(user),
+    'by user and prefix': (client: Operations) => client.deleteMatching({ user, prefix: 'web:' }),
+  };
+  for (const [name, logOut] of Object.entries(deletions)) {
+    it(`${name} finds a session that is regenerated meanwhile`, async () => {
+      const cluster = await new ScriptedCluster().grow(3);
+      const { root, connect } = await clientsOf(cluster, true);
+      const client = connect();
+      const others = Array.from({ length: limits.sessionsPerUserMax }, (_, i) => root.store(`api:${i}`, 1, { user }));
+      await cluster.complete(Promise.all(others));
+      for (const id of ['web:idle', 'web:old']) await cluster.complete(client.store(id, 1, { user }));
+      const move = { type: 'regenerate', id: 'web:old', newId: 'web:moved' } as const;
+      const [deleted] = await cluster.complete(Promise.all([logOut(client), root.execute(move)]));
+      assert.deepEqual([deleted, await cluster.complete(root.count())], [2, others.length]);
+      const again = await cluster.complete(client.execute({ type: 'delete-by-user', user }));
+      assert.deepEqual(again, { deleted: 0, left: 0 });
+    });
+  }
+});

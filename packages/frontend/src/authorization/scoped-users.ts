@@ -62,7 +62,10 @@ export async function scopedCommand(
   const listed = await Promise.all(
     wanted.map(async (filter) => {
       const narrowed = scope === undefined ? filter : narrowToScope(scope, filter);
-      return { ...filter, ...(await listIds(sink, narrowed, timeoutMs)) };
+      const { ids, isComplete } = await listIds(sink, narrowed, timeoutMs);
+      // A listed session may move to an unindexed ID before a deletion is applied. The caller must then list again.
+      const mayEscape = type === 'scoped-delete' && ids.length > 0;
+      return { ...filter, ids, isComplete: isComplete && !mayEscape };
     }),
   );
   const users = listed.flatMap(({ prefix, ...list }) => (prefix === '' ? list : []));

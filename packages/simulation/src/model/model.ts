@@ -6,6 +6,7 @@ import {
   type EffectsCommand,
   type EffectsResult,
   isRetryable,
+  limits,
   type RefreshCommand,
   type RequestIdentity,
   type Scope,
@@ -226,8 +227,8 @@ export class Model {
     let write = new Write(this.#history.at(), step.revision, scope);
     let expected = write.run(left === 0 ? command : this.#withoutLast(command, left));
     if (expected === undefined) return;
-    if (left > 0 && command.type === 'delete-by-user' && step.version < 4) {
-      // Before version 4, the deletion stops at a byte limit, so take the removed sessions from the state machine.
+    if (left > 0 && this.#mayMissSessions(command, step)) {
+      // Take the removed sessions from the state machine.
       const removed = [...write.changes.keys()].filter((id) => !step.isStored(id));
       write = new Write(this.#history.at(), step.revision);
       expected = { ok: true, answer: { deleted: write.remove(removed) } };
@@ -258,6 +259,14 @@ export class Model {
     this.#accounts
       .get(nameOfCommand(command, scope))
       ?.apply({ order, hasWritten: write.changes.size > 0, expected, isPartial: left > 0 });
+  }
+
+  /** A deletion by user can miss unindexed sessions. Before version 4, it also stops at a byte limit. */
+  #mayMissSessions(command: ClientCommand | RefreshCommand, { version, revision }: Step): boolean {
+    if (command.type !== 'delete-by-user' && command.type !== 'revoke-sessions') return false;
+    const inEveryScope = new Write(this.#history.at(), revision);
+    inEveryScope.run({ type: 'delete-by-user', user: command.user });
+    return version < 4 || inEveryScope.changes.size > limits.sessionsPerUserMax;
   }
 
   /** Drops the last `left` keys from a deletion that stopped before reaching them. */
