@@ -28,7 +28,7 @@ export class Deadlines {
   }
 
   add(request: OpenRequest): void {
-    request.deadlineMs ||= this.#ports.clock.monotonicMs() + request.timeoutMs;
+    request.deadlineMs = this.#ports.clock.monotonicMs() + request.timeoutMs;
     this.#checkAt(request.deadlineMs);
   }
 

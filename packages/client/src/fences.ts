@@ -1,4 +1,4 @@
-import { encodeCommandBody, type Failure, isRequestError, type RequestOf } from '@holdfast/protocol';
+import { encodeCommandBody, type Failure, isRequestError, type RequestOf, timeouts } from '@holdfast/protocol';
 import type { AbandonedWrites } from './abandoned-writes.ts';
 import type { Environment } from './environment.ts';
 import type { Identity } from './identity.ts';
@@ -26,7 +26,7 @@ export class Fences {
   readonly #environment: Environment;
   readonly #abandoned: AbandonedWrites;
   readonly #ports: FencePorts;
-  /** Waiting deletions share one fence. Those that need another when it has ended start the next. */
+  /** Waiting deletions share one fence. Those that need another when it or its deletion has ended start the next. */
   #shared: OpenRequest | undefined;
 
   constructor(environment: Environment, abandoned: AbandonedWrites, ports: FencePorts) {
@@ -37,12 +37,12 @@ export class Fences {
 
   /** Whether a write may be sent now. Starts a fence if it needs one. */
   admit(write: OpenRequest, identity: Identity): boolean {
-    if (write.fencing !== undefined || write.fence?.settled === false) return false;
+    if (write.fencing !== undefined || isAwaited(write.fence)) return false;
     write.fence = undefined;
     if (write.identity === identity && !(write.isRepeat && write.attempts === 0)) return true;
     if (!this.#abandoned.fence(write.fenceFor ?? write, identity)) return false;
     if (write.fenceFor !== undefined || !this.#abandoned.needsFence(write, identity)) return true;
-    if (this.#shared?.settled !== false) {
+    if (!isAwaited(this.#shared)) {
       this.#shared = this.#start(write, write.signal);
       this.#shared.reject = (error) => {
         if (isRequestError(error)) this.#ports.fail(write, failureBehindFence(error.failure));
@@ -65,14 +65,20 @@ export class Fences {
 
   #start(deletion: OpenRequest, signal: AbortSignal | undefined): OpenRequest {
     const command = emptyDeletion(this.#environment);
-    const fence = new OpenRequest(command.type, encodeCommandBody(command), [], deletion.timeoutMs, () => {}, false, 0);
+    // The fence outlasts its deletion. Otherwise no repeat would be sent while responses take longer than the timeout.
+    const timeoutMs = deletion.timeoutMs + timeouts.requestMs;
+    const fence = new OpenRequest(command.type, encodeCommandBody(command), [], timeoutMs, () => {}, false, 0);
     fence.fenceFor = deletion;
     fence.hasDefaultTimeout = deletion.hasDefaultTimeout;
     fence.attemptMsMax = deletion.attemptMsMax;
-    fence.deadlineMs = deletion.deadlineMs;
     this.#ports.open(fence, signal);
     // The queue cannot take a request while it is sending.
     this.#environment.soon(() => this.#ports.queue(fence));
     return fence;
   }
+}
+
+/** No deletion waits for a fence that has outlasted its own, because that fence may be stuck. */
+function isAwaited(fence: OpenRequest | undefined): boolean {
+  return fence?.settled === false && fence.fenceFor?.settled === false;
 }

@@ -19,7 +19,7 @@ export class OpenRequest {
   hasDefaultTimeout = false;
   /** The maximum timeout of one attempt. It limits how long a node may still propose the write after the client has gone. */
   attemptMsMax = Number.POSITIVE_INFINITY;
-  /** On the monotonic clock. Set when the request is submitted, unless it is a fence and has its deletion's. */
+  /** On the monotonic clock. Set when the request is submitted. */
   deadlineMs = 0;
   /** How far the deadline was extended after a pause of the process. It is extended for that at most once. */
   graceMs = 0;

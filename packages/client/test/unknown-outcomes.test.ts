@@ -158,6 +158,15 @@ describe('a write with an unknown outcome', () => {
       assert.equal(await codeOf(client.delete('a', { timeoutMs: 50 })), 'NO_QUORUM');
     });
 
+    it("is fenced by a response that comes after that deletion's timeout, so that a repeat is sent", async () => {
+      node.decide = () => 'silence';
+      assert.equal(await codeOf(client.delete('a', { timeoutMs: 50 })), 'NO_QUORUM');
+      node.answer(node.got.at(-1) ?? assert.fail(), { answer: { deleted: 0, left: 0 } });
+      await codeOf(client.meta('a', { timeoutMs: 50 }));
+      assert.equal(await codeOf(client.delete('a', { timeoutMs: 50 })), 'OUTCOME_UNKNOWN');
+      assert.equal(node.got.at(-1)?.request.type, 'delete');
+    });
+
     it("fails that deletion unsent, with its fence's refusal", async () => {
       for (const code of ['FORBIDDEN', 'NOT_READY', 'OVERLOADED'] as const) {
         node.decide = () => failures[code];
