@@ -154,22 +154,29 @@ describe('messages through a proxy that changes nodes', () => {
     });
   }
 
-  for (const sent of [[], ['first', 'second']]) {
-    it(`count no gap if a node that has ${sent.length} messages to forward restarts beside a slow peer`, async () => {
-      const other = cluster.followers[1] ?? assert.fail();
-      const proxy = await proxyOf(follower);
-      const messages = await subscribe(proxy);
-      const endLag = slowDown(cluster.world, other.machine, distance(cluster.world, 650));
-      const publisher = connectRedis(other.machine);
-      for (const message of sent) await cluster.complete(publisher.send('PUBLISH', 'news', message));
-      await cluster.complete(other.machine.stop());
-      await cluster.run(2_000);
-      endLag();
-      await cluster.boot(other);
-      await cluster.run(3_000);
-      assert.deepEqual([messages, proxy.counters?.messageGaps], [sent, 0]);
-    });
-  }
+  it('count no gap if a node that has messages to forward restarts beside a slow peer', async () => {
+    const sent = ['first', 'second'];
+    const other = cluster.followers[1] ?? assert.fail();
+    const proxy = await proxyOf(follower);
+    const messages = await subscribe(proxy);
+    const endLag = slowDown(cluster.world, other.machine, distance(cluster.world, 650));
+    const publisher = connectRedis(other.machine);
+    for (const message of sent) await cluster.complete(publisher.send('PUBLISH', 'news', message));
+    await cluster.complete(other.machine.stop());
+    await cluster.run(2_000);
+    endLag();
+    await cluster.boot(other);
+    await cluster.run(3_000);
+    assert.deepEqual([messages, proxy.counters?.messageGaps], [sent, 0]);
+  });
+
+  it('do not delay the stop of a node that has forwarded none, beside a frozen peer', async () => {
+    const { scheduler } = cluster.world;
+    const sinceMs = scheduler.nowMs;
+    cluster.followers[1]?.machine.incarnation?.pause();
+    await cluster.complete(follower.machine.stop());
+    assert.ok(scheduler.nowMs - sinceMs < 2_000, `${scheduler.nowMs - sinceMs} ms`);
+  });
 
   it('count no gap if the nodes have forgotten their publisher in a rolling restart', async () => {
     const nodes = [follower, ...cluster.live.filter((node) => node !== follower)];

@@ -16,6 +16,8 @@ const FLUSH_MS = 2_000;
  * for the rest of the shutdown.
  */
 const STOP_MS = 5_000;
+/** The same if the node has forwarded nothing. No message is at stake then, so a frozen peer must not delay its restart. */
+const ANNOUNCE_MS = 300;
 /** After this node's start, a peer that has not connected within this time counts as unreachable. */
 const CONNECT_MS = 2_000;
 /** After a peer's announced stop, it counts as unreachable unless it returns within this time. */
@@ -143,9 +145,10 @@ export class RedisPeers {
 
   /** Forwards the last messages, and announces the stop. Call it when no client can publish any more. */
   async close(): Promise<void> {
+    const withinMs = this.#outboxes.size > 0 ? STOP_MS : ANNOUNCE_MS;
     for (const nodeId of this.connectedPeers()) this.#outboxOf(nodeId);
     for (const outbox of this.#outboxes.values()) outbox.close();
-    if (this.#outboxes.size > 0) await this.#flush(STOP_MS);
+    if (this.#outboxes.size > 0) await this.#flush(withinMs);
   }
 
   #awaitRestart(nodeId: NodeId): void {
