@@ -132,7 +132,9 @@ describe('scoped tokens', function () {
       await quiet.store(id, id, { user: 'ada', userLimit: { sessions: 2, whenFull: 'drop-oldest' } });
     }
     assert.deepEqual((await quiet.list({ user: 'ada' })).items.map(({ id }) => id).sort(), ['quiet:2', 'quiet:3']);
-    assert.deepEqual(await quiet.execute({ type: 'delete-by-user', user: 'ada' }), { deleted: 2, left: 0 });
+    // `left` asks for another pass, because a session may have moved. It does not reveal the other scope's count.
+    assert.deepEqual(await quiet.execute({ type: 'delete-by-user', user: 'ada' }), { deleted: 2, left: 1 });
+    assert.deepEqual(await quiet.execute({ type: 'delete-by-user', user: 'ada' }), { deleted: 0, left: 0 });
     assert.equal(await noisy.deleteByUser('ada'), 1_010);
     assert.equal((await cluster.root.native.check()).equal, true);
   });
