@@ -6,6 +6,7 @@ import { setTimeout } from 'node:timers/promises';
 import { ClassicLevel } from 'classic-level';
 import { skip } from '../../../test-kit/src/skip.ts';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { isBlockKey } from '../src/engine/block-keys.ts';
 import { tablesOf } from '../src/engine/leveldb/level-manifest.ts';
 import { type Engine, type EngineWrite, Keyring, MasterKey, openEngine } from '../src/index.ts';
@@ -87,6 +88,18 @@ describe('blocks in the disk engine', () => {
       assert.equal(await storedBlocks(), 30);
     });
   }
+
+  it('with large values are not rewritten when blocks on both sides are deleted', async () => {
+    await engine.write([{ type: 'put', key: keyOf(20), value: new Uint8Array(300 * BLOCK_BYTES) }, root]);
+    const large = (await blockTables()).at(-1) ?? assert.fail();
+    await engine.write([...blocks('put', 21, 20), root]);
+    await engine.write([...blocks('del', 0, 20), ...blocks('del', 21, 20)]);
+    await until('the space is returned', async () => (await storedBlocks()) === 300);
+    assert.deepEqual(
+      (await blockTables()).map(({ number }) => number),
+      [large.number],
+    );
+  });
 
   it('take the same space after a key rotation', async () => {
     await engine.renewKey(() => {});

@@ -17,8 +17,12 @@ import { saveMetadataCopy } from './metadata-copy.ts';
  * reads need.
  */
 const RANGE_BLOCKS_MAX = 1_024;
-/** Deleted blocks this far apart are compacted separately, to avoid rewriting the live blocks between them. */
+/**
+ * Deleted blocks this far apart are compacted separately, to avoid rewriting the live blocks between them. The distance
+ * is measured in bytes too, because a block with a large value has megabytes.
+ */
 const RANGE_GAP_MAX = 128;
+const RANGE_GAP_BYTES_MAX = 4 * 1_048_576;
 const RECLAIM_PAUSE_MS = 50;
 
 /** classic-level's internal methods, which let a batch be reused. Each new batch would hold native memory until a GC. */
@@ -119,13 +123,21 @@ export class TableWriter {
       first ??= key;
       this.#others._del(key);
       const next = keys[i + 1];
-      const limit = Math.min(blockNumberOf(first) + RANGE_BLOCKS_MAX, blockNumberOf(key) + RANGE_GAP_MAX);
-      if (next !== undefined && blockNumberOf(next) < limit) continue;
+      const hasSpace = next !== undefined && blockNumberOf(next) < blockNumberOf(first) + RANGE_BLOCKS_MAX;
+      if (hasSpace && (await this.#areClose(key, next))) continue;
       await this.#write(this.#others, 'deletions');
       await this.#flush();
       this.reclaim({ first, last: key });
       first = undefined;
     }
+  }
+
+  async #areClose(key: Uint8Array, next: Uint8Array): Promise<boolean> {
+    const gap = blockNumberOf(next) - blockNumberOf(key);
+    if (gap <= 1) return true;
+    if (gap >= RANGE_GAP_MAX) return false;
+    const afterKey = Uint8Array.of(...key, 0);
+    return (await this.#leveldb.approximateSize(afterKey, next)) < RANGE_GAP_BYTES_MAX;
   }
 
   async #write(batch: NativeBatch, contents: Contents): Promise<void> {
