@@ -6,8 +6,17 @@ import { Applier, type ApplierPorts } from '../src/state/applier.ts';
 import { StateKeeper, type StateKeeperPorts } from '../src/state/state-keeper.ts';
 
 const MEBIBYTE = 1_048_576;
-/** Each entry changes one MiB. These are the times to apply it, to write it, and to compact after it. */
-const costMs = { apply: 101, flush: 50, compact: 70 } as const;
+
+interface Flood {
+  /** The size of each entry in the log, and of the data that it changes. */
+  readonly loggedBytes: number;
+  readonly changedBytes: number;
+  /** The times to apply an entry, to write its changes, and to compact after it. */
+  readonly costMs: Readonly<Record<'apply' | 'flush' | 'compact', number>>;
+}
+
+const slowEntries: Flood = { loggedBytes: 0, changedBytes: MEBIBYTE, costMs: { apply: 101, flush: 50, compact: 70 } };
+type Rest = (sliceBytes: number) => Promise<void> | undefined;
 
 /** An applier that never runs out of entries, and a state keeper. They share one simulated thread. */
 class FloodedNode {
@@ -22,11 +31,13 @@ class FloodedNode {
   compactions = 0;
   interruptions = 0;
   longestWaitMs = 0;
+  readonly #flood: Flood;
   #applyingMs = 0;
   #appliedAtMs = 0;
   #flushedBytes = 0;
 
-  constructor() {
+  constructor(flood = slowEntries) {
+    this.#flood = flood;
     const nowMs = () => this.clock.monotonicMs() + this.#applyingMs;
     const clock = { monotonicMs: nowMs, wallMs: nowMs, after: this.clock.after.bind(this.clock) };
     const shared = { clock, nowMs, machine: () => this, onFatal: assert.ifError };
@@ -43,7 +54,7 @@ class FloodedNode {
       ...shared,
       soon: (run: () => void) => clock.after(3, run),
       isBehind: (sliceMs: number) => keeper.isBehind(sliceMs),
-      onApplied: () => keeper.onApplied(0, 0),
+      onApplied: () => keeper.onApplied(flood.loggedBytes, 0),
     } as unknown as ApplierPorts);
     const entry: Entry = { term: 1, index: 1, type: 'EntryNormal', data: new Uint8Array(0) };
     applier.enqueue(new Array(10_000).fill(entry), () => assert.fail('the flood has ended'));
@@ -56,29 +67,31 @@ class FloodedNode {
   apply(): void {
     this.longestWaitMs = Math.max(this.longestWaitMs, this.clock.monotonicMs() - this.#appliedAtMs);
     this.#appliedAtMs = this.clock.monotonicMs();
-    this.#applyingMs += costMs.apply;
+    this.#applyingMs += this.#flood.costMs.apply;
     this.appliedIndex += 1;
-    this.dirtyBytes += MEBIBYTE;
+    this.dirtyBytes += this.#flood.changedBytes;
   }
 
   flushOnlyIf(): void {}
 
-  async flush(): Promise<void> {
+  async flush({ rest }: { rest: Rest }): Promise<void> {
     this.#flushedBytes = this.dirtyBytes;
-    await this.#work('flush', () => false);
+    await this.#work('flush', rest, () => false);
     this.dirtyBytes -= this.#flushedBytes;
   }
 
-  async compact(_rest: unknown, isInterrupted = () => false): Promise<void> {
-    await this.#work('compact', isInterrupted);
+  async compact(rest: Rest, isInterrupted = () => false): Promise<void> {
+    if (this.#flood.costMs.compact > 0) await this.#work('compact', rest, isInterrupted);
     if (isInterrupted()) this.interruptions += 1;
     else this.compactions += 1;
   }
 
-  async #work(phase: 'flush' | 'compact', isInterrupted: () => boolean): Promise<void> {
+  async #work(phase: 'flush' | 'compact', rest: Rest, isInterrupted: () => boolean): Promise<void> {
+    const { changedBytes, costMs } = this.#flood;
     this.phase = phase;
-    for (let left = this.#flushedBytes; this.isDiskHung || (left > 0 && !isInterrupted()); left -= MEBIBYTE) {
+    for (let left = this.#flushedBytes; this.isDiskHung || (left > 0 && !isInterrupted()); left -= changedBytes) {
       await new Promise<void>((resolve) => this.clock.after(costMs[phase], resolve));
+      if (!this.isDiskHung) await rest(changedBytes);
     }
     this.phase = undefined;
   }
@@ -117,3 +130,24 @@ describe('a flood of entries that take long to apply', () => {
     });
   }
 });
+
+for (const [kind, loggedBytes] of Object.entries({ store: 8 * MEBIBYTE, rewrite: 0 })) {
+  describe(`a flood of entries that ${kind} large values faster than the disk can write them`, () => {
+    // A large value has its own block, so replacing it leaves nothing to compact.
+    const flood = { loggedBytes, changedBytes: 8 * MEBIBYTE, costMs: { apply: 20, flush: 300, compact: 0 } };
+
+    it('advances in step with the checkpoints, at the speed of the disk', async () => {
+      const node = new FloodedNode(flood);
+      await node.runUntil(() => node.compactions === 10);
+      assert.ok(node.longestWaitMs < 1_000, `${node.longestWaitMs} ms`);
+      assert.ok(node.appliedIndex * flood.costMs.flush >= 0.9 * node.clock.monotonicMs(), `${node.appliedIndex}`);
+    });
+
+    it('continues to near the limit on unwritten changes if the disk hangs', async () => {
+      const node = new FloodedNode(flood);
+      node.isDiskHung = true;
+      await node.clock.pass(120_000);
+      assert.ok(node.dirtyBytes > 280 * MEBIBYTE && node.dirtyBytes <= 320 * MEBIBYTE, `${node.dirtyBytes}`);
+    });
+  });
+}

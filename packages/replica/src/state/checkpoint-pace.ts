@@ -57,6 +57,18 @@ const longApplyMs = new Threshold('replica.longApplyMs', 10, [0, 2]);
 const LONG_APPLY_PAUSE_FACTOR = 4;
 const LONG_APPLY_PAUSE_MS_MAX = 750;
 /**
+ * A few dozen entries that each change this much reach `STOP` long before a checkpoint ends, because they are applied
+ * much faster than they are written. After such an entry, applying waits for background work to make progress.
+ */
+const largeChangeBytes = new Threshold('replica.largeChangeBytes', 3 * MEBIBYTE, [512, 4_096]);
+/**
+ * The bytes of background work per changed byte, for each unit of backlog above `HURRY`. On the way to `STOP`, that adds
+ * up to about 1.5 times the trigger, which is more than a checkpoint has to write.
+ */
+const PROGRESS_FACTOR = 1.5;
+/** The longest wait for each unit of backlog above `HURRY`. Progress is invisible during an fsync, for example. */
+const PROGRESS_WAIT_MS = 1_000;
+/**
  * The trigger drops abruptly when the session cache shrinks, which would stop applying for a whole checkpoint. Above
  * this backlog, throttling therefore uses an "eased" trigger, which follows the actual one down in steps: one
  * immediately, and more at each checkpoint. No step goes below `unwritten changes / EASED_BACKLOG`.
@@ -84,6 +96,10 @@ export class CheckpointPace {
   #share: number;
   #appliedAtMs = Number.NEGATIVE_INFINITY;
   #isLastEntryLarge = false;
+  /** The unwritten changes after the last entry, that entry's part of them, and the background work done since. */
+  #dirtyBytes = 0;
+  #changedBytes = 0;
+  #progressBytes = 0;
   /** The eased trigger, and the actual trigger for which it was computed. See `EASED_BACKLOG`. */
   #eased = { sizeBytes: 0, triggerBytes: 0 };
   /** The eased trigger when the last checkpoint began. */
@@ -103,6 +119,16 @@ export class CheckpointPace {
     this.#appliedAtMs = this.#ports.clock.monotonicMs();
     this.#isLastEntryLarge = entryBytes >= LARGE_SLICE_BYTES;
     if (this.#triggerBytes() > this.#eased.sizeBytes) this.#easeTrigger();
+    const { dirtyBytes } = this.#ports.machine();
+    this.#changedBytes = dirtyBytes - this.#dirtyBytes;
+    this.#dirtyBytes = dirtyBytes;
+    this.#progressBytes = 0;
+    if (this.#awaitsProgress()) this.endRest();
+  }
+
+  /** Call after each slice of background work. */
+  onProgress(sliceBytes: number): void {
+    this.#progressBytes += sliceBytes;
   }
 
   get isDue(): boolean {
@@ -126,12 +152,20 @@ export class CheckpointPace {
    * @param applyMs how long the last slice of applying took
    */
   isThrottled(applyMs: number): boolean {
+    if (this.#awaitsProgress()) return true;
     // Large entries use the actual trigger, because a few would use up the remaining memory. They need no proportional
     // pause, because background work runs while the next one is received.
     if (this.#isLastEntryLarge) return this.#isInWindowPause(this.#backlog());
     const backlog = this.#easedBacklog();
     const isLongApply = backlog > HURRY && backlog < STOP && longApplyMs.isReachedBy(applyMs);
     return isLongApply ? this.#isInProportionalPause(backlog, applyMs) : this.#isInWindowPause(backlog);
+  }
+
+  #awaitsProgress(): boolean {
+    if (!largeChangeBytes.isReachedBy(this.#changedBytes)) return false;
+    const excess = this.#easedBacklog() - HURRY;
+    const waitedMs = this.#ports.clock.monotonicMs() - this.#appliedAtMs;
+    return waitedMs < excess * PROGRESS_WAIT_MS && this.#progressBytes < excess * PROGRESS_FACTOR * this.#changedBytes;
   }
 
   /** Short entries pause for a share of each window, because timers are too coarse for a pause after each one. */
@@ -152,7 +186,7 @@ export class CheckpointPace {
     const beganAtMs = clock.monotonicMs();
     const sliceMs = this.workMs - this.#sliceEndWorkMs;
     this.#sliceEndWorkMs += sliceMs;
-    const isLarge = sliceBytes >= LARGE_SLICE_BYTES && this.#backlog() < STOP;
+    const isLarge = sliceBytes >= LARGE_SLICE_BYTES && this.#backlog() < STOP && !this.#awaitsProgress();
     const isHurried = isLogLong || this.#backlog() >= HURRY || beganAtMs - this.#appliedAtMs >= IDLE_MS;
     if (isHurried && !isLarge) return undefined;
     const restMs = isLarge ? Math.min(sliceMs, LARGE_REST_MS_MAX) : REST_MS;

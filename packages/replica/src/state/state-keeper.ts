@@ -207,6 +207,7 @@ export class StateKeeper {
 
   /** Pauses between slices of background work, unless something is waiting for that work or disk space is low. */
   readonly #rest = (sliceBytes: number): Promise<void> | undefined => {
+    this.#pace.onProgress(sliceBytes);
     const isAwaited = !this.#isBusy || this.#jobs > 1 || this.#isStopped || this.#ports.isMemoryWanted?.() === true;
     return isAwaited || this.#ports.isDiskLow() ? undefined : this.#pace.rest(sliceBytes, this.#retention.isDue);
   };
