@@ -133,7 +133,6 @@ describe('a flood of entries that take long to apply', () => {
 
 for (const [kind, loggedBytes] of Object.entries({ store: 8 * MEBIBYTE, rewrite: 0 })) {
   describe(`a flood of entries that ${kind} large values faster than the disk can write them`, () => {
-    // A large value has its own block, so replacing it leaves nothing to compact.
     const flood = { loggedBytes, changedBytes: 8 * MEBIBYTE, costMs: { apply: 20, flush: 300, compact: 0 } };
 
     it('advances in step with the checkpoints, at the speed of the disk', async () => {
@@ -141,6 +140,19 @@ for (const [kind, loggedBytes] of Object.entries({ store: 8 * MEBIBYTE, rewrite:
       await node.runUntil(() => node.compactions === 10);
       assert.ok(node.longestWaitMs < 1_000, `${node.longestWaitMs} ms`);
       assert.ok(node.appliedIndex * flood.costMs.flush >= 0.9 * node.clock.monotonicMs(), `${node.appliedIndex}`);
+    });
+
+    it('waits less on a faster disk', async () => {
+      const node = new FloodedNode({ ...flood, costMs: { apply: 5, flush: 60, compact: 0 } });
+      await node.runUntil(() => node.compactions === 10);
+      assert.ok(node.longestWaitMs < 250, `${node.longestWaitMs} ms`);
+    });
+
+    it('slows down without stopping if compaction takes three times as long as a checkpoint', async () => {
+      const node = new FloodedNode({ ...flood, costMs: { apply: 20, flush: 80, compact: 240 } });
+      await node.runUntil(() => node.compactions === 10);
+      assert.ok(node.longestWaitMs < 1_500, `${node.longestWaitMs} ms`);
+      assert.equal(node.interruptions, 0);
     });
 
     it('continues to near the limit on unwritten changes if the disk hangs', async () => {

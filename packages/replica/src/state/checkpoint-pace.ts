@@ -58,15 +58,12 @@ const LONG_APPLY_PAUSE_FACTOR = 4;
 const LONG_APPLY_PAUSE_MS_MAX = 750;
 /**
  * A few dozen entries that each change this much reach `STOP` long before a checkpoint ends, because they are applied
- * much faster than they are written. After such an entry, applying waits for background work to make progress.
+ * much faster than they are written. After such an entry, applying waits for the checkpoint to make progress.
  */
 const largeChangeBytes = new Threshold('replica.largeChangeBytes', 3 * MEBIBYTE, [512, 4_096]);
-/**
- * The bytes of background work per changed byte, for each unit of backlog above `HURRY`. On the way to `STOP`, that adds
- * up to about 1.5 times the trigger, which is more than a checkpoint has to write.
- */
-const PROGRESS_FACTOR = 1.5;
-/** The longest wait for each unit of backlog above `HURRY`. Progress is invisible during an fsync, for example. */
+/** With such entries, the backlog may grow evenly during a checkpoint, so that it reaches this value at the end. */
+const FINAL_BACKLOG = 2.3;
+/** Their longest wait for each unit of backlog above `HURRY`. During compaction, they always wait this long. */
 const PROGRESS_WAIT_MS = 1_000;
 /**
  * The trigger drops abruptly when the session cache shrinks, which would stop applying for a whole checkpoint. Above
@@ -96,10 +93,10 @@ export class CheckpointPace {
   #share: number;
   #appliedAtMs = Number.NEGATIVE_INFINITY;
   #isLastEntryLarge = false;
-  /** The unwritten changes after the last entry, that entry's part of them, and the background work done since. */
+  /** The unwritten changes after the last entry, and that entry's part of them. */
   #dirtyBytes = 0;
   #changedBytes = 0;
-  #progressBytes = 0;
+  #flush: { readonly startBacklog: number; readonly sizeBytes: number; writtenBytes: number } | undefined;
   /** The eased trigger, and the actual trigger for which it was computed. See `EASED_BACKLOG`. */
   #eased = { sizeBytes: 0, triggerBytes: 0 };
   /** The eased trigger when the last checkpoint began. */
@@ -122,13 +119,12 @@ export class CheckpointPace {
     const { dirtyBytes } = this.#ports.machine();
     this.#changedBytes = dirtyBytes - this.#dirtyBytes;
     this.#dirtyBytes = dirtyBytes;
-    this.#progressBytes = 0;
     if (this.#awaitsProgress()) this.endRest();
   }
 
   /** Call after each slice of background work. */
   onProgress(sliceBytes: number): void {
-    this.#progressBytes += sliceBytes;
+    if (this.#flush !== undefined) this.#flush.writtenBytes += sliceBytes;
   }
 
   get isDue(): boolean {
@@ -163,9 +159,11 @@ export class CheckpointPace {
 
   #awaitsProgress(): boolean {
     if (!largeChangeBytes.isReachedBy(this.#changedBytes)) return false;
-    const excess = this.#easedBacklog() - HURRY;
-    const waitedMs = this.#ports.clock.monotonicMs() - this.#appliedAtMs;
-    return waitedMs < excess * PROGRESS_WAIT_MS && this.#progressBytes < excess * PROGRESS_FACTOR * this.#changedBytes;
+    const backlog = this.#easedBacklog();
+    if (this.#ports.clock.monotonicMs() - this.#appliedAtMs >= (backlog - HURRY) * PROGRESS_WAIT_MS) return false;
+    if (this.#flush === undefined) return true;
+    const { startBacklog, sizeBytes, writtenBytes } = this.#flush;
+    return backlog > startBacklog + (FINAL_BACKLOG - startBacklog) * Math.min(1, writtenBytes / sizeBytes);
   }
 
   /** Short entries pause for a share of each window, because timers are too coarse for a pause after each one. */
@@ -212,7 +210,13 @@ export class CheckpointPace {
     const coveredBytes = this.#replayBytes;
     const isPeriodic = this.isOverdue;
     this.#lastCheckpointTriggerBytes = this.#easeTrigger();
-    await flush();
+    const sizeBytes = Math.max(1, this.#ports.machine().dirtyBytes);
+    this.#flush = { startBacklog: this.#easedBacklog(), sizeBytes, writtenBytes: 0 };
+    try {
+      await flush();
+    } finally {
+      this.#flush = undefined;
+    }
     this.#easeTrigger();
     const sinceSlotMs = (this.#ports.clock.wallMs() + INTERVAL_MS - this.#slotMs()) % INTERVAL_MS;
     this.#untilSlotMs = isPeriodic ? INTERVAL_MS - sinceSlotMs : undefined;
