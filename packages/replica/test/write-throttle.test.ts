@@ -39,7 +39,9 @@ class FloodedNode {
   constructor(flood = slowEntries) {
     this.#flood = flood;
     const nowMs = () => this.clock.monotonicMs() + this.#applyingMs;
-    const clock = { monotonicMs: nowMs, wallMs: nowMs, after: this.clock.after.bind(this.clock) };
+    // Real timers fire late. Exact ones would poll at the same four points of every throttling window.
+    const after = (delayMs: number, run: () => void) => this.clock.after(delayMs + 1, run);
+    const clock = { monotonicMs: nowMs, wallMs: nowMs, after };
     const shared = { clock, nowMs, machine: () => this, onFatal: assert.ifError };
     const keeper = new StateKeeper({
       ...shared,
@@ -155,11 +157,11 @@ for (const [kind, loggedBytes] of Object.entries({ store: 8 * MEBIBYTE, rewrite:
       assert.equal(node.interruptions, 0);
     });
 
-    it('continues to near the limit on unwritten changes if the disk hangs', async () => {
+    it('continues up to the limit on unwritten changes if the disk hangs', async () => {
       const node = new FloodedNode(flood);
       node.isDiskHung = true;
       await node.clock.pass(120_000);
-      assert.ok(node.dirtyBytes > 280 * MEBIBYTE && node.dirtyBytes <= 320 * MEBIBYTE, `${node.dirtyBytes}`);
+      assert.equal(node.dirtyBytes, 320 * MEBIBYTE);
     });
   });
 }
