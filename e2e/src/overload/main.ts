@@ -39,29 +39,34 @@ const add = async () => {
   return Object.assign(await addNode(cluster, ['--http', `127.0.0.1:${httpPort}`], through), { httpPort });
 };
 const members = [await add(), await add(), await add()] as const;
-const leader = await cluster.leader();
-const nodes = members.toSorted((a, b) => Number(a === leader) - Number(b === leader));
-const setup: Setup = {
-  addresses: nodes.map(({ address }) => address),
-  redisPorts: nodes.map(({ redisPort }) => redisPort),
-  async leaderHttpPort() {
-    const current = await cluster.leader();
-    return (members.find((node) => node === current) ?? members[0]).httpPort;
-  },
-  processIds: nodes.flatMap(({ pid }) => pid ?? []),
-  through,
-  seconds,
-  commands,
-  sizes,
-  doctor: () => findingsOf(nodes[0] ?? members[0]),
-};
+
+function setupFor(leader: NodeProcess): Setup {
+  const nodes = members.toSorted((a, b) => Number(a === leader) - Number(b === leader));
+  return {
+    addresses: nodes.map(({ address }) => address),
+    redisPorts: nodes.map(({ redisPort }) => redisPort),
+    async leaderHttpPort() {
+      const current = await cluster.leader();
+      return (members.find((node) => node === current) ?? members[0]).httpPort;
+    },
+    processIds: nodes.flatMap(({ pid }) => pid ?? []),
+    through,
+    seconds,
+    commands,
+    sizes,
+    doctor: () => findingsOf(nodes[0] ?? members[0]),
+  };
+}
+
 const failed: string[] = [];
 for (const [name, scenario] of selected) {
   print(name);
-  if (!(await scenario(setup))) failed.push(name);
+  // Scenarios aim at the leader or at a follower, and an earlier one may have changed those roles.
+  const leader = await until('there is a leader', () => cluster.leader());
+  if (!(await scenario(setupFor(leader)))) failed.push(name);
+  for (const { hasEnded, stderr } of members) assert.ok(!hasEnded, stderr);
+  if ((await cluster.leader()) !== leader) print('  the leader has changed');
 }
-for (const { hasEnded, stderr } of nodes) assert.ok(!hasEnded, stderr);
-if ((await cluster.leader()) !== leader) print('the leader has changed');
-await until('all nodes have the same hashes', () => holdTheSame(members[0], nodes.length));
+await until('all nodes have the same hashes', () => holdTheSame(members[0], members.length));
 assertSpeed(failed.length === 0, `DOES NOT HOLD: ${failed.join(', ')}`);
 print('holds');
