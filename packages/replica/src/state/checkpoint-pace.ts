@@ -149,14 +149,18 @@ export class CheckpointPace {
    */
   isThrottled(applyMs: number): boolean {
     if (this.#awaitsProgress()) return true;
-    // Large entries use the actual trigger, because a few would use up the remaining memory. They need no proportional
-    // pause, because background work runs while the next one is received.
+    // Entries that are large in the log use the actual trigger, because a few would use up the remaining memory. They
+    // need no proportional pause, because background work runs while the next one is received.
     if (this.#isLastEntryLarge) return this.#isInWindowPause(this.#backlog());
     const backlog = this.#easedBacklog();
     const isLongApply = backlog > HURRY && backlog < STOP && longApplyMs.isReachedBy(applyMs);
     return isLongApply ? this.#isInProportionalPause(backlog, applyMs) : this.#isInWindowPause(backlog);
   }
 
+  /**
+   * Whether a large change has put the backlog ahead of the running checkpoint. Compaction frees no memory, so only the
+   * time limit ends a wait during it. Below `HURRY`, there is no wait.
+   */
   #awaitsProgress(): boolean {
     if (!largeChangeBytes.isReachedBy(this.#changedBytes)) return false;
     const backlog = this.#easedBacklog();
