@@ -144,7 +144,7 @@ describe('uncommitted bytes', () => {
   });
 
   it('shrink by what is applied, and end with the leadership', () => {
-    const cluster = led();
+    const cluster = led({});
     const { raw } = cluster.node(1);
     for (const length of [6, 4]) raw.propose(new Uint8Array(length));
     cluster.inject('MsgAppResp', 1, { from: 2, term: raw.term, index: 3 });

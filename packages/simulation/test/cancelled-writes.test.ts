@@ -20,7 +20,9 @@ describe('a large write that is resent to another node, and gets no turn there',
       }
       if (lost === 'requests') world.network.setLink('client', first.name, 'stalled');
       else world.network.setLink(first.name, 'client', 'stalled');
-      const outcome = await cluster.complete(outcomeOf(client.increment('large', 'count').then(({ value }) => value)));
+      const outcome = await cluster.complete(
+        outcomeOf(client.increment('large', 'count').then((result) => result?.value)),
+      );
       cluster.heal();
       await cluster.run(2_000);
       return { outcome, count: (await cluster.complete(client.get<{ count: number }>('large')))?.data.count };
