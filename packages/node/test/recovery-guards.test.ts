@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
-import { chown, mkdir, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import fs, { chown, mkdir, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import type { RequestError } from '@holdfast/protocol';
 import { DataDirectory, MemoryDisk, type NodeRecord, readNodeRecord } from '@holdfast/storage';
 import { addressOf, closeHosts, listening } from '../../../test-kit/src/hosts.ts';
@@ -196,5 +198,20 @@ describe('the recovery of a data directory', () => {
     if (process.getuid?.() !== 0) skip(this, 'needs root');
     await chown(join(path, 'node.json'), 1_234, 1_234);
     await assert.rejects(recover(), /belongs to user 1234/);
+  });
+
+  it('is refused if the log is on a volume of its own', async () => {
+    const { lstat } = fs;
+    // Mounting a volume would need root.
+    const mounted = mock.method(fs, 'lstat', async (file: string) =>
+      Object.assign(await lstat(file), file === join(path, 'log') && { dev: -1 }),
+    );
+    syncBuiltinESMExports();
+    try {
+      await assert.rejects(recover(), /log is a mount point/);
+    } finally {
+      mounted.mock.restore();
+      syncBuiltinESMExports();
+    }
   });
 });

@@ -24,6 +24,12 @@ function acknowledge(cluster: Cluster, index: number): readonly Message[] {
 
 const entriesOf = (appends: readonly Message[]) => appends.flatMap(({ entries }) => entries.map(({ index }) => index));
 
+describe('an append', () => {
+  it('has the context 0, which belongs to no read', () => {
+    assert.equal(propose(led({}), 1)[0]?.context, 0);
+  });
+});
+
 describe('replication window', () => {
   it('sends appends without waiting for responses, up to the number allowed', () => {
     const cluster = led({ inflightMessagesMax: 3 });
