@@ -50,7 +50,10 @@ export function connectRedis(machine: RedisServer): RespClient {
   });
   if (redisListener === undefined) client.onClose();
   else {
-    redisListener.accept(socket as unknown as Socket);
+    const accept = (): void => redisListener.accept(socket as unknown as Socket);
+    // A paused process leaves the connection in its listen queue. Accepting it would make one pause look like several.
+    if (incarnation?.isPaused === true) incarnation.enter(accept);
+    else accept();
     machine.onDeath(() => client.onClose());
   }
   return client;
