@@ -32,8 +32,8 @@ export class ReconnectingClient {
       this.#client = undefined;
       return 'info';
     }
-    // The server could not verify the connection's token.
-    if (error?.message.startsWith('NOAUTH')) {
+    // The server could not verify the connection's token. As in Redis, a long command then gets a protocol error.
+    if (/^(NOAUTH|ERR Protocol error: unauthenticated)/.test(error?.message ?? '')) {
       client.end();
       this.#client = undefined;
       return 'fail';
