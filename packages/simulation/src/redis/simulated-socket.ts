@@ -19,8 +19,15 @@ export interface RedisServer {
 export function connectRedis(machine: RedisServer): RespClient {
   const { incarnation, redisListener } = machine;
   let inbound = '';
+  let isAccepted = false;
+  const accept = (): void => {
+    if (!isAccepted) redisListener?.accept(socket as unknown as Socket);
+    isAccepted = true;
+  };
   // One buffer keeps the bytes in order across a pause of the process.
   const deliver = (): void => {
+    // After a pause, new input can overtake the connection that waited for it to end.
+    accept();
     const bytes = Buffer.from(inbound, 'latin1');
     inbound = '';
     if (!client.isClosed && bytes.length > 0) socket.emit('data', bytes);
@@ -50,7 +57,6 @@ export function connectRedis(machine: RedisServer): RespClient {
   });
   if (redisListener === undefined) client.onClose();
   else {
-    const accept = (): void => redisListener.accept(socket as unknown as Socket);
     // A paused process leaves the connection in its listen queue. Accepting it would make one pause look like several.
     if (incarnation?.isPaused === true) incarnation.enter(accept);
     else accept();
