@@ -206,7 +206,24 @@ describe('the sender of a write', () => {
       assert.deepEqual([after(0), after(validMs - 1)], [nowMs + validMs, nowMs + validMs]);
       if (validMs < 950) assert.equal(after(validMs), 'later');
       sender.onProgress(nowMs);
-      assert.equal(after(0), nowMs + 950);
+      assert.equal(after(0), nowMs + validMs);
+    });
+  }
+
+  for (const [steps, state] of [
+    [4, 'gave up'],
+    [5, 'has closed'],
+  ] as const) {
+    it(`${state} after 500 ms in the socket and ${steps} steps of 100 ms`, async () => {
+      node = new Process();
+      node.block(500);
+      sender = new Sender(node.pauses, node.nowMs);
+      for (let step = 0; step < steps; step += 1) {
+        await node.timers.pass(100);
+        sender.onProgress(node.nowMs);
+      }
+      sender.onClose(node.nowMs, false);
+      assert.equal(sender.isLate(node.nowMs), state === 'gave up');
     });
   }
 

@@ -40,6 +40,48 @@ describe('a write whose client gives up', () => {
     await cluster.run(6_000);
   }
 
+  /** Sends a command and a write to the follower at the start of a pause of half a second. */
+  async function writeBehind(command: string) {
+    await start(2_000);
+    cluster.holds = (from, _, { type }) => from === follower.nodeId && type === 'MsgProp';
+    const client = connectRedis(follower.machine);
+    await cluster.run(10);
+    follower.machine.incarnation?.pause();
+    void client.send(...command.split(' '));
+    void client.send('SET', 's', 'ann');
+    await cluster.run(500);
+    follower.machine.incarnation?.resume();
+    return client;
+  }
+
+  async function assertLogoutHolds(): Promise<void> {
+    assert.equal(await sendCommand(leader.machine, 'DEL', 's'), 0);
+    cluster.release();
+    follower.machine.incarnation?.resume();
+    await cluster.run(6_000);
+    assert.equal(await sendCommand(leader.machine, 'EXISTS', 's'), 0);
+  }
+
+  for (const command of ['PING', 'HELLO 2', 'GET s', 'WATCH s', 'DBSIZE']) {
+    it(`undoes no logout if it waited behind ${command} for a paused follower, whose proposal is then held`, async () => {
+      const client = await writeBehind(command);
+      await cluster.run(500);
+      client.end();
+      await assertLogoutHolds();
+    });
+  }
+
+  for (const runMs of [0, 0.5, 2]) {
+    it(`undoes no logout if it waited behind HELLO through two short pauses that are ${runMs} ms apart`, async () => {
+      const client = await writeBehind('HELLO 2');
+      await cluster.run(runMs);
+      follower.machine.incarnation?.pause();
+      await cluster.run(500);
+      client.end();
+      await assertLogoutHolds();
+    });
+  }
+
   for (const route of ['directly', 'through a proxy']) {
     for (const [timeoutMs, heldMs] of [
       [1_000, 1_020],

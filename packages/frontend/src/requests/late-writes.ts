@@ -49,7 +49,7 @@ export class Sender implements WriteSender {
   /** The total time for which computations had blocked the event loop, as of `#seenAtMs`. */
   #computedMs = 0;
   #state: 'open' | 'closed' | 'reset' | 'gave up' = 'open';
-  /** How long the request may have waited in its socket, while this process was paused and the client's timeout ran. */
+  /** If the request sat in its socket while this process was paused: how long its timeout may have run by `#seenAtMs`. */
   #unreadMs = 0;
   #firstUntilMs: number | undefined;
   /** The latest time that `validity` has returned. */
@@ -71,24 +71,28 @@ export class Sender implements WriteSender {
 
   /** Starts the client's waiting time. Call when a request arrives and no earlier one is pending. */
   onRequest(nowMs: number): void {
-    this.#beginWait(nowMs, Math.max(this.#pauses.delayMs(nowMs), UNDETECTED_MS));
-    this.#unreadMs = this.#pauses.unreadMs(nowMs);
+    this.#beginWait(nowMs, Math.max(this.#pauses.delayMs(nowMs), UNDETECTED_MS), this.#pauses.unreadMs(nowMs));
   }
 
   /**
    * Restarts the client's waiting time after a command has completed, or more bulk data was transferred. If this
    * process has just resumed from a long pause, the wait counts from the start of that pause. Short pauses are ignored,
    * because they would add up on a CPU-starved node.
+   *
+   * The wait of a request that sat unread goes on until a short timeout could have ended it. Otherwise a quick command,
+   * such as AUTH, would hide the pause from the write that was sent with it.
    */
   onProgress(nowMs: number): void {
     const delayMs = this.#pauses.delayMs(nowMs);
-    this.#beginWait(nowMs, this.#pauses.wasLong ? delayMs : 0);
+    const goesOn = this.#unreadMs > 0 && this.#unreadMs <= timeouts.gaveUpMs;
+    const unreadMs = goesOn ? this.#unreadMs + nowMs - this.#seenAtMs : 0;
+    this.#beginWait(nowMs, this.#pauses.wasLong ? delayMs : unreadMs, unreadMs);
   }
 
-  #beginWait(nowMs: number, delayMs: number): void {
+  #beginWait(nowMs: number, delayMs: number, unreadMs: number): void {
     if (this.#state === 'reset') return;
     this.#seenAtMs = nowMs;
-    this.#unreadMs = 0;
+    this.#unreadMs = unreadMs;
     this.#firstUntilMs = undefined;
     this.#sinceMs = Math.max(this.#sinceMs, nowMs - delayMs);
     this.#computedMs = this.#pauses.computedMs;
