@@ -28,7 +28,8 @@ export interface TouchOptions extends RequestOptions {
   /**
    * Skip the write if the time to live is unchanged and the expiry would move by less than this fraction of it; 0.01
    * avoids nearly all writes for busy sessions. A skipped touch is a linearizable read: it returns the current
-   * metadata, and its access is normally recorded within seconds. Default 0: always write.
+   * metadata, and its access is recorded within seconds, unless the node's next batch of read counts is full or fails
+   * to commit. Default 0: always write.
    */
   readonly skipBelow?: number | undefined;
 }
