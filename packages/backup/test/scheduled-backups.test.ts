@@ -59,7 +59,7 @@ describe('the turn to take a backup', () => {
     assert.deepEqual(due(HOUR_MS, [taker(1, { state: 'down' }), taker(2, { backup: null })]), []);
   });
 
-  it("is nobody's while a backup is running", () => {
+  it('passes to no node while a backup is running', () => {
     const nodes = [taker(1, { role: 'leader' }), taker(2, at(0, HOUR_MS))];
     assert.deepEqual(due(HOUR_MS, nodes), []);
     assert.deepEqual(due(HOUR_MS, [nodes[0] ?? assert.fail(), taker(2, { ...at(0, HOUR_MS), state: 'down' })]), ['n1']);

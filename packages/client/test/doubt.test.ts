@@ -31,7 +31,7 @@ describe('retries on another node', () => {
     );
   }
 
-  it('a write whose leader was killed, and that the next node refuses with NO_SPACE or the like, is in doubt', async () => {
+  it('leave a write in doubt if its leader was killed and the next node refuses it', async () => {
     const refusals: readonly Failure[] = [
       { code: 'NO_SPACE', problem },
       { code: 'NOT_SUPPORTED', problem },

@@ -144,7 +144,7 @@ describe('the health verdict', () => {
     assert.match(JSON.stringify(checks), /revision 104, counted 2 h as downtime, which ended 100 of its sessions/);
   });
 
-  it('a slow disk, a node that cannot keep up, and versions that differ', () => {
+  it('reports a slow disk, a lagging node and differing versions', () => {
     assert.deepEqual(codesOf({ fsyncP99Ms: 900, diskSlowSinceMs: atMs - 130_000 }), ['disk-slow']);
     assert.deepEqual(codesOf({ fsyncP99Ms: 900, diskSlowSinceMs: atMs - 9_000 }), []);
     assert.deepEqual(codesOf({ fallsBehindSinceMs: atMs - 180_000 }), ['node-behind']);

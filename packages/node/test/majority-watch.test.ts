@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 
 describe('a node without a majority', () => {
-  it('two of three nodes die: the third says once who is missing, and once that there is a majority again', async () => {
+  it('logs the missing members once, and the return of the majority once', async () => {
     const cluster = await new ScriptedCluster().grow(3);
     const third = cluster.node(3);
     const told = () => third.log.filter((line) => line.startsWith('quorum'));

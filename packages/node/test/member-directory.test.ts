@@ -6,7 +6,7 @@ function member(nodeId: number, peerId = `peer-${nodeId}`): Member {
 }
 
 describe('member directory', () => {
-  it('knows what replicated state says', () => {
+  it('reflects the replicated membership', () => {
     const directory = new MemberDirectory();
     directory.replace([member(2), member(1)], [3], 10);
     assert.deepEqual(

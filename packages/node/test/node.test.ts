@@ -50,7 +50,7 @@ describe('a node', () => {
     );
   });
 
-  it('that has lost its log says so, and that it must join again', async () => {
+  it('refuses to start without its log, and advises rejoining', async () => {
     await stop(await start('one', anyPort));
     await rm(join(directory, 'one', 'log'), { recursive: true });
     await assert.rejects(start('one'), refusal('CORRUPT', /no log in .*one\/log/, /--join/));

@@ -39,7 +39,7 @@ describe('configuration change in the log', () => {
     );
   });
 
-  it('has no bytes at all when it only leaves a joint configuration, as the empty entry that a leader proposes', () => {
+  it('is encoded as an empty entry if it only leaves a joint configuration', () => {
     const leave: ConfChange = { transition: 'auto', changes: [], context: new Uint8Array(0) };
     assert.equal(encodeConfChange(leave).length, 0);
     assert.deepEqual(decodeConfChange(new Uint8Array(0)), leave);
@@ -47,7 +47,7 @@ describe('configuration change in the log', () => {
     assert.notEqual(encodeConfChange({ ...leave, transition: 'jointExplicit' }).length, 0);
   });
 
-  it('of a form that is not known stops the node: members would no longer agree on who they are', () => {
+  it('is rejected if its format is unknown, because nodes would disagree on the membership', () => {
     const nodeId = 7;
     const good = encodeConfChange({
       transition: 'auto',

@@ -90,7 +90,7 @@ describe('a read round', () => {
     assert.deepEqual(sent, [2, 3, 4]);
   });
 
-  it('forgets who was quick in an earlier term', () => {
+  it('forgets which followers were fastest in an earlier term', () => {
     const cluster = leaderOf(3);
     for (const id of [1, 2]) {
       cluster.node(id).raw.stepDown(3 - id);

@@ -178,7 +178,7 @@ describe('the driver', () => {
     assert.ok(events.includes('reads: applied'), 'reads that waited for the state are looked at');
   });
 
-  it('votes for nobody who lacks an entry that it acknowledged behind a snapshot', async () => {
+  it('refuses its vote to a candidate that lacks an entry acknowledged after a snapshot', async () => {
     const { driver, sent, installs } = await startDriver(2, [1, 2, 3]);
     driver.onSnapshot(announcement);
     await settled();

@@ -38,7 +38,7 @@ describe('a member that lost its disk', () => {
     for (const id of ['s', 't']) assert.equal(await client.read(lost, id), id);
   });
 
-  it('is refused for ever under its old id, with whatever log it comes', async () => {
+  it('is permanently refused under its old ID, whatever log it has', async () => {
     const lost = cluster.node(2);
     await client.store(cluster.node(1), 's');
     lost.machine.crash();

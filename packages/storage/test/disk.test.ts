@@ -126,7 +126,7 @@ describe('power cut on a memory disk', () => {
     return { disk, file };
   }
 
-  it('leaves undecided for ever what a failed sync did not write', async () => {
+  it('can lose the data of a failed sync, even after a later sync succeeds', async () => {
     const { disk, file } = await failedSync();
     await file.sync();
     disk.crash(LOSE_ALL);

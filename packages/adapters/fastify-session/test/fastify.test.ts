@@ -200,7 +200,7 @@ describe('a Fastify application', () => {
   });
 
   describe('with clock skew and outages', () => {
-    it('keeps a user logged in who is in constant use, whatever decides on the time to live', async () => {
+    it('keeps an active user logged in with disableTTL or a ttl function', async () => {
       for (const options of [{ disableTTL: true }, { ttl: () => 3_600 }]) {
         const { browser } = await serve(open(options).store, 400);
         mock.timers.enable({ apis: ['Date'], now: Date.now() });

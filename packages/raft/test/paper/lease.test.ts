@@ -155,7 +155,7 @@ describe('thesis §6.4.1 lease reads', () => {
     assert.equal(cluster.node(2).raw.lead, 1);
   });
 
-  it('keep a node that hears a leader from campaigning by itself, but not for ever', () => {
+  it('keep a node that hears a leader from campaigning by itself, but not forever', () => {
     const cluster = leased();
     const { raw } = cluster.node(2);
     raw.campaign();
