@@ -46,7 +46,8 @@ const HANDSHAKE_FRAME_BYTES_MAX = 4_096;
 /** A connection that was admitted beyond the connection limit (see `Restriction`) is closed after this long. */
 const RESTRICTED_MS = 60_000;
 const openRequestsMax = new Threshold('node.openRequests', 4_096, [2, 8]);
-const openBytesMax = new Threshold('node.openRequestBytes', 16 * 1_048_576, [128, 8_192]);
+/** The lowest simulated value leaves room for a read beside a proxy's long polls, which are always open. */
+const openBytesMax = new Threshold('node.openRequestBytes', 16 * 1_048_576, [384, 8_192]);
 /** Above this backlog of replies, the node stops reading from the client. */
 const QUEUED_BYTES_MAX = 4 * 1_048_576;
 /** Above this backlog of replies, queries that are safe to retry are answered with OVERLOADED. */
