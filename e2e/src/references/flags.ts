@@ -43,7 +43,7 @@ function sectionsOf(path: string, command: Command, common: readonly Row[]): str
   const paragraphs = [
     `## ${path}`,
     `\`\`\`text\nholdfast ${path} ${command.usage()}\n\`\`\``,
-    escapeText(prose),
+    escapeText(prose).replace(/(?=.{131})(.{1,130}) (?=[A-Za-z])/g, '$1\n'),
     indented === undefined ? '' : `\`\`\`text\n${indented.replace(/^ {2}/gm, '')}\n\`\`\``,
     rows.length > 0 ? table(['argument or flag', 'description'], rows) : '',
     shared.length > 0 ? `[Common flags](#common-flags): ${shared.join(', ')}.` : '',
