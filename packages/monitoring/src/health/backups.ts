@@ -18,7 +18,7 @@ export const backups: Check = {
     const age = (what: string, timeMs?: number | null) =>
       typeof timeMs === 'number' ? [`last ${what} ${duration(atMs - timeMs)} ago`] : [];
     const ages = [...age('off-site copy', offsiteBackup?.copiedAtMs), ...age('backup', latestBackupMs(nodes, atMs))];
-    return (ages.join('; ') || 'no backup reported') + cutoffSummary(cluster);
+    return (ages.join('; ') || 'no scheduled backup reported') + cutoffSummary(cluster);
   },
   findings: (cluster) => [
     ...perNode(cluster.nodes, (node) => failures(node, cluster.atMs)),

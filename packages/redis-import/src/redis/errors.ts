@@ -17,7 +17,7 @@ export class RedisUnavailable extends Error {
       hint ??
       (/certificate|SSL/i.test(problem)
         ? 'pass the CA with --redis-ca, and a client certificate with --redis-cert and --redis-key'
-        : 'check the address, the network and the TLS options, then run the command again; copied keys are kept');
+        : 'check the address, the network and the TLS options, then run the command again; any keys already copied are kept');
   }
 }
 
