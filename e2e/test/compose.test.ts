@@ -43,7 +43,7 @@ describe('deploy/compose.yaml', function () {
 
   it('documents commands whose token any container user can read, under any umask', async () => {
     await using scratch = await temporaryDirectory();
-    for (const source of [file, join(root, 'docs', 'operating', 'other-deployments.md')]) {
+    for (const source of [file, join(root, 'docs', 'operating', 'compose.md')]) {
       const lines = (await readFile(source, 'utf8')).match(/\(?(umask|openssl rand|\w+ .*token deploy\/).*/g) ?? [];
       for (const umask of ['002', '077']) {
         const script = [`umask ${umask}`, 'rm -rf deploy', 'mkdir deploy', ...lines].join('\n');

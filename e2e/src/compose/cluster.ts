@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { REPOSITORY } from '../containers/images.ts';
 import { Load, mixedStore, nativeStore, redisStore } from '../containers/load.ts';
-import { block } from '../containers/page.ts';
+import { block, replaced } from '../containers/page.ts';
 import { nodes, type Project } from './project.ts';
 
 const BACKUPS = '/var/lib/holdfast-backups';
@@ -12,7 +12,7 @@ type Scenario = (project: Project, load: Load) => Promise<string>;
 
 /** Follows the page. @returns a load on the published ports, where the names that nodes advertise lead nowhere */
 export async function up(project: Project): Promise<Load> {
-  await project.run(block('Compose'));
+  await project.run(block('Start the containers'));
   await project.addProxy();
   await project.compose('up --build --wait');
   const token = await project.compose('exec n1 holdfast token create web --role app');
@@ -64,8 +64,17 @@ async function addresses(project: Project, load: Load): Promise<string> {
   return load.check();
 }
 
+/** The image stays the same here, so Compose must be told to replace the containers. */
+async function upgrade(project: Project, load: Load): Promise<string> {
+  const before = await project.inspect('n1', '{{.Id}}');
+  await project.run(replaced(block('Upgrade the containers'), 'up --wait', 'up --wait --force-recreate'));
+  assert.notEqual(await project.inspect('n1', '{{.Id}}'), before, 'the loop ended before the last node');
+  return load.check();
+}
+
 async function down(project: Project, load: Load): Promise<string> {
-  assert.match(await project.run(`${block('Compose', 1)}ls first; rm -r first`), /0001\.manifest/);
+  const copies = block('Copy backups out and in') + block('Copy backups out and in', 1);
+  assert.match(await project.run(`${copies}ls first; rm -r first`), /0001\.manifest/);
   assert.equal(await project.compose(`exec n1 find /var/lib/holdfast ${BACKUPS} -perm /007`), '');
   await load.check();
   await project.compose('stop');
@@ -82,5 +91,6 @@ export const clusterScenarios: Readonly<Record<string, Scenario>> = {
   stop: interruptLeader('stop', '0'),
   kill: interruptLeader('kill', '137'),
   addresses,
+  upgrade,
   down,
 };

@@ -35,7 +35,7 @@ export class Project {
   async addProxy(): Promise<void> {
     const { directory } = this.#lab;
     const shipped = await readFile(join(directory, SOURCE, 'deploy/compose.yaml'), 'utf8');
-    const proxy = block('Compose', 2).replaceAll(/^(?=.)/gm, '  ');
+    const proxy = block('Add a proxy service').replaceAll(/^(?=.)/gm, '  ');
     await writeFile(join(directory, 'compose.yaml'), replaced(shipped, '\nservices:\n', `\nservices:\n${proxy}`));
   }
 

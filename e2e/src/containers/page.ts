@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 
 export const clone = fileURLToPath(new URL('../../../', import.meta.url));
 const PAGES = [
+  'compose',
   'kubernetes',
   'kubernetes-backups',
   'kubernetes-maintenance',
