@@ -210,20 +210,24 @@ describe('the sender of a write', () => {
     });
   }
 
-  for (const [steps, state] of [
-    [4, 'gave up'],
-    [5, 'has closed'],
+  for (const [steps, isLate] of [
+    [['progress', 500], true],
+    [['pause', 'progress', 'progress'], true],
+    [[1_000, 'progress'], false],
+    [['write', 300, 'progress', 200], false],
   ] as const) {
-    it(`${state} after 500 ms in the socket and ${steps} steps of 100 ms`, async () => {
+    it(`${isLate ? 'gave up' : 'is served'} if it closes after 500 ms in the socket and ${steps.join(', ')}`, async () => {
       node = new Process();
       node.block(500);
       sender = new Sender(node.pauses, node.nowMs);
-      for (let step = 0; step < steps; step += 1) {
-        await node.timers.pass(100);
-        sender.onProgress(node.nowMs);
+      for (const step of steps) {
+        if (typeof step === 'number') await node.timers.pass(step);
+        else if (step === 'pause') node.block(500);
+        else if (step === 'write') sender.onWriteStart();
+        else sender.onProgress(node.nowMs);
       }
       sender.onClose(node.nowMs, false);
-      assert.equal(sender.isLate(node.nowMs), state === 'gave up');
+      assert.equal(sender.isLate(node.nowMs), isLate);
     });
   }
 

@@ -49,7 +49,7 @@ export class Sender implements WriteSender {
   /** The total time for which computations had blocked the event loop, as of `#seenAtMs`. */
   #computedMs = 0;
   #state: 'open' | 'closed' | 'reset' | 'gave up' = 'open';
-  /** If the request sat in its socket while this process was paused: how long its timeout may have run by `#seenAtMs`. */
+  /** How long the client's timeout may have run by `#seenAtMs`, if this process was paused meanwhile; otherwise 0. */
   #unreadMs = 0;
   #firstUntilMs: number | undefined;
   /** The latest time that `validity` has returned. */
@@ -57,6 +57,8 @@ export class Sender implements WriteSender {
   /** When the last of the client's proposals expires. A large one outlasts `#validUntilMs`. */
   #expiresAtMs = 0;
   #writesInFlight = 0;
+  /** Whether a write has started since the last `onRequest`. */
+  #hasWritten = false;
   #afterWrites: (() => void) | undefined;
   #closeTimer: Timer | undefined;
 
@@ -71,21 +73,22 @@ export class Sender implements WriteSender {
 
   /** Starts the client's waiting time. Call when a request arrives and no earlier one is pending. */
   onRequest(nowMs: number): void {
+    this.#hasWritten = false;
     this.#beginWait(nowMs, Math.max(this.#pauses.delayMs(nowMs), UNDETECTED_MS), this.#pauses.unreadMs(nowMs));
   }
 
   /**
    * Restarts the client's waiting time after a command has completed, or more bulk data was transferred. If this
-   * process has just resumed from a long pause, the wait counts from the start of that pause. Short pauses are ignored,
-   * because they would add up on a CPU-starved node.
+   * process has just resumed from a long pause, the wait counts from the start of that pause.
    *
-   * The wait of a request that sat unread goes on until a short timeout could have ended it. Otherwise a quick command,
-   * such as AUTH, would hide the pause from the write that was sent with it.
+   * Short pauses count only up to the request's first write, so that a quick command such as AUTH cannot hide them from
+   * it. Later, they would add up on a CPU-starved node, and cut off a bulk load.
    */
   onProgress(nowMs: number): void {
     const delayMs = this.#pauses.delayMs(nowMs);
-    const goesOn = this.#unreadMs > 0 && this.#unreadMs <= timeouts.gaveUpMs;
-    const unreadMs = goesOn ? this.#unreadMs + nowMs - this.#seenAtMs : 0;
+    const waitedMs = this.#unreadMs > 0 ? this.#unreadMs + nowMs - this.#seenAtMs : 0;
+    // A slow command, such as a blocking pop, starts a new wait.
+    const unreadMs = this.#hasWritten ? 0 : Math.max(delayMs, waitedMs <= timeouts.gaveUpMs ? waitedMs : 0);
     this.#beginWait(nowMs, this.#pauses.wasLong ? delayMs : unreadMs, unreadMs);
   }
 
@@ -110,6 +113,7 @@ export class Sender implements WriteSender {
   }
 
   onWriteStart(): void {
+    this.#hasWritten = true;
     this.#writesInFlight += 1;
   }
 
