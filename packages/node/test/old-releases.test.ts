@@ -30,7 +30,7 @@ function setUp() {
     for (const id of ids) host.handle(`/holdfast/${id}`, () => {});
     return { host, clock };
   };
-  return { clock, ports, start };
+  return { clock, network, ports, start };
 }
 
 function isRefusal(who: RegExp) {
@@ -66,6 +66,24 @@ describe('a node beside a running node older than 0.6.0', () => {
     start(n3, 'found/2');
     for (const member of [n2, n3, memberOf(4)]) await assert.doesNotReject(refuseOldNode(ports, member));
   });
+
+  for (const [state, ids] of Object.entries({ 'is still starting': [], 'serves again': ['peer/2', 'ping/1'] })) {
+    it(`accepts a member that restarts between two probes and then ${state}`, async () => {
+      const { clock, network, ports, start } = setUp();
+      let { host } = start(n2, 'peer/2', 'ping/1');
+      let dials = 0;
+      const dial: typeof ports.host.dial = (...args) => {
+        dials += 1;
+        if (dials === 2) {
+          network.kill(n2.peerId);
+          host = start(n2).host;
+        }
+        if (dials === 3) for (const id of ids) host.handle(`/holdfast/${id}`, () => {});
+        return ports.host.dial(...args);
+      };
+      await assert.doesNotReject(refuseOldNode({ host: { dial }, clock }, n2));
+    });
+  }
 
   it('replicates nothing to a member that returns with 0.5.0, until that is upgraded', async () => {
     const cluster = await VirtualCluster.start();

@@ -37,7 +37,10 @@ export function warnOfOldMember(log: Logger, { name, address }: Member): void {
  * @throws {RequestError} VALIDATION if the target's release predates 0.6.0
  */
 export async function refuseOldNode(ports: ClientPorts, target: Target & { readonly name?: string }): Promise<void> {
-  if (!(await isOld(ports, target).catch(() => false))) return;
+  const looksOld = () => isOld(ports, target).catch(() => false);
+  // A target that restarts between two probes looks old: its last process served peer queries, and its new one does not
+  // serve pings yet. So repeat all probes before refusing it.
+  if (!(await looksOld()) || !(await looksOld())) return;
   const who = target.name === undefined ? `the node at ${target.address}` : `member ${target.name} (${target.address})`;
   throw invalid(`${who} ${OLD_RELEASE}`, `no data was changed. ${WAYS_TO_UPGRADE}`);
 }
