@@ -53,6 +53,8 @@ interface Measurement {
   readonly steps: number;
   /** The restarts of the whole cluster since this measurement. */
   readonly starts: Start[];
+  /** How much of a new leader's suspension since this measurement no majority of the wall clocks has confirmed. */
+  unconfirmedSleepMs?: number;
 }
 
 /**
@@ -132,8 +134,22 @@ export class TimeChecker {
         this.#isInDoubt ||= this.#history.length > 1;
       }
     }
+    if (raft.isLeader) this.#noteUnconfirmedSleep(own.clock, machine.conf.voters);
     own.term = raft.term;
     this.#electedTerm = Math.max(this.#electedTerm, raft.term);
+  }
+
+  /** A suspension advances the cluster's time only up to the time that a majority of the voters' clocks has reached. */
+  #noteUnconfirmedSleep(leader: MachineClock, voters: readonly NodeId[]): void {
+    const last = this.#last;
+    const errorsMs = voters.flatMap((id) => this.#processes.get(id)?.clock.wallErrorMs ?? []).sort((a, b) => b - a);
+    const majorityMs = errorsMs[voters.length >> 1];
+    if (last === undefined || majorityMs === undefined || voters.length === 1) return;
+    const behindMs = last.aheadMs + this.#current.offsetMs - majorityMs;
+    last.unconfirmedSleepMs = Math.max(
+      last.unconfirmedSleepMs ?? 0,
+      Math.min(behindMs, leader.sleptMsSince(last.atMs)),
+    );
   }
 
   /** Call after every event that has reached a node. */
@@ -163,7 +179,7 @@ export class TimeChecker {
     const aheadMs = timeMs - WALL_START_MS - realMs;
     if (this.#last !== undefined) {
       const [leastMs, mostMs] = this.#explainedMs(this.#last, realMs);
-      const gainMs = aheadMs - Math.min(Math.max(aheadMs, leastMs), mostMs);
+      const gainMs = aheadMs - Math.min(Math.max(aheadMs, leastMs - (this.#last.unconfirmedSleepMs ?? 0)), mostMs);
       const slewMs = (realMs - this.#last.atMs) * (faults.has('clock-drift') ? DRIFTING_SLEW_MAX : SLEW_MAX);
       this.#earlyMs = Math.max(0, this.#earlyMs + gainMs - slewMs);
       this.#lateMs = Math.max(0, this.#lateMs - gainMs - slewMs);
