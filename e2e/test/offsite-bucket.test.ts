@@ -90,7 +90,10 @@ describe('off-site backups in a bucket', function () {
       await client.store('s1', setup);
 
       await expectExit(1, job(isChart, isStrict ? { RCLONE_S3_REGION: '' } : { RCLONE_S3_SECRET_ACCESS_KEY: 'wrong' }));
-      assert.match(await backupsCheck(client), /^no scheduled backup reported\noffsite-backup-failed: .*region and credentials/);
+      assert.match(
+        await backupsCheck(client),
+        /^no scheduled backup reported\noffsite-backup-failed: .*region and credentials/,
+      );
 
       const [chain = ''] = await readdir(local);
       const [expired, needed] = [daysAgo(50), daysAgo(40)];
