@@ -86,7 +86,8 @@ export class LossyReplay {
 
   static isNeededAfter(salvage: Salvage): boolean {
     const { systemRecords, survivingClients, restore } = salvage;
-    return hasLostSessions(salvage) || salvage.tombstones + systemRecords > 0 || !!survivingClients || !!restore;
+    if (hasLostSessions(salvage) || salvage.hasDroppedPages) return true;
+    return salvage.tombstones + systemRecords > 0 || !!survivingClients || !!restore;
   }
 
   /**

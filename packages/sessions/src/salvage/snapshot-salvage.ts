@@ -42,6 +42,11 @@ export interface Salvage {
   /** The `hashId` of every lost record. Undefined if some are unknown. */
   readonly lostHashes: ReadonlySet<number> | undefined;
   readonly lostBytes: number;
+  /**
+   * Whether collection pages or their cleanup jobs were dropped. Even for a deleted collection, this changes how many
+   * `reclaim` commands increment the revision.
+   */
+  readonly hasDroppedPages: boolean;
   /** The IDs of lost sessions, for each user whose index was rebuilt. */
   readonly lostIdsByUser: ReadonlyMap<string, readonly string[]>;
   /** Whether `lostIdsByUser` has every lost session that had a user. */
@@ -145,8 +150,10 @@ async function salvage(
       if (kind === itemKinds.userIndex && onUserIndex(payload) === true) omitted.add(position);
     }
   };
+  let hasDroppedPages = false;
   const drop = (id: string, problem: string): true => {
-    if (!isHiddenId(id)) problems.set(id, problem);
+    if (isHiddenId(id)) hasDroppedPages = true;
+    else problems.set(id, problem);
     return true;
   };
 
@@ -208,6 +215,7 @@ async function salvage(
     ranges: [],
     lostHashes: missing > problems.size ? undefined : new Set([...problems.keys()].map((id) => hashId(id))),
     lostBytes: state.counters.totalBytes() - counters.totalBytes(),
+    hasDroppedPages,
     lostIdsByUser,
     areUsersKnown: !userIndexes.hasUntracked,
     tombstones: 0,
