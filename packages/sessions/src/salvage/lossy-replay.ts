@@ -87,6 +87,8 @@ export class LossyReplay {
   static isNeededAfter(salvage: Salvage): boolean {
     const { systemRecords, survivingClients, restore } = salvage;
     if (hasLostSessions(salvage) || salvage.hasDroppedPages) return true;
+    // A rebuilt index may track sessions that the lost one did not, which changes the outcome of writes by user.
+    if (!salvage.areUsersKnown) return true;
     return salvage.tombstones + systemRecords > 0 || !!survivingClients || !!restore;
   }
 
