@@ -5,6 +5,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { type RunningNode, startNode } from '@holdfast/node';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { connectClient } from '../src/connect.ts';
 import { FakeIo } from './fake-io.ts';
@@ -22,7 +23,7 @@ describe('a cluster that loses its quorum', function () {
   const at = (name: string) => join(root, name);
 
   async function start(name: string, ...members: string[]): Promise<string> {
-    const listen = existsSync(at(name)) ? {} : { listen: '127.0.0.1:0' };
+    const listen = existsSync(at(name)) ? {} : { listen: `127.0.0.1:${await freePort()}` };
     const node = await startNode({
       name,
       dataDirectory: at(name),
