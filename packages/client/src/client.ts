@@ -21,7 +21,15 @@ import { emptyDeletion } from './fences.ts';
 import { EarlierIdentity, parseRequestId } from './identity.ts';
 import { OpenRequest, type ResponseDecoder } from './open-request.ts';
 import { Operations } from './operations.ts';
-import { type ClientOptions, checkOptions, type RequestOptions, type Settings, settingsOf } from './options.ts';
+import {
+  type ClientOptions,
+  checkOptions,
+  type RelayOptions,
+  type RequestOptions,
+  type Settings,
+  senderOption,
+  settingsOf,
+} from './options.ts';
 
 /**
  * A client for one cluster. It connects to any of the nodes on the first request.
@@ -104,6 +112,7 @@ export class Client extends Operations implements AsyncDisposable {
     let open: OpenRequest;
     try {
       open = this.#prepare(request, options, read, absentAsUndefined);
+      open.sender = (options as RelayOptions)[senderOption];
       open.hasDefaultTimeout = (options.timeoutMs ?? this.#settings.timeoutMs) === undefined;
       if (open.isWrite && (open.hasDefaultTimeout || this.#settings.proxy !== undefined))
         open.attemptMsMax = timeouts.requestMs + transferMs(open.body.length);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { TransientMap } from '@holdfast/base';
 import {
   decodeAdvice,
+  decodeClock,
   decodeErrorFrame,
   decodeLeader,
   decodeReplyFrame,
@@ -10,6 +11,7 @@ import {
   encodeCancel,
   encodeIdentify,
   encodeQuery,
+  encodeReadClock,
   encodeRequestFrame,
   type Failure,
   frameKind,
@@ -27,11 +29,13 @@ import {
   type WireRequest,
 } from '@holdfast/protocol';
 import type { Channel, Dialler } from '@holdfast/transport';
+import { arrivalGraceMs } from './arrival-deadlines.ts';
 import type { ClientClock, Environment } from './environment.ts';
 import type { Epochs } from './epochs.ts';
 import { handshake } from './handshake.ts';
 import type { Identity } from './identity.ts';
 import { isMovable, Liveness } from './liveness.ts';
+import { NodeClock } from './node-clock.ts';
 import type { OpenRequest } from './open-request.ts';
 
 const CLIENT_PROTOCOL = '/holdfast/client/1';
@@ -118,6 +122,8 @@ export class Connection {
   writesInFlight = 0;
   readonly #channel: Channel;
   readonly #clock: ClientClock;
+  /** Undefined if the node accepts no arrival deadlines. */
+  readonly #nodeClock: NodeClock | undefined;
   readonly #events: ConnectionEvents;
   readonly #inFlight = new TransientMap<number, OpenRequest>();
   #inFlightBytes = 0;
@@ -175,6 +181,8 @@ export class Connection {
     this.#clock = options.environment.clock;
     const nowMs = this.#clock.monotonicMs();
     this.liveness = new Liveness(nowMs, nowMs - openedAtMs);
+    const clockMs = welcome.extensions?.clockMs;
+    this.#nodeClock = typeof clockMs === 'number' ? new NodeClock(clockMs, nowMs) : undefined;
     this.address = address;
     this.welcome = welcome;
     this.openedAtMs = openedAtMs;
@@ -279,10 +287,18 @@ export class Connection {
         timeoutMs: nodeTimeoutMs(Math.min(request.deadlineMs - nowMs, request.attemptMsMax)),
         sequence: request.sequence,
         lowestUnanswered: request.lowestUnanswered,
+        arriveByMs: this.#arrivalDeadline(request, nowMs),
         body,
       });
     }
     if (wire.length > 0) this.#channel.send(...encodeRequestFrame(wire));
+  }
+
+  /** Returns a request's deadline on the node's clock, and keeps the estimate of that clock current. */
+  #arrivalDeadline(request: OpenRequest, nowMs: number): number | undefined {
+    if (this.#nodeClock === undefined || !Number.isFinite(request.arriveByMs)) return undefined;
+    if (this.#nodeClock.startReading(nowMs)) this.#channel.send(encodeReadClock());
+    return this.#nodeClock.toNodeMs(request.arriveByMs + arrivalGraceMs(request, this.#inFlightBytes));
   }
 
   get isProbing(): boolean {
@@ -368,9 +384,15 @@ export class Connection {
 
   #receive(frame: Uint8Array): void {
     const { liveness } = this;
-    liveness.heardAtMs = this.#clock.monotonicMs();
+    const nowMs = this.#clock.monotonicMs();
     try {
       const kind = frameKind(frame);
+      // A node reports its clock even while it answers no request, so that does not end its silence.
+      if (kind === 'clock') {
+        this.#nodeClock?.onReading(decodeClock(frame), nowMs);
+        return;
+      }
+      liveness.heardAtMs = nowMs;
       if (kind === 'leader') {
         const { leader, members } = decodeLeader(frame);
         this.leader = leader;

@@ -5,6 +5,6 @@ export { isOnLoopback, nodeAddresses } from './node-addresses.ts';
 export { NodeList } from './node-list.ts';
 export type { ResponseDecoder } from './open-request.ts';
 export { Operations } from './operations.ts';
-export { nodeListOption, proxyOption } from './options.ts';
+export { nodeListOption, proxyOption, type RelayOptions, senderOption } from './options.ts';
 export { GracefulAbort } from './signal-watch.ts';
 export { pause } from './waits.ts';

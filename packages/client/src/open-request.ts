@@ -1,4 +1,10 @@
-import { type Failure, isClientCommandCode, type Operation, operationCodes } from '@holdfast/protocol';
+import {
+  type Failure,
+  isClientCommandCode,
+  type Operation,
+  operationCodes,
+  type RelayedSender,
+} from '@holdfast/protocol';
 import type { Identity } from './identity.ts';
 
 export type ResponseDecoder = (operation: Operation, body: Uint8Array) => unknown;
@@ -35,6 +41,13 @@ export class OpenRequest {
   reject: (error: unknown) => void = ignore;
   settled = false;
   signal: AbortSignal | undefined;
+
+  /** Set for a write that a proxy relays: see `ArrivalDeadlines`. */
+  sender: RelayedSender | undefined;
+  /** By when the latest attempt must reach the node, on the local monotonic clock. */
+  arriveByMs = Number.POSITIVE_INFINITY;
+  /** The round-trip time of the last attempt that missed that deadline. */
+  lateAttemptMs: number | undefined;
 
   /** The number of sessions whose earlier writes must finish first. */
   blockers = 0;

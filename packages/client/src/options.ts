@@ -1,4 +1,4 @@
-import { CREDENTIALS_MAX, type Extensions, invalid } from '@holdfast/protocol';
+import { CREDENTIALS_MAX, type Extensions, invalid, type RelayedSender } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
 import { type Environment, environmentOption, systemEnvironment } from './environment.ts';
 import { nodeAddresses } from './node-addresses.ts';
@@ -64,6 +64,13 @@ export interface RequestOptions {
  * of the public API. Such a client does not order requests, because its many callers each keep their own order.
  */
 export const proxyOption = Symbol('proxy');
+
+/** The key of the option that names the clients of a proxy's write. It is not part of the public API. */
+export const senderOption = Symbol('sender');
+
+export interface RelayOptions extends RequestOptions {
+  readonly [senderOption]?: RelayedSender;
+}
 
 /** The key of the option that holds a `NodeList` shared with other clients. It is not part of the public API. */
 export const nodeListOption = Symbol('node list');

@@ -64,6 +64,7 @@ export const failureReasons = [
   'backup-not-open',
   'fenced',
   'large-write',
+  'late-arrival',
   'redis-port-unavailable',
   'unknown-member',
   'unknown-operation',

@@ -24,6 +24,15 @@ export interface WriteSender {
   validity(nowMs: number, leaderSinceMs?: number, graceMs?: number, waitedMs?: number): WriteValidity;
 }
 
+/** The clients for which a proxy relays a write. */
+export interface RelayedSender {
+  /**
+   * By when an attempt that is sent now must reach a node.
+   * @param lateAttemptMs the round-trip time of the last attempt that arrived too late, if any
+   */
+  arrivalDeadline(nowMs: number, lateAttemptMs: number | undefined): WriteValidity;
+}
+
 /** Receives the responses for one connection, identified by request number. */
 export interface ReplyTarget {
   /** When the request's timeout began, so that delays before submission count. Default: the time of submission. */

@@ -28,7 +28,7 @@ const request: fc.Arbitrary<WireRequest> = fc
     ahead: fc.nat(2_000),
     body,
   })
-  .map(({ ahead, ...rest }) => ({ ...rest, sequence: rest.lowestUnanswered + ahead }));
+  .map(({ ahead, ...rest }) => ({ ...rest, arriveByMs: undefined, sequence: rest.lowestUnanswered + ahead }));
 const reply: fc.Arbitrary<WireReply> = fc.oneof(
   fc.record({ number: u32, ok: fc.constant(true as const), body }, { noNullPrototype: true }),
   fc.record(
@@ -48,6 +48,16 @@ describe('request and reply frames', () => {
     fc.assert(
       fc.property(fc.array(request), (requests) => {
         assert.deepEqual(decodeRequestFrame(joined(encodeRequestFrame(requests))), requests);
+      }),
+    );
+  });
+
+  it('round-trip arrival deadlines, and give the other requests of the frame an infinite one', () => {
+    fc.assert(
+      fc.property(request, request, fc.double({ noNaN: true }), (read, write, arriveByMs) => {
+        const timed = { ...write, arriveByMs };
+        const decoded = decodeRequestFrame(joined(encodeRequestFrame([read, timed])));
+        assert.deepEqual(decoded, [{ ...read, arriveByMs: Number.POSITIVE_INFINITY }, timed]);
       }),
     );
   });

@@ -1,3 +1,4 @@
+import { senderOption } from '@holdfast/client/internal';
 import { lateWrite, type OutgoingRequest, type RedisCommand, type RequestRoute } from '@holdfast/frontend';
 import { type Failure, failureOf, isWrite, type Request, timeouts, transferMs } from '@holdfast/protocol';
 import type { ProxyContext } from './context.ts';
@@ -57,8 +58,9 @@ export class Relay implements RequestRoute {
     // leave the outcome unknown.
     outgoing.start(spareMs / 2, (nowMs) => {
       const request = outgoing.request.type === 'execute' ? publicFormOf(outgoing.request) : first;
+      const options = { timeoutMs: deadlineMs - nowMs, signal, [senderOption]: outgoing };
       if (outgoing.isLate(nowMs)) outgoing.fail(lateWrite);
-      else settle(outgoing, request, upstream.request(request, { timeoutMs: deadlineMs - nowMs, signal }));
+      else settle(outgoing, request, upstream.request(request, options));
     });
   }
 }

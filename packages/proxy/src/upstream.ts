@@ -1,6 +1,12 @@
 import { Threshold, type Timer } from '@holdfast/base';
 import { Client, type ClientOptions, type RequestOptions } from '@holdfast/client';
-import { environmentOption, type NodeList, nodeListOption, proxyOption } from '@holdfast/client/internal';
+import {
+  environmentOption,
+  type NodeList,
+  nodeListOption,
+  proxyOption,
+  type RelayOptions,
+} from '@holdfast/client/internal';
 import {
   type Answers,
   decodeResponse,
@@ -135,7 +141,7 @@ export class Upstream {
    * most once.
    * @throws {RequestError}
    */
-  async request<R extends Request>(request: R, options: RequestOptions = {}): Promise<Answers[R['type']]> {
+  async request<R extends Request>(request: R, options: RelayOptions = {}): Promise<Answers[R['type']]> {
     if (this.isClusterTooOld && request.type !== 'redis-status')
       throw new RequestError({ code: 'NOT_READY', problem: describe(tooOld) });
     try {

@@ -8,7 +8,7 @@
  *    declares all earlier request IDs as finished. Once that is applied, the cluster refuses the delayed attempt.
  * 3. Later writes through this proxy wait until both the orphan and that empty write have ended.
  *
- * A write through another proxy does not wait, so it is safe only while this proxy runs and reaches the cluster.
+ * A write through another proxy does not wait. It relies on the cancellation, and on the orphan's arrival deadline.
  */
 import { Threshold, type Timer, TransientMap } from '@holdfast/base';
 import { GracefulAbort } from '@holdfast/client/internal';

@@ -5,7 +5,14 @@
  * waited.
  */
 import { Threshold, type Timer } from '@holdfast/base';
-import { type Failure, isRequestError, timeouts, type WriteSender, type WriteValidity } from '@holdfast/protocol';
+import {
+  type Failure,
+  isRequestError,
+  type RelayedSender,
+  timeouts,
+  type WriteSender,
+  type WriteValidity,
+} from '@holdfast/protocol';
 import { isNearTimeout, type PauseWatch } from './pause-watch.ts';
 
 const gaveUpMs = new Threshold('frontend.gaveUpMs', timeouts.gaveUpMs, [300, 800]);
@@ -30,7 +37,7 @@ export const lateWrite: Failure = {
  *
  * The client's waiting time counts from the arrival of its request, and restarts with each `onProgress`.
  */
-export class Sender implements WriteSender {
+export class Sender implements WriteSender, RelayedSender {
   /**
    * Called when the client gives up. A proxy then cancels the abandoned write, before the client can send a newer write
    * through another proxy or node.
@@ -167,6 +174,22 @@ export class Sender implements WriteSender {
     this.#validUntilMs = Math.max(this.#validUntilMs, validity);
     this.#expiresAtMs = Math.max(this.#expiresAtMs, validity + graceMs);
     return validity;
+  }
+
+  /**
+   * A write must arrive before the shortest supported timeout ends. From then on, the client may give up at any moment, so
+   * an attempt gets only `renewalMs`. If that was too little, the next gets enough for a slow link, but first waits until a
+   * client with the shortest timeout has gone.
+   */
+  arrivalDeadline(nowMs: number, lateAttemptMs: number | undefined): WriteValidity {
+    if (this.isLate(nowMs)) return 'never';
+    if (this.awaitsCatchUp(nowMs)) return 'later';
+    const waitedMs = nowMs - this.#seenAtMs;
+    if (waitedMs + this.#unreadMs <= timeouts.gaveUpMs)
+      return this.#seenAtMs - this.#unreadMs + timeouts.firstValidityMs;
+    if (lateAttemptMs === undefined) return nowMs + renewalMs.value;
+    if (waitedMs < timeouts.shortClientMs || isNearTimeout(waitedMs)) return 'later';
+    return nowMs + Math.max(renewalMs.value, 2 * lateAttemptMs);
   }
 
   #renewedValidity(nowMs: number, leaderSinceMs: number): number | 'later' {

@@ -6,6 +6,7 @@ import {
   isWrite,
   type Operation,
   type Query,
+  type RelayedSender,
   type ReplyTarget,
   type ViewQuery,
   type WriteSender,
@@ -38,7 +39,7 @@ const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred
  * A request of a Redis or HTTP listener. On every `RequestRoute`, it checks that its clients still wait, and resubmits
  * itself if the leader defers it (replies `retry`).
  */
-export class OutgoingRequest implements WriteSender {
+export class OutgoingRequest implements WriteSender, RelayedSender {
   /** May omit the source of its Lua scripts. After a deferral, it is replaced by a request that includes the source. */
   request: ListenerRequest;
   readonly principal: Principal;
@@ -74,12 +75,14 @@ export class OutgoingRequest implements WriteSender {
   /** Until when the write may enter the log: the most restrictive result among the clients that share this request. */
   validity(nowMs: number, leaderSinceMs?: number, graceMs?: number): WriteValidity {
     let validity: WriteValidity = Number.POSITIVE_INFINITY;
-    for (const sender of this.senders) {
-      const other = sender.validity(nowMs, leaderSinceMs, graceMs);
-      if (typeof validity === 'number' && typeof other === 'number') validity = Math.min(validity, other);
-      else if (validity !== 'never' && typeof other !== 'number') validity = other;
-    }
+    for (const sender of this.senders) validity = stricter(validity, sender.validity(nowMs, leaderSinceMs, graceMs));
     return validity;
+  }
+
+  arrivalDeadline(nowMs: number, lateAttemptMs: number | undefined): WriteValidity {
+    let deadline: WriteValidity = Number.POSITIVE_INFINITY;
+    for (const sender of this.senders) deadline = stricter(deadline, sender.arrivalDeadline(nowMs, lateAttemptMs));
+    return deadline;
   }
 
   /**
@@ -122,4 +125,9 @@ export class OutgoingRequest implements WriteSender {
     this.onEnd?.(failure);
     if (this.#isWriting) for (const sender of this.senders) sender.onWriteEnd();
   }
+}
+
+function stricter(one: WriteValidity, other: WriteValidity): WriteValidity {
+  if (typeof other !== 'number') return one === 'never' ? one : other;
+  return typeof one === 'number' ? Math.min(one, other) : one;
 }

@@ -18,11 +18,17 @@ export class ProxySenders {
     this.#pauses = pauses;
   }
 
-  add({ number, sequence, lowestUnanswered, body }: WireRequest, nowMs: number): WriteSender {
-    const sender = new Sender(this.#pauses, nowMs);
+  /** Notes what a write says about the earlier ones, even if it is refused. */
+  observe({ lowestUnanswered, body }: WireRequest): void {
     this.#pauses.onProxyInput(body.length);
-    this.#awaited.set(number, sender);
     this.#lowestUnanswered = Math.max(this.#lowestUnanswered, lowestUnanswered);
+  }
+
+  add(request: WireRequest, nowMs: number): WriteSender {
+    const { number, sequence } = request;
+    const sender = new Sender(this.#pauses, nowMs);
+    this.observe(request);
+    this.#awaited.set(number, sender);
     return {
       validity: (atMs, leaderSinceMs = nowMs) => {
         if (this.#awaited.get(number) !== sender || sequence < this.#lowestUnanswered) return 'never';

@@ -12,8 +12,10 @@ import {
 import {
   decodeCancel,
   decodeIdentify,
+  decodeReadClock,
   decodeRequestFrame,
   encodeAdvice,
+  encodeClock,
   encodeErrorFrame,
   encodeLeader,
   encodeReplyFrame,
@@ -35,7 +37,7 @@ import {
   type WireRequest,
   type WriteSender,
 } from '@holdfast/protocol';
-import type { Clock, Timer } from '@holdfast/replica';
+import type { Timer } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 import { type AcceptedClient, ClientHandshake, type HandshakePorts } from './client-handshake.ts';
 import { encodeResponseWithin } from './size-limits.ts';
@@ -58,8 +60,13 @@ const FAILURE_BYTES = 2_048;
 /** The approximate memory of a pending request, besides its body. */
 const REQUEST_OVERHEAD_BYTES = 512;
 
+const lateArrival: Failure = {
+  code: 'OVERLOADED',
+  problem: 'the write took too long to get from the proxy to a node',
+  reason: 'late-arrival',
+};
+
 export interface ClientConnectionPorts extends HandshakePorts {
-  readonly clock: Clock;
   /** Runs a callback after the I/O events that are ready now, so that the replies they produce share one frame. */
   readonly soon: (run: () => void) => void;
   readonly log: Logger;
@@ -219,6 +226,7 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
       if (this.#state === 'closed') return;
       this.#partialBytes = 0;
       if (this.#senders !== undefined && frame[0] === frameKinds.cancel) this.#senders.remove(decodeCancel(frame));
+      else if (this.#senders !== undefined && frame[0] === frameKinds['read-clock']) this.#sendClock(frame);
       else if (this.#client !== undefined && frame[0] === frameKinds.identify) this.#identify(this.#client, frame);
       else if (this.#client !== undefined && frame[0] !== frameKinds.proof) this.#receiveRequests(this.#client, frame);
       else this.#handshake.receive(frame);
@@ -238,6 +246,11 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     const { clock, restriction } = this.#ports;
     this.#timer =
       restriction === undefined ? undefined : clock.after(RESTRICTED_MS, () => this.refuse(restriction.refusal));
+  }
+
+  #sendClock(frame: Uint8Array): void {
+    decodeReadClock(frame);
+    this.#send(encodeClock(this.#ports.clock.monotonicMs()));
   }
 
   #identify(client: AcceptedClient, frame: Uint8Array): void {
@@ -273,6 +286,9 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     const { restriction, requests } = this.#ports;
     if (restriction !== undefined && !this.#isServed(request)) {
       requests.reject(client.principal, request, restriction.refusal, this);
+    } else if (request.arriveByMs !== undefined && request.arriveByMs < requests.clock.monotonicMs()) {
+      this.#senders?.observe(request);
+      this.fail(request.number, lateArrival);
     } else if (this.#hasTooManyOpen(request)) {
       const problem = `this client has too many pending requests: ${this.#open.size} (${this.#openBytes} bytes)`;
       requests.reject(client.principal, request, { code: 'OVERLOADED', problem }, this);
@@ -354,11 +370,16 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     if (replies.length === 0 || this.#state === 'closed') return;
     this.#replies = [];
     this.#repliesBytes = 0;
-    this.#channel.send(...encodeReplyFrame(replies));
+    this.#send(...encodeReplyFrame(replies));
+  };
+
+  /** Sends a frame that the client has asked for, and stops reading if it leaves too many unread. */
+  #send(...parts: Uint8Array[]): void {
+    this.#channel.send(...parts);
     if (this.#isPaused || this.#channel.queuedBytes <= QUEUED_BYTES_MAX) return;
     this.#isPaused = true;
     this.#channel.pause();
-  };
+  }
 
   #drained(): void {
     if (!this.#isPaused || this.#channel.queuedBytes > QUEUED_BYTES_MAX / 2) return;

@@ -30,9 +30,11 @@ import {
   type Welcome,
   type WriteSender,
 } from '@holdfast/protocol';
+import type { Clock } from '@holdfast/replica';
 import type { Channel } from '@holdfast/transport';
 
 export interface HandshakePorts {
+  readonly clock: Clock;
   readonly selfPeerId: string;
   readonly clusterId: string;
   readonly authenticator: Authenticator;
@@ -126,11 +128,17 @@ export class ClientHandshake {
         const authCode = verifier === undefined ? null : nodeAuthCode(verifier, transcript);
         const { wallMs } = extensions;
         const welcome = this.#ports.welcome(Number.isFinite(wallMs) ? Math.floor(Number(wallMs)) : undefined);
+        const clockMs = Math.floor(this.#ports.clock.monotonicMs());
         const offered = {
           largeFrames: true,
           identifyFrames: true,
           limitPrefixes: true,
-          ...(extensions.proxy !== undefined && { cancelFrames: true, batchedGets: true, proxySettings: true }),
+          ...(extensions.proxy !== undefined && {
+            cancelFrames: true,
+            batchedGets: true,
+            proxySettings: true,
+            clockMs,
+          }),
         };
         const advice = extensions.adviceNotices === true ? this.#ports.advice() : null;
         const about = { ...welcome, extensions: { ...welcome.extensions, ...offered, ...(advice && { advice }) } };

@@ -25,6 +25,9 @@ export const frameKinds = {
   cancel: 11,
   advice: 12,
   identify: 13,
+  'timed-requests': 14,
+  'read-clock': 15,
+  clock: 16,
 } as const;
 export type FrameKind = keyof typeof frameKinds;
 const kindsByCode = new Map<number | undefined, string>(Object.entries(frameKinds).map(([name, code]) => [code, name]));
@@ -33,6 +36,8 @@ export const FRAME_VERSION = 1;
 export const FRAME_HEAD_BYTES = 4;
 /** Bytes of a request in a frame besides its body: number u32, code u8, timeout u32, two f64, body length u32. */
 export const REQUEST_HEAD_BYTES = 29;
+/** In a `timed-requests` frame, an f64 follows: `arriveByMs`, or infinity. */
+const TIMED_HEAD_BYTES = REQUEST_HEAD_BYTES + 8;
 /** Bytes of a reply in a frame besides its body: number u32, status u8, body length u32. */
 export const REPLY_HEAD_BYTES = 9;
 
@@ -55,11 +60,14 @@ export function frameKind(frame: Uint8Array): FrameKind {
 }
 
 /**
- * Encodes requests as the parts of one frame. Callers can compute its size in advance with `REQUEST_HEAD_BYTES`.
+ * Encodes requests as the parts of one frame, which is `timed-requests` if any of them has `arriveByMs`.
  * @throws {RequestError} TOO_LARGE if the requests do not fit in one frame
  */
 export function encodeRequestFrame(requests: readonly WireRequest[]): Uint8Array[] {
-  const writer = new ItemWriter('requests', requests.length, REQUEST_HEAD_BYTES, (i) => requests[i]?.body.length ?? 0);
+  const isTimed = requests.some(({ arriveByMs }) => arriveByMs !== undefined);
+  const kind = isTimed ? 'timed-requests' : 'requests';
+  const headBytes = isTimed ? TIMED_HEAD_BYTES : REQUEST_HEAD_BYTES;
+  const writer = new ItemWriter(kind, requests.length, headBytes, (i) => requests[i]?.body.length ?? 0);
   for (const request of requests) {
     const { view, at } = writer.head();
     view.setUint32(at, request.number);
@@ -68,6 +76,7 @@ export function encodeRequestFrame(requests: readonly WireRequest[]): Uint8Array
     view.setFloat64(at + 9, request.sequence);
     view.setFloat64(at + 17, request.lowestUnanswered);
     view.setUint32(at + 25, request.body.length);
+    if (isTimed) view.setFloat64(at + 29, request.arriveByMs ?? Number.POSITIVE_INFINITY);
     writer.body(request.body);
   }
   return writer.parts;
@@ -78,13 +87,15 @@ export function encodeRequestFrame(requests: readonly WireRequest[]): Uint8Array
  * @throws {RequestError} VALIDATION, UPGRADE_REQUIRED
  */
 export function decodeRequestFrame(frame: Uint8Array): WireRequest[] {
-  const view = openItems(frame, 'requests');
+  const isTimed = frame[0] === frameKinds['timed-requests'];
+  const view = openItems(frame, isTimed ? 'timed-requests' : 'requests');
+  const headBytes = isTimed ? TIMED_HEAD_BYTES : REQUEST_HEAD_BYTES;
   const requests: WireRequest[] = [];
   let at = FRAME_HEAD_BYTES;
   for (let left = view.getUint16(2); left > 0; left--) {
-    if (at + REQUEST_HEAD_BYTES > frame.length) throw malformed('the request frame', 'it ends too early');
+    if (at + headBytes > frame.length) throw malformed('the request frame', 'it ends too early');
     const bodyBytes = view.getUint32(at + 25);
-    const bodyFrom = at + REQUEST_HEAD_BYTES;
+    const bodyFrom = at + headBytes;
     if (bodyBytes > frame.length - bodyFrom) throw malformed('the request frame', 'a request is longer than the frame');
     const sequence = view.getFloat64(at + 9);
     const lowestUnanswered = view.getFloat64(at + 17);
@@ -97,6 +108,7 @@ export function decodeRequestFrame(frame: Uint8Array): WireRequest[] {
       timeoutMs: view.getUint32(at + 5),
       sequence,
       lowestUnanswered,
+      arriveByMs: isTimed ? view.getFloat64(at + 29) : undefined,
       body: frame.subarray(bodyFrom, bodyFrom + bodyBytes),
     });
     at = bodyFrom + bodyBytes;
@@ -167,7 +179,7 @@ class ItemWriter {
   #at = FRAME_HEAD_BYTES;
   #cut = 0;
 
-  constructor(kind: 'requests' | 'replies', count: number, headBytes: number, bodyBytes: (i: number) => number) {
+  constructor(kind: FrameKind, count: number, headBytes: number, bodyBytes: (i: number) => number) {
     let gathered = FRAME_HEAD_BYTES + count * headBytes;
     let total = gathered;
     for (let i = 0; i < count; i++) {

@@ -196,6 +196,29 @@ export function decodeCancel(bytes: Uint8Array): number {
   return number;
 }
 
+/** Asks a node for a `clock` frame. Only for a node that sent the extension `clockMs`. */
+export function encodeReadClock(): Uint8Array {
+  return frame('read-clock', encodeArray([]));
+}
+
+/** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
+export function decodeReadClock(bytes: Uint8Array): void {
+  open(bytes, 'read-clock').end();
+}
+
+/** The node's monotonic time, rounded down. */
+export function encodeClock(clockMs: number): Uint8Array {
+  return frame('clock', encodeArray([Math.floor(clockMs)]));
+}
+
+/** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
+export function decodeClock(bytes: Uint8Array): number {
+  const fields = open(bytes, 'clock');
+  const clockMs = fields.integer('clockMs');
+  fields.end();
+  return clockMs;
+}
+
 type ClientId = Pick<RequestIdentity, 'clientId' | 'createdMs'>;
 const identifyPart = parts.members<ClientId>({ clientId: clientIdPart, createdMs: parts.integer });
 

@@ -26,6 +26,8 @@ export interface WireRequest {
   /** A write's sequence number; 0 for queries. */
   readonly sequence: number;
   readonly lowestUnanswered: number;
+  /** The node refuses the request if it reads it after this time on its own clock. Only for a node that sent `clockMs`. */
+  readonly arriveByMs?: number | undefined;
   readonly body: Uint8Array;
 }
 

@@ -75,6 +75,7 @@ export class LateWrites implements Scenario {
       const hasProxies = proxies.machines.length > 0;
       await abandonNatively(this.#world, this.#machines, this.#random);
       if (hasProxies && this.#random.chance(0.5)) await this.#startBehindSocket();
+      if (hasProxies && this.#random.chance(0.5)) await this.#saveOverSlowLinks();
       if (hasProxies) await overwrites.round();
       await (hasProxies ? this.#random.pick(rounds)() : this.#freeze());
     } while (!this.#isOver);
@@ -175,11 +176,7 @@ export class LateWrites implements Scenario {
    * because the client may have logged out elsewhere.
    */
   async #startBehindSocket(): Promise<void> {
-    const proxy = new ProxyMachine(
-      this.#world,
-      'restarted',
-      this.#machines.map(({ hostAddress }) => hostAddress),
-    );
+    const proxy = this.#newProxy('restarted');
     proxy.start(() => {
       const id = this.#newId();
       queueMicrotask(this.#sendRedis(proxy, id, 'save').close);
@@ -187,6 +184,32 @@ export class LateWrites implements Scenario {
     });
     await this.#world.scheduler.sleep(500);
     await proxy.stop();
+  }
+
+  /** Delays a proxy's write, and its cancellation, beyond the client's timeout. The nodes must refuse it unaided. */
+  async #saveOverSlowLinks(): Promise<void> {
+    const { scheduler, network } = this.#world;
+    const proxy = this.#newProxy('distant');
+    proxy.start();
+    await scheduler.sleep(50);
+    const id = this.#newId();
+    await this.#attempt(proxy, id, 'logout', TIMEOUT_MS);
+    const links = this.#machines.map(({ name }) => network.link(proxy.name, name));
+    const lagMs = this.#random.between(TIMEOUT_MS, 1.5 * TIMEOUT_MS);
+    for (const link of links) link.lagMs = () => lagMs;
+    await this.#attempt(proxy, id, 'save', TIMEOUT_MS);
+    await scheduler.sleep(TIMEOUT_MS);
+    // The end of the fault phase heals all links, and lets the write arrive in time.
+    if (links.every((link) => link.lagMs !== undefined))
+      this.#loggedOut.set(id, `a save that was delayed by ${lagMs} ms`);
+    for (const link of links) link.lagMs = undefined;
+    proxy.crash(false);
+  }
+
+  /** A proxy that only this scenario uses, and that no fault reaches. */
+  #newProxy(name: string): ProxyMachine {
+    const nodes = this.#machines.map(({ hostAddress }) => hostAddress);
+    return new ProxyMachine(this.#world, name, nodes);
   }
 
   /** Stalls a proxy's links, so that its writes to one node arrive after its later writes to another. */
@@ -253,8 +276,8 @@ export class LateWrites implements Scenario {
   }
 
   /**
-   * Whether writes may be delayed between this proxy and the nodes. Nodes cannot detect such a delay, so a late save
-   * could undo a logout that went through another proxy.
+   * Whether this proxy may be unable to cancel a write. A save that has reached a node in time, and waits there,
+   * could then undo a logout that went through another proxy.
    */
   #mayDelay(server: Server): boolean {
     const { faults } = this.#world.profile;

@@ -36,8 +36,8 @@ export const requestBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/proxy/src/relay.ts',
-        find: 'upstream.request(request, { timeoutMs: deadlineMs - nowMs, signal })',
-        replace: `upstream.request(request, { timeoutMs: deadlineMs - nowMs, signal }).catch((error) =>
+        find: 'upstream.request(request, options)',
+        replace: `upstream.request(request, options).catch((error) =>
           failureOf(error).code === 'OUTCOME_UNKNOWN' ? upstream.request(request, { timeoutMs, signal }) : Promise.reject(error))`,
       },
     ],
@@ -55,6 +55,20 @@ export const requestBugs: readonly PlantedBug[] = [
       },
     ],
     options: { workload: 'late-writes', nodes: 3, faults: [] },
+    foundBy: ['no late write'],
+  },
+  {
+    name: 'late write: a node ignores the arrival deadline',
+    source: 'a process can be paused between a check and its use',
+    breaks: 'a write that was delayed on its way from a proxy is applied after its client has given up',
+    patches: [
+      {
+        file: 'packages/node/src/clients/client-connection.ts',
+        find: 'request.arriveByMs < requests.clock.monotonicMs()',
+        replace: 'false',
+      },
+    ],
+    options: { workload: 'late-writes', nodes: 3, proxies: 1, faults: [] },
     foundBy: ['no late write'],
   },
   {
