@@ -93,8 +93,7 @@ async function salvage(
   const { engine, salvage: before } = await openSalvageBase(sources);
   await engines.release(engine);
   const logUpTo = (index: LogIndex) => (log === undefined ? [] : commandEntries(log, 0, index + 1));
-  const isLossy = before !== undefined && LossyReplay.isNeededAfter(before);
-  const lossy = isLossy ? await LossyReplay.open(engine, options, before, logUpTo) : undefined;
+  const lossy = before && (await LossyReplay.open(engine, options, before, logUpTo));
   const replayer = lossy ?? exactReplayer(await SessionMachine.open(engine, options));
   const { machine } = replayer;
   const continues = log !== undefined && isCovered(machine, log);
@@ -112,7 +111,7 @@ async function salvage(
   // The entries that were not replayed may hold acknowledged writes in two cases: there is a gap between the state and
   // the log, or the replay failed on a damaged state. An entry that fails on an intact state fails on every node, so
   // neither it nor a later entry was ever applied.
-  const hasLostWrites = !continues || later.length > 0 || (isLossy && failure !== undefined);
+  const hasLostWrites = !continues || later.length > 0 || (lossy?.isExact === false && failure !== undefined);
   const lostWrites = hasLostWrites ? (entries?.writes ?? []) : [];
   const lostIds = new Set(lostWrites.flatMap(({ ids }) => ids));
   const lostUsers = new Set(lostWrites.map(({ user }) => user));

@@ -5,7 +5,7 @@ import { isLive, logicalBytes } from '../records/session-record.ts';
 import type { Context } from './context.ts';
 import { entryWorkBytes } from './entry-budget.ts';
 
-const endedBytesMax = new Threshold('sessions.endedBytes', limits.endedBytesPerCommandMax, [1, 4_096]);
+export const endedBytesMax = new Threshold('sessions.endedBytes', limits.endedBytesPerCommandMax, [1, 4_096]);
 
 /**
  * Removes sessions in order until their data reaches `endedBytesMax`, so that one command cannot fill the event log

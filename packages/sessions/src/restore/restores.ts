@@ -13,7 +13,7 @@ import type { MachineState } from '../machine-state.ts';
 import { MissedDeletions } from './missed-deletions.ts';
 import { ProposalCheck } from './proposal-check.ts';
 import { finishRestore, type RestoreMoverPorts } from './restore-mover.ts';
-import { isMoving } from './restore-state.ts';
+import { isMoving, type RestoreState } from './restore-state.ts';
 import { Tombstones } from './tombstones.ts';
 import { Version5Marks } from './version-5-marks.ts';
 
@@ -48,6 +48,11 @@ export class Restores {
    */
   get isMoving(): boolean {
     return isMoving(this.#ports.state.restore);
+  }
+
+  get unfinished(): RestoreState | undefined {
+    const { restore } = this.#ports.state;
+    return restore === null || restore.phase === 'done' ? undefined : restore;
   }
 
   get refusal(): Failure | undefined {

@@ -13,6 +13,7 @@ import { isAccessOf } from '../records/access-table.ts';
 import { TOMBSTONE_BYTES } from '../restore/tombstones.ts';
 import { writeFixedItem, writeRowItem, writeSessionItem, writeUserIndexItem } from '../snapshots/row-items.ts';
 import { type ItemBytes, itemKinds } from '../snapshots/snapshot-items.ts';
+import { sessionEnd, userIndexEnd } from './directory-rebuild.ts';
 import { loadReadableSegment, SetDamage } from './readable-segments.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
@@ -30,8 +31,18 @@ export function readCheckpoint(engine: Engine, hashBytes: HashBytes): Checkpoint
   layout.list('obsolete ranges');
   const sets = layout.list('run sets');
   const damages = new Map<RunSet, SetDamage>();
+  const { sessions, userIndexes } = store.tables;
+  const valueEnds = new Map([
+    [sessions.stored, sessionEnd],
+    [userIndexes.stored, userIndexEnd],
+  ]);
   for (const set of Object.values(store.tables).flatMap(({ stored, overflow }) => [stored, overflow])) {
-    const source = { set, damage: new SetDamage(), holdsSessions: set === store.tables.sessions.stored };
+    const source = {
+      set,
+      damage: new SetDamage(),
+      holdsSessions: set === sessions.stored,
+      valueEnd: valueEnds.get(set),
+    };
     damages.set(set, source.damage);
     // Older versions have fewer tables.
     if (sets.left === 0) continue;

@@ -1,6 +1,9 @@
 /**
  * Replays a log on a state that has lost records. A write is skipped if its outcome could depend on anything lost or
  * doubtful. Every session that a skipped write may have changed becomes doubtful, and is dropped after the replay.
+ *
+ * If only per-user indexes were lost, the replay is exact until a write depends on something that their rebuilding could
+ * not recover.
  */
 import {
   affectedUsers,
@@ -11,6 +14,7 @@ import {
   type EffectsCommand,
   type Failure,
   type KeyRead,
+  limits,
   needsSpace,
   sinceVersion,
   usersOf,
@@ -18,10 +22,13 @@ import {
 import type { Engine } from '@holdfast/storage';
 import { entryWorkBytes } from '../commands/entry-budget.ts';
 import { namedIds, unwrapped } from '../commands/named-ids.ts';
+import { endedBytesMax } from '../commands/remove-within-budget.ts';
 import { LOOKUP_BYTES } from '../commands/work-meter.ts';
+import type { TableStore } from '../engine/table-store.ts';
 import type { CommandFilter } from '../entry-applier.ts';
 import type { LoaderOptions } from '../machine-loader.ts';
-import { UserIndexes } from '../records/user-indexes.ts';
+import { type UserIndex, UserIndexes } from '../records/user-indexes.ts';
+import type { RestoreState } from '../restore/restore-state.ts';
 import { SessionMachine } from '../session-machine.ts';
 import type { LogEntry, SessionMachineOptions, SessionRecord } from '../types.ts';
 import { type LoggedWrite, loggedWrite } from './logged-writes.ts';
@@ -42,8 +49,10 @@ export class LossyReplay {
   /** The mode of a committed restore that the replay skipped. If it skipped several, `replace` takes precedence. */
   lostRestore: 'merge' | 'replace' | undefined;
   readonly openRestores = new Map<string, 'merge' | 'replace'>();
+  /** Whether every command so far has had its original outcome, on a state that lacks no record. */
+  isExact = true;
   readonly #salvage: Salvage;
-  readonly #userIndexes: UserIndexes;
+  readonly #store: TableStore;
   readonly #drift: RevisionDrift;
   readonly #clients: LostClients | undefined;
   /** Users whose session indexes may be wrong. */
@@ -66,30 +75,17 @@ export class LossyReplay {
   /** Upper bounds on what skipped writes would have added to quota usage and the current entry's work. */
   readonly #uncounted = { sessions: 0, sizeBytes: 0, workBytes: 0 };
 
-  private constructor(
-    machine: SessionMachine,
-    userIndexes: UserIndexes,
-    salvage: Salvage,
-    applied: Iterable<LogEntry>,
-  ) {
-    const { survivingClients, restore } = salvage;
+  private constructor(machine: SessionMachine, store: TableStore, salvage: Salvage, applied: Iterable<LogEntry>) {
+    const { survivingClients, restore, lostIdsByUser, reorderedUsers } = salvage;
     this.machine = machine;
     this.#salvage = salvage;
-    this.#userIndexes = userIndexes;
+    this.#store = store;
     this.#drift = new RevisionDrift(machine);
     this.#clients = survivingClients && new LostClients(survivingClients, machine.logTimeMs, applied);
-    this.#doubtfulUsers = new Set(salvage.lostIdsByUser.keys());
+    this.#doubtfulUsers = new Set([...lostIdsByUser.keys()].filter((user) => !reorderedUsers.has(user)));
     this.#sessionBytesMax = salvage.lostBytes;
-    if (restore?.phase === 'staging') this.openRestores.set(restore.id, restore.mode);
-    else if (restore !== undefined) this.#loseRestore(restore.mode);
-  }
-
-  static isNeededAfter(salvage: Salvage): boolean {
-    const { systemRecords, survivingClients, restore } = salvage;
-    if (hasLostSessions(salvage) || salvage.hasDroppedPages) return true;
-    // A rebuilt index may track sessions that the lost one did not, which changes the outcome of writes by user.
-    if (!salvage.areUsersKnown) return true;
-    return salvage.tombstones + systemRecords > 0 || !!survivingClients || !!restore;
+    const hasLostRecords = hasLostSessions(salvage) || salvage.tombstones + salvage.systemRecords > 0;
+    if (hasLostRecords || salvage.hasDroppedPages || survivingClients || restore) this.#becomeLossy(restore);
   }
 
   /**
@@ -102,14 +98,11 @@ export class LossyReplay {
     salvage: Salvage,
     logUpTo: (index: number) => Iterable<LogEntry>,
   ): Promise<LossyReplay> {
-    let userIndexes: UserIndexes | undefined;
-    const loader: LoaderOptions = {
-      ...options,
-      onLoaded: ({ tables }) => (userIndexes = new UserIndexes(tables.userIndexes)),
-    };
+    let store: TableStore | undefined;
+    const loader: LoaderOptions = { ...options, onLoaded: (loaded) => (store = loaded) };
     const machine = await SessionMachine.open(engine, loader);
-    if (userIndexes === undefined) throw new Error('the engine holds no checkpoint');
-    return new LossyReplay(machine, userIndexes, salvage, logUpTo(machine.appliedIndex));
+    if (store === undefined) throw new Error('the engine holds no checkpoint');
+    return new LossyReplay(machine, store, salvage, logUpTo(machine.appliedIndex));
   }
 
   apply(entry: LogEntry): void {
@@ -124,6 +117,10 @@ export class LossyReplay {
   readonly #filter: CommandFilter = (logged, decoded, workBytes, run) => {
     const { machine } = this;
     const command = unwrapped(logged.operationCode, logged.body);
+    if (this.isExact) {
+      if (command === undefined || !this.#dependsOnLostIndex(command, workBytes)) return run(decoded, logged.identity);
+      this.#becomeLossy(machine.restores.unfinished);
+    }
     const isOfLostClient = logged.identity !== undefined && this.#clients?.includes(logged.identity) === true;
     const identity = isOfLostClient ? { ...logged.identity, createdMs: machine.logTimeMs } : logged.identity;
     if (command === undefined || (identity !== undefined && machine.replyTo(identity) !== undefined)) {
@@ -157,6 +154,37 @@ export class LossyReplay {
     for (const id of ids) this.#drift.noteWritten(id);
     return reply;
   };
+
+  /** @param restore an unfinished restore, whose remaining commands will be skipped */
+  #becomeLossy(restore: RestoreState | undefined): void {
+    this.isExact = false;
+    if (restore?.phase === 'staging') this.openRestores.set(restore.id, restore.mode);
+    else if (restore !== undefined) this.#loseRestore(restore.mode);
+  }
+
+  #dependsOnLostIndex(command: Command, workBytes: number): boolean {
+    // The size of an index counts as work, so it can decide whether a command still fits into its entry.
+    if (this.#doubtfulUsers.size > 0 && this.#mayExceedWork(workBytes)) return true;
+    return affectedUsers(command).some((user) => this.#isIndexInDoubt(user, command));
+  }
+
+  /** Whether the user's original index could have given the command another outcome. */
+  #isIndexInDoubt(user: string, command: Command): boolean {
+    if (this.#doubtfulUsers.has(user)) return true;
+    if (!this.#salvage.reorderedUsers.has(user)) return false;
+    const { ids, untracked } = this.#indexOf(user);
+    // The order matters in two cases. A deletion that is not atomic stops partway through a large amount of data.
+    if (command.type === 'delete-by-user' && this.machine.version < sinceVersion.atomicRevocation)
+      return endedBytesMax.isReachedBy(ids.reduce((sum, id) => sum + this.#sizeOf([id]), 0));
+    // And a login under a limit with a prefix displaces the earliest session from an index that has overflowed.
+    const mayOverflow = untracked > 0 || ids.length + namedIds(command).length > limits.sessionsPerUserMax;
+    return mayOverflow && usersOf(command).some((change) => change.action === 'assign' && change.limit?.prefix);
+  }
+
+  /** Looks up the table each time, because a restore swaps in a new one. */
+  #indexOf(user: string): UserIndex {
+    return new UserIndexes(this.#store.tables.userIndexes).get(user);
+  }
 
   /** Whether to skip the command: it is part of a restore, or is maintenance whose effect on the revision is unknown. */
   #skipsMaintenance(command: Command): boolean {
@@ -216,11 +244,12 @@ export class LossyReplay {
       return this.#drift.max > 0 && revision !== null && (index === undefined || !this.#areEffectsInStep);
     }
     if (command.type === 'create-token') return this.#doubtfulTokens.has(command.name);
-    const areIndexesKnown = this.#salvage.areUsersKnown && this.lostRestore === undefined;
+    const areLostUsersKnown = this.#salvage.areUsersKnown || !hasLostSessions(this.#salvage);
+    const areIndexesKnown = areLostUsersKnown && this.lostRestore === undefined;
     return (
       command.type === 'evict' ||
       ids.some((id) => this.#isDoubtful(id) || (this.#overwritten.has(id) && this.#dependsOnCreation(command))) ||
-      users.some((user) => !areIndexesKnown || this.#doubtfulUsers.has(user)) ||
+      users.some((user) => !areIndexesKnown || this.#isIndexInDoubt(user, command)) ||
       this.#drift.affects(command)
     );
   }
@@ -228,7 +257,7 @@ export class LossyReplay {
   /** Whether the write may originally have been refused by a quota, or by the limit on work per log entry. */
   #mayHitLimit({ operationCode, body }: BatchCommand, ids: readonly string[], workBytes: number): boolean {
     const uncounted = this.#uncounted;
-    if (entryWorkBytes.isReachedBy(2 * workBytes + uncounted.workBytes)) return true;
+    if (this.#mayExceedWork(workBytes)) return true;
     if (uncounted.sessions === 0 || !needsSpace(operationCode)) return false;
     const addedBytes = uncounted.sizeBytes + body.length + ids.length * (this.#sizeOf(ids) + LOOKUP_BYTES);
     return this.machine.quotas.all.some(
@@ -239,10 +268,14 @@ export class LossyReplay {
     );
   }
 
+  #mayExceedWork(workBytes: number): boolean {
+    return entryWorkBytes.isReachedBy(2 * workBytes + this.#uncounted.workBytes);
+  }
+
   #skip(logged: BatchCommand, command: Command, ids: readonly string[], users: readonly string[]): void {
     const doubted = new Set(ids);
     for (const user of users) {
-      const userIndex = this.#userIndexes.get(user);
+      const userIndex = this.#indexOf(user);
       for (const id of userIndex.ids) doubted.add(id);
       if (userIndex.untracked > 0) this.#droppedUsers.add(user);
     }

@@ -5,7 +5,7 @@ import type { Fields } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
 import { bitmapKey, Directory, isSet, Row, Run, type RunSet, type Segment } from '@holdfast/tables';
 import { HIDDEN_ID_BYTE, textOf } from '../bytes.ts';
-import { rebuildDirectory } from './directory-rebuild.ts';
+import { rebuildDirectory, type ValueEnd } from './directory-rebuild.ts';
 import { unlessDamaged } from './unless-damaged.ts';
 
 /** Records are stored in the order of their shard, then of their ID. */
@@ -30,6 +30,8 @@ export class SetDamage {
   /** The key hashes of the lost rows, where known. */
   readonly hashes = new Set<number>();
   hasUnknownHashes = false;
+  /** The sizes of the live rows in unreadable blocks, by key hash. Null if several of them share the hash. */
+  readonly rowBytes = new Map<number, number | null>();
   readonly ranges: UnreadableRange[] = [];
   /** The IDs of readable rows whose bitmap of live rows is lost or outdated. They may have been deleted, so are dropped. */
   readonly doubtfulIds: string[] = [];
@@ -38,17 +40,19 @@ export class SetDamage {
 interface SegmentSource {
   readonly set: RunSet;
   readonly damage: SetDamage;
-  /** Whether the table's rows are sessions. If so, their keys are text, and a lost directory can be rebuilt. */
+  /** Whether the table's rows are sessions. If so, their keys are text. */
   readonly holdsSessions: boolean;
+  /** Undefined if a lost directory cannot be rebuilt. */
+  readonly valueEnd: ValueEnd | undefined;
 }
 
 /** @param fields the segment's entry in the checkpoint's manifest: its directory's block and its live row count */
 export function loadReadableSegment(source: SegmentSource, fields: Fields): void {
-  const { set, damage, holdsSessions } = source;
+  const { set, damage, valueEnd } = source;
   const { io } = set;
   const [lastBlock, liveRows] = [fields.integer('directory'), fields.integer('live rows')];
   const stored = unlessDamaged(() => directoryIn(io.read(lastBlock).bytes));
-  const rebuilt = stored === undefined && holdsSessions ? rebuildDirectory(set, lastBlock) : undefined;
+  const rebuilt = stored === undefined && valueEnd ? rebuildDirectory(set, lastBlock, valueEnd) : undefined;
   const directory = stored ?? rebuilt?.directory;
   damage.isFound ||= stored === undefined;
   damage.hasUnknownHashes ||= directory === undefined || rebuilt?.isTruncated === true;
@@ -127,7 +131,11 @@ class SegmentScan {
     const wanted = ordinals.filter((ordinal) => isSet(live, ordinal));
     this.#seenRows += wanted.length;
     if (rows === undefined) {
-      for (const ordinal of wanted) damage.hashes.add(directory.hashOf(ordinal));
+      for (const ordinal of wanted) {
+        const hash = directory.hashOf(ordinal);
+        damage.hashes.add(hash);
+        damage.rowBytes.set(hash, damage.rowBytes.has(hash) ? null : directory.sizeOf(ordinal));
+      }
       this.#lostRows += wanted.length;
       return;
     }

@@ -51,6 +51,8 @@ export interface Salvage {
   readonly lostIdsByUser: ReadonlyMap<string, readonly string[]>;
   /** Whether `lostIdsByUser` has every lost session that had a user. */
   readonly areUsersKnown: boolean;
+  /** The users whose rebuilt index is known to differ from the lost one at most in its order. */
+  readonly reorderedUsers: ReadonlySet<string>;
   /** The number of lost tombstones and other records of deletions. */
   readonly tombstones: number;
   /** The number of lost records of clients, events, restores and read counts. */
@@ -108,7 +110,8 @@ export async function salvageCheckpoint(
   unwanted?: Unwanted,
 ): Promise<Salvage> {
   const problems = new Map([...checkpoint.lostIds()].map((id) => [id, UNREADABLE]));
-  const salvaged = await salvage(checkpoint.state, () => checkpoint.items(), hashBytes, unwanted, problems);
+  const { rowBytes } = checkpoint.damageOf('userIndexes');
+  const salvaged = await salvage(checkpoint.state, () => checkpoint.items(), hashBytes, unwanted, problems, rowBytes);
   const { ranges, hashes, hasUnknownHashes } = checkpoint.damageOf('sessions');
   const areHashesKnown = !hasUnknownHashes && (hashes.size > 0 || salvaged.unidentified === 0);
   const droppedHashes = salvaged.dropped.map(({ id }) => hashId(id));
@@ -123,13 +126,17 @@ export async function salvageCheckpoint(
   };
 }
 
-/** @param problems the reason for each dropped session, by ID. This function adds to it. */
+/**
+ * @param problems the reason for each dropped session, by ID. This function adds to it.
+ * @param lostIndexBytes the sizes of the lost per-user indexes, by key hash
+ */
 async function salvage(
   state: MachineState,
   read: ReadItems,
   hashBytes: HashBytes,
   unwanted?: Unwanted,
   problems = new Map<string, string>(),
+  lostIndexBytes?: ReadonlyMap<number, number | null>,
 ): Promise<Salvage> {
   const { shards } = state.counters;
   const decode = (item: Uint8Array) => unlessDamaged(() => decodeSessionItem(item, shards, hashBytes));
@@ -218,6 +225,7 @@ async function salvage(
     hasDroppedPages,
     lostIdsByUser,
     areUsersKnown: !userIndexes.hasUntracked,
+    reorderedUsers: missing === 0 ? userIndexes.fullyTrackedUsers(lostIndexBytes) : new Set(),
     tombstones: 0,
     systemRecords: 0,
     restore,

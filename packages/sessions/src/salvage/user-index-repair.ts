@@ -2,9 +2,10 @@
 
 import { viewOf } from '@holdfast/base';
 import { decodeArray, encodeArray, Fields, limits } from '@holdfast/protocol';
-import { textOf, utf8Copy } from '../bytes.ts';
+import { KEY_LENGTH_BYTES } from '@holdfast/tables';
+import { textOf, utf8, utf8Copy, utf8OfId } from '../bytes.ts';
 import { hashId } from '../hash.ts';
-import type { UserIndex } from '../records/user-indexes.ts';
+import { ID_LENGTH_BYTES, type UserIndex, userIndexAt } from '../records/user-indexes.ts';
 import type { SessionRecord } from '../types.ts';
 
 /** The difference between a user's actual sessions and those in the index. */
@@ -74,6 +75,21 @@ export class UserIndexRepair {
   missingIds(): Map<string, string[]> {
     const missing = ({ listedIds, sessions }: Rebuilt) => listedIds.filter((id) => !sessions.has(id));
     return new Map([...this.#broken].map(([user, rebuilt]) => [user, missing(rebuilt)]));
+  }
+
+  /**
+   * The users whose lost index tracked all their sessions, provided that no session is lost. An untracked session takes
+   * no space in an index, so the size of the lost row tells whether there was one.
+   * @param lostRowBytes the sizes of the lost rows, by key hash
+   */
+  fullyTrackedUsers(lostRowBytes?: ReadonlyMap<number, number | null>): Set<string> {
+    const users = new Set<string>();
+    for (const [user, { sessions }] of this.#broken) {
+      let sizeBytes = KEY_LENGTH_BYTES + utf8(user).length + userIndexAt.ids;
+      for (const id of sessions.keys()) sizeBytes += ID_LENGTH_BYTES + utf8OfId(id).length;
+      if (sizeBytes === lostRowBytes?.get(hashId(user))) users.add(user);
+    }
+    return users;
   }
 
   /** Yields the rebuilt indexes. Sessions that the old index listed keep their order, and the rest follow by age. */
