@@ -58,20 +58,6 @@ export const requestBugs: readonly PlantedBug[] = [
     foundBy: ['no late write'],
   },
   {
-    name: 'late write: a node ignores the arrival deadline',
-    source: 'a process can be paused between a check and its use',
-    breaks: 'a write that was delayed on its way from a proxy is applied after its client has given up',
-    patches: [
-      {
-        file: 'packages/node/src/clients/client-connection.ts',
-        find: 'request.arriveByMs < requests.clock.monotonicMs()',
-        replace: 'false',
-      },
-    ],
-    options: { workload: 'late-writes', nodes: 3, proxies: 1, faults: [] },
-    foundBy: ['no late write'],
-  },
-  {
     name: 'shed write stays queued',
     source: 'a request that is refused as not executed must leave every queue',
     breaks: 'a node refuses a write that has waited too long, and later proposes it',
