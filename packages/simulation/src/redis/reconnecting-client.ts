@@ -1,3 +1,4 @@
+import { Violation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
 import { isRefusal, isUnknownOutcome, type Resp, type RespClient } from './resp-client.ts';
 import type { RedisTarget } from './simulated-target.ts';
@@ -34,6 +35,7 @@ export class ReconnectingClient {
     }
     // The server could not verify the connection's token. As in Redis, a long command then gets a protocol error.
     if (/^(NOAUTH|ERR Protocol error: unauthenticated)/.test(error?.message ?? '')) {
+      if (client.isAuthenticated) throw new Violation('errors are true', `${error?.message} after a successful AUTH`);
       client.end();
       this.#client = undefined;
       return 'fail';

@@ -16,6 +16,8 @@ export class RespClient {
   /** The connection ended other than by an orderly close, so replies may be lost. */
   isBroken = false;
   hasEnded = false;
+  /** The server has accepted an AUTH. */
+  isAuthenticated = false;
   readonly #end: () => void;
   onPush: ((message: readonly Resp[]) => void) | undefined;
   readonly #write: (text: string) => void;
@@ -57,7 +59,12 @@ export class RespClient {
       });
     }
     this.#unsent += `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`;
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    return new Promise((resolve) =>
+      this.#waiting.push((reply) => {
+        this.isAuthenticated ||= args[0] === 'AUTH' && reply === 'OK';
+        resolve(reply);
+      }),
+    );
   }
 
   /** Sends a subscription in RESP3, where success arrives as a push. A reply can only be an error, so it ends the connection. */
