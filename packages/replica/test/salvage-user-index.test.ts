@@ -86,8 +86,8 @@ describe('a salvage with damage only in the index of sessions by user', () => {
     }).timeout(30_000);
   }
 
-  /** Runs `tail` after a checkpoint, and returns the IDs that survive the loss of the index's first block. */
-  async function survivors(node: Driven, tail: Command[], ids: string[]): Promise<string[]> {
+  /** Runs `tail` after a checkpoint, and returns the IDs that survive the loss of the index's first blocks. */
+  async function survivors(node: Driven, tail: Command[], ids: string[], lostBlocks = 1): Promise<string[]> {
     node.applyAll(1, logins('user-b', ['b1', 'b2']));
     node.done(1, store('key'));
     const checkpoint = node.machine.appliedIndex;
@@ -98,7 +98,7 @@ describe('a salvage with damage only in the index of sessions by user', () => {
     node.done(1, store('b3', { user: 'user-b', userLimit: { sessions: 2, whenFull: 'drop-oldest' } }));
     node.done(1, redisWrite(node, { type: 'delete', ids: ['key'] }));
     const intact = await directoryOfLog(node.log.entries, [checkpoint], checkpoint - 1);
-    const first = (await indexBlocks(intact)).slice(0, 1);
+    const first = (await indexBlocks(intact)).slice(0, lostBlocks);
     const { sessions } = await salvageWithout(intact, first, [...ids, 'key', 'b1', 'b2', 'b3']);
     return sessions.map(({ id }) => id);
   }
@@ -116,6 +116,30 @@ describe('a salvage with damage only in the index of sessions by user', () => {
       const kept = await survivors(node, [store('new', { user: 'user-a', userLimit })], ['untracked', 'new']);
       assert.deepEqual(kept, [...(isLimited ? [] : ['untracked', 'new']), 'b2', 'b3']);
     });
+  }
+
+  it('undoes no logout of a user with an untracked session if the directory is lost with the block', async () => {
+    const node = await openNode();
+    const ids = idsFrom('s', limits.sessionsPerUserMax);
+    node.applyAll(1, logins('user-a', [...ids, 'untracked']));
+    node.done(1, { type: 'delete', ids: ids.slice(1) });
+    const tail: Command[] = [
+      { type: 'delete-by-user', user: 'user-a' },
+      { type: 'delete', ids: ['untracked'] },
+    ];
+    assert.deepEqual(await survivors(node, tail, ['s0', 'untracked'], 2), []);
+  });
+
+  for (const count of [200, 2_200]) {
+    it(`undoes no deletion of ${count} untracked sessions, which is more work with the rebuilt index`, async () => {
+      const node = await openNode();
+      const tracked = idsFrom('s', limits.sessionsPerUserMax);
+      const ids = idsFrom('u'.repeat(508), count);
+      for (const login of logins('user-a', [...tracked, ...ids])) node.done(1, login);
+      node.done(1, { type: 'delete', ids: tracked });
+      const kept = await survivors(node, [effects({ type: 'delete', ids })], ids);
+      assert.deepEqual([kept.length, kept.at(0), kept.at(1)], [2, 'b2', 'b3']);
+    }).timeout(30_000);
   }
 
   it('undoes no logout if the lost order decides which session a full index stops tracking', async () => {

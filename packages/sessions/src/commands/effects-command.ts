@@ -69,8 +69,7 @@ function holds({ state, changes, times, recent }: Context, { round, position, re
  * @throws {RequestError} TOO_LARGE
  */
 function checkReplaced({ applied, changes, work }: Context, operations: readonly Effect[]): void {
-  const count = operations.reduce((sum, effect) => sum + (effect.type === 'delete' ? effect.ids.length : 1), 0);
-  if (count <= limits.txnOperationsMax) return;
+  if (countWrites(operations) <= limits.txnOperationsMax) return;
   work.bounded(() => {
     for (const effect of operations) {
       const write = effect.type === 'collection' ? effect.store : effect;
@@ -81,6 +80,10 @@ function checkReplaced({ applied, changes, work }: Context, operations: readonly
       }
     }
   });
+}
+
+export function countWrites(operations: readonly Effect[]): number {
+  return operations.reduce((sum, effect) => sum + (effect.type === 'delete' ? effect.ids.length : 1), 0);
 }
 
 export function retryExecution(): Reply {

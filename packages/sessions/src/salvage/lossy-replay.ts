@@ -20,14 +20,15 @@ import {
   usersOf,
 } from '@holdfast/protocol';
 import type { Engine } from '@holdfast/storage';
+import { countWrites } from '../commands/effects-command.ts';
 import { entryWorkBytes } from '../commands/entry-budget.ts';
 import { namedIds, unwrapped } from '../commands/named-ids.ts';
 import { endedBytesMax } from '../commands/remove-within-budget.ts';
-import { LOOKUP_BYTES } from '../commands/work-meter.ts';
+import { commandWorkBytes, LOOKUP_BYTES } from '../commands/work-meter.ts';
 import type { TableStore } from '../engine/table-store.ts';
 import type { CommandFilter } from '../entry-applier.ts';
 import type { LoaderOptions } from '../machine-loader.ts';
-import { type UserIndex, UserIndexes } from '../records/user-indexes.ts';
+import { ID_LENGTH_BYTES, type UserIndex, UserIndexes } from '../records/user-indexes.ts';
 import type { RestoreState } from '../restore/restore-state.ts';
 import { SessionMachine } from '../session-machine.ts';
 import type { LogEntry, SessionMachineOptions, SessionRecord } from '../types.ts';
@@ -76,13 +77,13 @@ export class LossyReplay {
   readonly #uncounted = { sessions: 0, sizeBytes: 0, workBytes: 0 };
 
   private constructor(machine: SessionMachine, store: TableStore, salvage: Salvage, applied: Iterable<LogEntry>) {
-    const { survivingClients, restore, lostIdsByUser, reorderedUsers } = salvage;
+    const { survivingClients, restore, lostIdsByUser, fullyTrackedUsers } = salvage;
     this.machine = machine;
     this.#salvage = salvage;
     this.#store = store;
     this.#drift = new RevisionDrift(machine);
     this.#clients = survivingClients && new LostClients(survivingClients, machine.logTimeMs, applied);
-    this.#doubtfulUsers = new Set([...lostIdsByUser.keys()].filter((user) => !reorderedUsers.has(user)));
+    this.#doubtfulUsers = new Set([...lostIdsByUser.keys()].filter((user) => !fullyTrackedUsers.has(user)));
     this.#sessionBytesMax = salvage.lostBytes;
     const hasLostRecords = hasLostSessions(salvage) || salvage.tombstones + salvage.systemRecords > 0;
     if (hasLostRecords || salvage.hasDroppedPages || survivingClients || restore) this.#becomeLossy(restore);
@@ -117,15 +118,23 @@ export class LossyReplay {
   readonly #filter: CommandFilter = (logged, decoded, workBytes, run) => {
     const { machine } = this;
     const command = unwrapped(logged.operationCode, logged.body);
+    const runAndTrack: typeof run = (replayed, identity) => {
+      const isRepeat = identity !== undefined && machine.replyTo(identity) !== undefined;
+      const reply = run(replayed, identity);
+      if (command?.type === 'effects' && command.operations.length > 0)
+        this.#areEffectsInStep =
+          !isRepeat && reply.ok && 'outcome' in reply.answer && reply.answer.outcome === 'applied';
+      return reply;
+    };
     if (this.isExact) {
-      if (command === undefined || !this.#dependsOnLostIndex(command, workBytes)) return run(decoded, logged.identity);
+      if (command === undefined || !this.#dependsOnLostIndex(command, workBytes))
+        return runAndTrack(decoded, logged.identity);
       this.#becomeLossy(machine.restores.unfinished);
     }
     const isOfLostClient = logged.identity !== undefined && this.#clients?.includes(logged.identity) === true;
     const identity = isOfLostClient ? { ...logged.identity, createdMs: machine.logTimeMs } : logged.identity;
     if (command === undefined || (identity !== undefined && machine.replyTo(identity) !== undefined)) {
-      if (command?.type === 'effects' && command.operations.length > 0) this.#areEffectsInStep = false;
-      return run(decoded, identity);
+      return runAndTrack(decoded, identity);
     }
     if (this.#skipsMaintenance(command)) return run(skipped, identity);
     if (command.type === 'expire') {
@@ -142,14 +151,11 @@ export class LossyReplay {
     const isUncertain = (): boolean => mayRepeat || this.#mayHitLimit(logged, ids, workBytes);
     if ((command.type === 'create-token' || command.type === 'revoke-token') && isUncertain())
       this.#doubtfulTokens.add(command.name);
-    if (isChecked && (isUncertain() || this.#mayDiffer(command, ids, users))) {
+    if (isChecked && (isUncertain() || this.#mayBeTooLarge(command) || this.#mayDiffer(command, ids, users))) {
       this.#skip(logged, command, ids, users);
       return run(skipped, identity);
     }
-    const reply = run(command.type === 'effects' ? this.#withoutDoubts(logged, command) : decoded, identity);
-    if (command.type === 'effects' && command.operations.length > 0) {
-      this.#areEffectsInStep = reply.ok && 'outcome' in reply.answer && reply.answer.outcome === 'applied';
-    }
+    const reply = runAndTrack(command.type === 'effects' ? this.#withoutDoubts(logged, command) : decoded, identity);
     for (const id of overwritten) if (machine.get(id) === undefined) this.#overwritten.delete(id);
     for (const id of ids) this.#drift.noteWritten(id);
     return reply;
@@ -165,13 +171,35 @@ export class LossyReplay {
   #dependsOnLostIndex(command: Command, workBytes: number): boolean {
     // The size of an index counts as work, so it can decide whether a command still fits into its entry.
     if (this.#doubtfulUsers.size > 0 && this.#mayExceedWork(workBytes)) return true;
-    return affectedUsers(command).some((user) => this.#isIndexInDoubt(user, command));
+    return this.#mayBeTooLarge(command) || affectedUsers(command).some((user) => this.#isIndexInDoubt(user, command));
+  }
+
+  /** Whether the size of a doubtful index could decide if a transaction exceeds the limit on work per command. */
+  #mayBeTooLarge(command: Command): boolean {
+    const writes = command.type === 'effects' ? countWrites(command.operations) : limits.txnOperationsMax;
+    if (command.type !== 'txn' && writes <= limits.txnOperationsMax) return false;
+    const ids = namedIds(command);
+    const owners = ids.flatMap((id) => this.machine.get(id)?.user ?? []);
+    const sessionBytes = WORK_PER_BYTE * (this.#sizeOf(ids) + LOOKUP_BYTES);
+    return [...new Set([...owners, ...usersOf(command).map(({ user }) => user)])].some(
+      (user) =>
+        this.#doubtfulUsers.has(user) &&
+        commandWorkBytes.isReachedBy(writes * (sessionBytes + 2 * this.#indexBytesMax(user))),
+    );
+  }
+
+  /** The size of an index that lists all of a user's sessions, or infinity if they are not known. */
+  #indexBytesMax(user: string): number {
+    const { ids, untracked } = this.#indexOf(user);
+    if (untracked > 0) return Number.POSITIVE_INFINITY;
+    const lostIds = this.#salvage.lostIdsByUser.get(user) ?? [];
+    return [...ids, ...lostIds].reduce((sum, id) => sum + ID_LENGTH_BYTES + Buffer.byteLength(id), 0);
   }
 
   /** Whether the user's original index could have given the command another outcome. */
   #isIndexInDoubt(user: string, command: Command): boolean {
     if (this.#doubtfulUsers.has(user)) return true;
-    if (!this.#salvage.reorderedUsers.has(user)) return false;
+    if (!this.#salvage.fullyTrackedUsers.has(user)) return false;
     const { ids, untracked } = this.#indexOf(user);
     // The order matters in two cases. A deletion that is not atomic stops partway through a large amount of data.
     if (command.type === 'delete-by-user' && this.machine.version < sinceVersion.atomicRevocation)

@@ -52,7 +52,7 @@ export interface Salvage {
   /** Whether `lostIdsByUser` has every lost session that had a user. */
   readonly areUsersKnown: boolean;
   /** The users whose rebuilt index is known to differ from the lost one at most in its order. */
-  readonly reorderedUsers: ReadonlySet<string>;
+  readonly fullyTrackedUsers: ReadonlySet<string>;
   /** The number of lost tombstones and other records of deletions. */
   readonly tombstones: number;
   /** The number of lost records of clients, events, restores and read counts. */
@@ -225,7 +225,7 @@ async function salvage(
     hasDroppedPages,
     lostIdsByUser,
     areUsersKnown: !userIndexes.hasUntracked,
-    reorderedUsers: missing === 0 ? userIndexes.fullyTrackedUsers(lostIndexBytes) : new Set(),
+    fullyTrackedUsers: missing === 0 ? userIndexes.fullyTrackedUsers(lostIndexBytes) : new Set(),
     tombstones: 0,
     systemRecords: 0,
     restore,
