@@ -11,7 +11,6 @@ import {
   encodeCancel,
   encodeIdentify,
   encodeQuery,
-  encodeReadClock,
   encodeRequestFrame,
   type Failure,
   frameKind,
@@ -29,13 +28,12 @@ import {
   type WireRequest,
 } from '@holdfast/protocol';
 import type { Channel, Dialler } from '@holdfast/transport';
-import { arrivalGraceMs } from './arrival-deadlines.ts';
+import { ArrivalDeadlines } from './arrival-deadlines.ts';
 import type { ClientClock, Environment } from './environment.ts';
 import type { Epochs } from './epochs.ts';
 import { handshake } from './handshake.ts';
 import type { Identity } from './identity.ts';
 import { isMovable, Liveness } from './liveness.ts';
-import { NodeClock } from './node-clock.ts';
 import type { OpenRequest } from './open-request.ts';
 
 const CLIENT_PROTOCOL = '/holdfast/client/1';
@@ -122,8 +120,8 @@ export class Connection {
   writesInFlight = 0;
   readonly #channel: Channel;
   readonly #clock: ClientClock;
-  /** Undefined if the node accepts no arrival deadlines. */
-  readonly #nodeClock: NodeClock | undefined;
+  /** Undefined unless the client is a proxy, and the node accepts arrival deadlines. */
+  readonly #arrivals: ArrivalDeadlines | undefined;
   readonly #events: ConnectionEvents;
   readonly #inFlight = new TransientMap<number, OpenRequest>();
   #inFlightBytes = 0;
@@ -182,7 +180,8 @@ export class Connection {
     const nowMs = this.#clock.monotonicMs();
     this.liveness = new Liveness(nowMs, nowMs - openedAtMs);
     const clockMs = welcome.extensions?.clockMs;
-    this.#nodeClock = typeof clockMs === 'number' ? new NodeClock(clockMs, nowMs) : undefined;
+    if (typeof clockMs === 'number')
+      this.#arrivals = new ArrivalDeadlines(this.#clock, channel, () => this.requests, clockMs);
     this.address = address;
     this.welcome = welcome;
     this.openedAtMs = openedAtMs;
@@ -287,18 +286,11 @@ export class Connection {
         timeoutMs: nodeTimeoutMs(Math.min(request.deadlineMs - nowMs, request.attemptMsMax)),
         sequence: request.sequence,
         lowestUnanswered: request.lowestUnanswered,
-        arriveByMs: this.#arrivalDeadline(request, nowMs),
+        arriveByMs: this.#arrivals?.onSend(request, nowMs),
         body,
       });
     }
     if (wire.length > 0) this.#channel.send(...encodeRequestFrame(wire));
-  }
-
-  /** Returns a request's deadline on the node's clock, and keeps the estimate of that clock current. */
-  #arrivalDeadline(request: OpenRequest, nowMs: number): number | undefined {
-    if (this.#nodeClock === undefined || !Number.isFinite(request.arriveByMs)) return undefined;
-    if (this.#nodeClock.startReading(nowMs)) this.#channel.send(encodeReadClock());
-    return this.#nodeClock.toNodeMs(request.arriveByMs + arrivalGraceMs(request, this.#inFlightBytes));
   }
 
   get isProbing(): boolean {
@@ -389,7 +381,7 @@ export class Connection {
       const kind = frameKind(frame);
       // A node reports its clock even while it answers no request, so that does not end its silence.
       if (kind === 'clock') {
-        this.#nodeClock?.onReading(decodeClock(frame), nowMs);
+        this.#arrivals?.onClock(decodeClock(frame), nowMs);
         return;
       }
       liveness.heardAtMs = nowMs;
@@ -452,6 +444,7 @@ export class Connection {
     this.hasEnded = true;
     this.hasBroken = !this.draining && failure === undefined;
     this.draining = true;
+    this.#arrivals?.stop();
     this.#probe?.resolve(false);
     const requests = [...this.#inFlight.values()];
     for (const request of requests) this.#untrack(request);

@@ -23,11 +23,9 @@ import {
   needsAnotherNode,
   nextStep,
   RequestError,
-  reasonOf,
   type WireReply,
 } from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
-import { ArrivalDeadlines } from './arrival-deadlines.ts';
 import { cancelIfRefused, refusalIfCancelled } from './cancellation.ts';
 import { ClusterTime } from './cluster-time.ts';
 import type { Connection } from './connection.ts';
@@ -73,7 +71,6 @@ export class Dispatcher implements ConnectorEvents {
   readonly #order = new SessionOrder();
   readonly #ids: RequestIds;
   readonly #fences: Fences;
-  readonly #arrivals: ArrivalDeadlines;
   readonly #signals = new SignalWatch((request) => this.#giveUp(request));
   readonly time: ClusterTime;
   readonly #open = new TransientMap<OpenRequest, OpenRequest>();
@@ -98,7 +95,6 @@ export class Dispatcher implements ConnectorEvents {
       },
       fail: (deletion, failure) => this.#fail(deletion, unlessUnknown(failure, deletion, this.#connectivity)),
     });
-    this.#arrivals = new ArrivalDeadlines(clock, () => this.#scheduleFlush());
     this.time = new ClusterTime(environment.steadyMs);
     this.#retries = new Retries(environment, (request) => this.#makeReady(request));
     this.#deadlines = new Deadlines({
@@ -248,7 +244,7 @@ export class Dispatcher implements ConnectorEvents {
       // Once a write has to wait for space in the cluster's response cache, later writes that need space wait too.
       // Otherwise many small responses could starve a large one.
       if (isFull && request.identity === undefined && request.cachedBytesMax !== 0) return false;
-      if (!this.#arrivals.admit(request) || !this.#fences.admit(request, forWrites.identity)) return false;
+      if (!this.#fences.admit(request, forWrites.identity)) return false;
       const isIdentified = this.#identify(request, forWrites);
       isFull ||= !isIdentified && !request.settled;
       return isIdentified;
@@ -318,8 +314,7 @@ export class Dispatcher implements ConnectorEvents {
   }
 
   #retry(connection: Connection, request: OpenRequest, failure: Failure): void {
-    if (reasonOf(failure) === 'late-arrival') request.lateAttemptMs = connection.liveness.heardAtMs - request.sentAtMs;
-    else if (failure.code === 'OVERLOADED') request.identity?.refused(request.lowestUnanswered);
+    if (failure.code === 'OVERLOADED') request.identity?.refused(request.lowestUnanswered);
     cancelIfRefused(request, failure, this.#settings.environment);
     if (needsAnotherNode(failure)) {
       // Any node may return one NO_QUORUM during an election. A second one suggests that this node is cut off.
@@ -448,7 +443,6 @@ export class Dispatcher implements ConnectorEvents {
   async close(): Promise<void> {
     this.#closed = true;
     this.#retries.stop();
-    this.#arrivals.stop();
     this.onRefused(unreachable(this.#connectivity, 'the client was closed'), true);
     this.#deadlines.stop();
     this.#detector.stop();

@@ -1,7 +1,3 @@
-import { Threshold } from '@holdfast/base';
-
-/** While writes are sent, the node's clock is read this often. */
-const readEveryMs = new Threshold('client.readClockEveryMs', 250, [5, 100]);
 /** The largest expected difference in speed between two clocks: twice the rate at which NTP may slew one. */
 const DRIFT = 0.001;
 
@@ -13,7 +9,6 @@ export class NodeClock {
   /** A lower bound on the node's time minus the local time, as of `#readAtMs`. */
   #offsetMs: number;
   #readAtMs: number;
-  #askedAtMs: number | undefined;
 
   /** @param nodeMs a time that the node read before `nowMs` */
   constructor(nodeMs: number, nowMs: number) {
@@ -25,18 +20,13 @@ export class NodeClock {
     return localMs + this.#offsetMs - DRIFT * (localMs - this.#readAtMs);
   }
 
-  /** Returns whether the caller must now ask the node for its time, and pass that to `onReading`. */
-  startReading(nowMs: number): boolean {
-    if (this.#askedAtMs !== undefined || !readEveryMs.isReachedBy(nowMs - this.#readAtMs)) return false;
-    this.#askedAtMs = nowMs;
-    return true;
-  }
-
-  /** A delayed reading gives a poor bound, so the previous bound stays unless the reading contradicts it. */
-  onReading(nodeMs: number, nowMs: number): void {
-    const isConsistent = this.toNodeMs(this.#askedAtMs ?? nowMs) <= nodeMs + 1;
+  /**
+   * A delayed reading gives a poor bound, so the previous bound stays unless the reading contradicts it.
+   * @param nodeMs the node's time, rounded down, at some moment between `askedAtMs` and `nowMs`
+   */
+  onReading(nodeMs: number, askedAtMs: number, nowMs: number): void {
+    const isConsistent = this.toNodeMs(askedAtMs) <= nodeMs + 1;
     this.#offsetMs = (isConsistent ? Math.max(nodeMs, this.toNodeMs(nowMs)) : nodeMs) - nowMs;
     this.#readAtMs = nowMs;
-    this.#askedAtMs = undefined;
   }
 }

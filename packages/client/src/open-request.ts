@@ -44,10 +44,8 @@ export class OpenRequest {
 
   /** Set for a write that a proxy relays: see `ArrivalDeadlines`. */
   sender: RelayedSender | undefined;
-  /** By when the latest attempt must reach the node, on the local monotonic clock. */
-  arriveByMs = Number.POSITIVE_INFINITY;
-  /** The round-trip time of the last attempt that missed that deadline. */
-  lateAttemptMs: number | undefined;
+  /** Set until the latest attempt of such a write has been confirmed. */
+  confirmation: 'new' | 'due' | undefined;
 
   /** The number of sessions whose earlier writes must finish first. */
   blockers = 0;

@@ -247,7 +247,7 @@ export class ReadyQueue {
 }
 
 function isFull(failure: Failure): boolean {
-  return failure.code === 'OVERLOADED' && !isShed(failure) && failure.reason !== 'late-arrival';
+  return failure.code === 'OVERLOADED' && !isShed(failure);
 }
 
 /** Whether the request has certainly had no effect, and is waiting because of load rather than an outage. */

@@ -64,7 +64,6 @@ export const failureReasons = [
   'backup-not-open',
   'fenced',
   'large-write',
-  'late-arrival',
   'redis-port-unavailable',
   'unknown-member',
   'unknown-operation',

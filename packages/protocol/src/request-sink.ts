@@ -26,11 +26,10 @@ export interface WriteSender {
 
 /** The clients for which a proxy relays a write. */
 export interface RelayedSender {
-  /**
-   * By when an attempt that is sent now must reach a node.
-   * @param lateAttemptMs the round-trip time of the last attempt that arrived too late, if any
-   */
-  arrivalDeadline(nowMs: number, lateAttemptMs: number | undefined): WriteValidity;
+  /** By when an attempt that is sent now must reach a node, or else be confirmed. */
+  arrivalDeadline(nowMs: number): number;
+  /** Whether the clients are known to wait for the write, so that the proxy may confirm it. */
+  isAwaited(nowMs: number): boolean;
 }
 
 /** Receives the responses for one connection, identified by request number. */

@@ -4,7 +4,7 @@ import type { Machine } from '../src/cluster/machine.ts';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
 
-describe('a write that is delayed between a proxy and the nodes', () => {
+describe('a write that reaches a node late from a proxy', () => {
   let cluster: ScriptedCluster;
   let leader: Machine;
   let proxy: ProxyMachine;
@@ -21,87 +21,84 @@ describe('a write that is delayed between a proxy and the nodes', () => {
     await sendCommand(proxy, 'SET', 'other', '1');
   });
 
-  function setLinks(state: 'stalled' | 'open'): void {
-    for (const { name } of cluster.machines) cluster.world.network.setLink(proxy.name, name, state);
-  }
-
   function setLag(lagMs: number): void {
     for (const { name } of cluster.machines) cluster.world.network.link(proxy.name, name).lagMs = () => lagMs;
   }
 
-  /** Saves a session through the proxy, gives up when `wait` ends, and logs out at the leader. */
-  async function assertLogoutHolds(wait: () => Promise<unknown>, release: () => void): Promise<void> {
+  /** A simulated process pauses only between turns. To pause the proxy just before it sends, its links hold the data too. */
+  function pauseWhileSending(pauseMs: number): void {
+    const { scheduler } = cluster.world;
+    setLag(pauseMs);
+    scheduler.after(3, () => {
+      proxy.incarnation?.pause();
+      setLag(0);
+    });
+    scheduler.after(pauseMs, () => proxy.incarnation?.resume());
+  }
+
+  /**
+   * Saves a session through the proxy, gives up, and logs out at the leader.
+   * @param closeAtMs when the close reaches the proxy. After a pause, a real proxy goes on with the write before it reads that.
+   */
+  async function assertLogoutHolds(timeoutMs: number, closeAtMs: number): Promise<void> {
     const client = connectRedis(proxy);
     void client.send('SET', 's', 'ann');
-    await wait();
+    cluster.world.scheduler.after(closeAtMs, client.end);
+    await cluster.run(timeoutMs);
     await sendCommand(leader, 'DEL', 's');
-    release();
-    // The proxy learns of the close only after it has gone on with the write.
-    await cluster.run(10);
-    client.end();
     await cluster.run(3_000);
     assert.equal(await sendCommand(leader, 'EXISTS', 's'), 0);
   }
 
-  /** The cancellation is as late as the write, so only the write's deadline can stop it. */
-  async function assertLagUndoesNoLogout(): Promise<void> {
-    setLag(1_100);
-    await assertLogoutHolds(
-      () => cluster.run(1_000),
-      () => setLag(0),
-    );
-  }
-
-  it('undoes no logout at a node, at whichever moment the proxy is paused', async () => {
+  it('undoes no logout, between whichever turns the proxy is paused', async () => {
     for (let afterMs = 0; afterMs < 1.5; afterMs += 0.125) {
       cluster.world.scheduler.after(afterMs, () => proxy.incarnation?.pause());
-      await assertLogoutHolds(
-        () => cluster.run(1_000),
-        () => proxy.incarnation?.resume(),
-      );
+      cluster.world.scheduler.after(1_200, () => proxy.incarnation?.resume());
+      await assertLogoutHolds(1_000, 1_210);
     }
   });
 
-  it('undoes no logout if the network delivers it late', assertLagUndoesNoLogout);
+  for (const [timeoutMs, pauseMs, closeAtMs] of [
+    [1_000, 960, 1_140],
+    [1_000, 1_050, 1_060],
+    [2_000, 2_500, 2_590],
+  ] as const) {
+    it(`undoes no logout after ${timeoutMs} ms if the proxy is paused for ${pauseMs} ms while sending it`, async () => {
+      pauseWhileSending(pauseMs);
+      await assertLogoutHolds(timeoutMs, closeAtMs);
+    });
+  }
 
-  it('undoes no logout if it first waited unread for the paused proxy', async () => {
+  it('undoes no logout if it has also waited unread in an earlier pause', async () => {
     proxy.incarnation?.pause();
-    setLag(600);
-    cluster.world.scheduler.after(500, () => proxy.incarnation?.resume());
-    await assertLogoutHolds(
-      () => cluster.run(1_000),
-      () => setLag(0),
-    );
+    cluster.world.scheduler.after(500, () => {
+      proxy.incarnation?.resume();
+      pauseWhileSending(600);
+    });
+    await assertLogoutHolds(1_000, 1_110);
   });
 
-  it('undoes no logout if it is refused just before the timeout, and the next attempt would be delayed too', async () => {
-    setLinks('stalled');
-    const wait = async (): Promise<void> => {
-      await cluster.run(955);
-      setLinks('open');
-      await cluster.run(3);
-      setLag(200);
-      await cluster.run(42);
-    };
-    await assertLogoutHolds(wait, () => setLag(0));
+  it('is applied once if its client outlasts the pause', async () => {
+    pauseWhileSending(1_500);
+    assert.equal(await cluster.complete(connectRedis(proxy).send('INCR', 'visits'), 1_700), 1);
   });
 
-  for (const lagMs of [800, 1_100, 1_800]) {
-    it(`is applied once if its client outlasts a constant delay of ${lagMs} ms`, async () => {
+  for (const lagMs of [800, 1_200, 1_800]) {
+    it(`needs no further round trip on a link with a delay of ${lagMs} ms`, async () => {
       setLag(lagMs);
-      assert.equal(await sendCommand(proxy, 'INCR', 'visits'), 1);
-      await cluster.run(6_000);
-      assert.equal(await sendCommand(leader, 'GET', 'visits'), '1');
+      assert.equal(await cluster.complete(connectRedis(proxy).send('INCR', 'visits'), lagMs + 120), 1);
     });
   }
 
   for (const rate of [0.5, 2]) {
-    it(`is still recognized after the proxy's clock has run at ${rate} times its speed`, async () => {
+    it(`is told from a prompt one after the proxy's clock has run at ${rate} times its speed`, async () => {
       proxy.clock.drift(rate);
       await cluster.run(10_000);
       proxy.clock.drift(1);
-      assert.equal(await cluster.complete(connectRedis(proxy).send('INCR', 'visits'), 100), 1);
-      await assertLagUndoesNoLogout();
+      await cluster.run(1_100);
+      assert.equal(await cluster.complete(connectRedis(proxy).send('INCR', 'visits'), 30), 1);
+      pauseWhileSending(1_100);
+      await assertLogoutHolds(1_000, 1_110);
     });
   }
 });

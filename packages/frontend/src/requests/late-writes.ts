@@ -176,20 +176,16 @@ export class Sender implements WriteSender, RelayedSender {
     return validity;
   }
 
-  /**
-   * A write must arrive before the shortest supported timeout ends. From then on, the client may give up at any moment, so
-   * an attempt gets only `renewalMs`. If that was too little, the next gets enough for a slow link, but first waits until a
-   * client with the shortest timeout has gone.
-   */
-  arrivalDeadline(nowMs: number, lateAttemptMs: number | undefined): WriteValidity {
-    if (this.isLate(nowMs)) return 'never';
-    if (this.awaitsCatchUp(nowMs)) return 'later';
-    const waitedMs = nowMs - this.#seenAtMs;
-    if (waitedMs + this.#unreadMs <= timeouts.gaveUpMs)
-      return this.#seenAtMs - this.#unreadMs + timeouts.firstValidityMs;
-    if (lateAttemptMs === undefined) return nowMs + renewalMs.value;
-    if (waitedMs < timeouts.shortClientMs || isNearTimeout(waitedMs)) return 'later';
-    return nowMs + Math.max(renewalMs.value, 2 * lateAttemptMs);
+  /** A write must arrive before the shortest supported timeout ends. From then on, the client may give up at any moment. */
+  arrivalDeadline(nowMs: number): number {
+    const firstMs = this.#seenAtMs - this.#unreadMs + timeouts.firstValidityMs;
+    // Just after a pause, a close may be waiting unread.
+    const isInformed = !this.isLate(nowMs) && !this.awaitsCatchUp(nowMs) && this.#pauses.unreadMs(nowMs) === 0;
+    return isInformed ? Math.max(firstMs, nowMs + timeouts.overrunMs) : firstMs;
+  }
+
+  isAwaited(nowMs: number): boolean {
+    return !this.isLate(nowMs) && !this.awaitsCatchUp(nowMs) && !isNearTimeout(nowMs - this.#seenAtMs + this.#unreadMs);
   }
 
   #renewedValidity(nowMs: number, leaderSinceMs: number): number | 'later' {

@@ -72,17 +72,25 @@ export class OutgoingRequest implements WriteSender, RelayedSender {
     return this.senders.some((sender) => sender.awaitsCatchUp(nowMs));
   }
 
+  arrivalDeadline(nowMs: number): number {
+    let deadlineMs = Number.POSITIVE_INFINITY;
+    for (const sender of this.senders) deadlineMs = Math.min(deadlineMs, sender.arrivalDeadline(nowMs));
+    return deadlineMs;
+  }
+
+  isAwaited(nowMs: number): boolean {
+    return this.senders.every((sender) => sender.isAwaited(nowMs));
+  }
+
   /** Until when the write may enter the log: the most restrictive result among the clients that share this request. */
   validity(nowMs: number, leaderSinceMs?: number, graceMs?: number): WriteValidity {
     let validity: WriteValidity = Number.POSITIVE_INFINITY;
-    for (const sender of this.senders) validity = stricter(validity, sender.validity(nowMs, leaderSinceMs, graceMs));
+    for (const sender of this.senders) {
+      const other = sender.validity(nowMs, leaderSinceMs, graceMs);
+      if (typeof validity === 'number' && typeof other === 'number') validity = Math.min(validity, other);
+      else if (validity !== 'never' && typeof other !== 'number') validity = other;
+    }
     return validity;
-  }
-
-  arrivalDeadline(nowMs: number, lateAttemptMs: number | undefined): WriteValidity {
-    let deadline: WriteValidity = Number.POSITIVE_INFINITY;
-    for (const sender of this.senders) deadline = stricter(deadline, sender.arrivalDeadline(nowMs, lateAttemptMs));
-    return deadline;
   }
 
   /**
@@ -125,9 +133,4 @@ export class OutgoingRequest implements WriteSender, RelayedSender {
     this.onEnd?.(failure);
     if (this.#isWriting) for (const sender of this.senders) sender.onWriteEnd();
   }
-}
-
-function stricter(one: WriteValidity, other: WriteValidity): WriteValidity {
-  if (typeof other !== 'number') return one === 'never' ? one : other;
-  return typeof one === 'number' ? Math.min(one, other) : one;
 }

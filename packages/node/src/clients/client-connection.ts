@@ -11,6 +11,7 @@ import {
 } from '@holdfast/frontend';
 import {
   decodeCancel,
+  decodeConfirm,
   decodeIdentify,
   decodeReadClock,
   decodeRequestFrame,
@@ -59,12 +60,6 @@ const replyFrameBytes = new Threshold('node.replyFrameBytes', 2 * 1_048_576, [64
 const FAILURE_BYTES = 2_048;
 /** The approximate memory of a pending request, besides its body. */
 const REQUEST_OVERHEAD_BYTES = 512;
-
-const lateArrival: Failure = {
-  code: 'OVERLOADED',
-  problem: 'the write took too long to get from the proxy to a node',
-  reason: 'late-arrival',
-};
 
 export interface ClientConnectionPorts extends HandshakePorts {
   /** Runs a callback after the I/O events that are ready now, so that the replies they produce share one frame. */
@@ -225,9 +220,8 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
     try {
       if (this.#state === 'closed') return;
       this.#partialBytes = 0;
-      if (this.#senders !== undefined && frame[0] === frameKinds.cancel) this.#senders.remove(decodeCancel(frame));
-      else if (this.#senders !== undefined && frame[0] === frameKinds['read-clock']) this.#sendClock(frame);
-      else if (this.#client !== undefined && frame[0] === frameKinds.identify) this.#identify(this.#client, frame);
+      if (this.#senders !== undefined && this.#receiveFromProxy(this.#senders, frame)) return;
+      if (this.#client !== undefined && frame[0] === frameKinds.identify) this.#identify(this.#client, frame);
       else if (this.#client !== undefined && frame[0] !== frameKinds.proof) this.#receiveRequests(this.#client, frame);
       else this.#handshake.receive(frame);
     } catch (error) {
@@ -248,9 +242,15 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
       restriction === undefined ? undefined : clock.after(RESTRICTED_MS, () => this.refuse(restriction.refusal));
   }
 
-  #sendClock(frame: Uint8Array): void {
-    decodeReadClock(frame);
-    this.#send(encodeClock(this.#ports.clock.monotonicMs()));
+  /** Returns whether the frame was one that only proxies send. */
+  #receiveFromProxy(senders: ProxySenders, frame: Uint8Array): boolean {
+    if (frame[0] === frameKinds.cancel) senders.remove(decodeCancel(frame));
+    else if (frame[0] === frameKinds.confirm) senders.confirm(decodeConfirm(frame));
+    else if (frame[0] === frameKinds['read-clock']) {
+      decodeReadClock(frame);
+      this.#send(encodeClock(this.#ports.clock.monotonicMs()));
+    } else return false;
+    return true;
   }
 
   #identify(client: AcceptedClient, frame: Uint8Array): void {
@@ -283,17 +283,14 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
   }
 
   #submit(client: AcceptedClient, request: WireRequest): void {
-    const { restriction, requests } = this.#ports;
+    const { clock, restriction, requests } = this.#ports;
     if (restriction !== undefined && !this.#isServed(request)) {
       requests.reject(client.principal, request, restriction.refusal, this);
-    } else if (request.arriveByMs !== undefined && request.arriveByMs < requests.clock.monotonicMs()) {
-      this.#senders?.observe(request);
-      this.fail(request.number, lateArrival);
     } else if (this.#hasTooManyOpen(request)) {
       const problem = `this client has too many pending requests: ${this.#open.size} (${this.#openBytes} bytes)`;
       requests.reject(client.principal, request, { code: 'OVERLOADED', problem }, this);
     } else {
-      const sender = request.sequence > 0 ? this.#senders?.add(request, requests.clock.monotonicMs()) : undefined;
+      const sender = request.sequence > 0 ? this.#senders?.add(request, clock.monotonicMs()) : undefined;
       const target = client.principal.isUnconfirmed ? this.#delayingRefusal(request) : this;
       requests.submitEncoded(client, request, target, this.#queueOf(client, request), sender);
     }

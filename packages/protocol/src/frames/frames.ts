@@ -28,6 +28,7 @@ export const frameKinds = {
   'timed-requests': 14,
   'read-clock': 15,
   clock: 16,
+  confirm: 17,
 } as const;
 export type FrameKind = keyof typeof frameKinds;
 const kindsByCode = new Map<number | undefined, string>(Object.entries(frameKinds).map(([name, code]) => [code, name]));

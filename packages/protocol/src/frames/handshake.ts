@@ -196,6 +196,17 @@ export function decodeCancel(bytes: Uint8Array): number {
   return number;
 }
 
+/** The clients of these writes still wait for them. Only for a node that sent the extension `clockMs`. */
+export function encodeConfirm(numbers: readonly number[]): Uint8Array {
+  return frame('confirm', encodeArray(numbers));
+}
+
+/** @throws {RequestError} UPGRADE_REQUIRED, VALIDATION */
+export function decodeConfirm(bytes: Uint8Array): number[] {
+  const fields = open(bytes, 'confirm');
+  return Array.from({ length: fields.left }, () => fields.integer('number'));
+}
+
 /** Asks a node for a `clock` frame. Only for a node that sent the extension `clockMs`. */
 export function encodeReadClock(): Uint8Array {
   return frame('read-clock', encodeArray([]));

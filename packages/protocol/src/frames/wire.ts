@@ -26,7 +26,7 @@ export interface WireRequest {
   /** A write's sequence number; 0 for queries. */
   readonly sequence: number;
   readonly lowestUnanswered: number;
-  /** The node refuses the request if it reads it after this time on its own clock. Only for a node that sent `clockMs`. */
+  /** A write that is read after this time, on the node's clock, waits for `confirm`. Only for a node that sent `clockMs`. */
   readonly arriveByMs?: number | undefined;
   readonly body: Uint8Array;
 }

@@ -75,7 +75,7 @@ export class LateWrites implements Scenario {
       const hasProxies = proxies.machines.length > 0;
       await abandonNatively(this.#world, this.#machines, this.#random);
       if (hasProxies && this.#random.chance(0.5)) await this.#startBehindSocket();
-      if (hasProxies && this.#random.chance(0.5)) await this.#saveOverSlowLinks();
+      if (hasProxies && this.#random.chance(0.5)) await this.#pauseWhileSending();
       if (hasProxies) await overwrites.round();
       await (hasProxies ? this.#random.pick(rounds)() : this.#freeze());
     } while (!this.#isOver);
@@ -186,10 +186,13 @@ export class LateWrites implements Scenario {
     await proxy.stop();
   }
 
-  /** Delays a proxy's write, and its cancellation, beyond the client's timeout. The nodes must refuse it unaided. */
-  async #saveOverSlowLinks(): Promise<void> {
+  /**
+   * Pauses a proxy between its last check of a write and the system call that sends it. A simulated process pauses only
+   * between turns, so its links hold the write back for as long.
+   */
+  async #pauseWhileSending(): Promise<void> {
     const { scheduler, network } = this.#world;
-    const proxy = this.#newProxy('distant');
+    const proxy = this.#newProxy('paused');
     proxy.start();
     await scheduler.sleep(50);
     const id = this.#newId();
@@ -197,11 +200,13 @@ export class LateWrites implements Scenario {
     const links = this.#machines.map(({ name }) => network.link(proxy.name, name));
     const lagMs = this.#random.between(TIMEOUT_MS, 1.5 * TIMEOUT_MS);
     for (const link of links) link.lagMs = () => lagMs;
+    scheduler.after(this.#random.between(0, 4), () => proxy.incarnation?.pause());
+    scheduler.after(lagMs + 5, () => proxy.incarnation?.resume());
     await this.#attempt(proxy, id, 'save', TIMEOUT_MS);
-    await scheduler.sleep(TIMEOUT_MS);
+    await scheduler.sleep(2 * lagMs);
     // The end of the fault phase heals all links, and lets the write arrive in time.
     if (links.every((link) => link.lagMs !== undefined))
-      this.#loggedOut.set(id, `a save that was delayed by ${lagMs} ms`);
+      this.#loggedOut.set(id, `a save whose proxy was paused for ${lagMs} ms`);
     for (const link of links) link.lagMs = undefined;
     proxy.crash(false);
   }
@@ -276,8 +281,8 @@ export class LateWrites implements Scenario {
   }
 
   /**
-   * Whether this proxy may be unable to cancel a write. A save that has reached a node in time, and waits there,
-   * could then undo a logout that went through another proxy.
+   * Whether this proxy may be unable to cancel a write in time. A save that it has already sent could then undo
+   * a logout that went through another proxy.
    */
   #mayDelay(server: Server): boolean {
     const { faults } = this.#world.profile;
