@@ -138,6 +138,7 @@ export class FakeNode {
           if (!proven) channel.send(encodeErrorFrame({ code: 'NOT_AUTHORISED', problem: 'wrong proof', hint: '' }));
           return;
         }
+        if (frameKind(next) === 'confirm' || frameKind(next) === 'read-clock') return;
         if (frameKind(next) === 'cancel') this.cancellations += 1;
         else if (frameKind(next) === 'identify') hello = { ...hello, ...decodeIdentify(next) };
         else this.#serve(channel, hello, ++frames, next);

@@ -4,6 +4,7 @@ import { failureOf, type ReplyTarget, transferMs } from '@holdfast/protocol';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { testService } from '../../../test-kit/src/test-service.ts';
 import { localPrincipal, ProxySenders, Requester, type RequestService, Sender } from '../src/index.ts';
+import { OutgoingRequest } from '../src/requests/outgoing-request.ts';
 
 describe('a write with a sender', () => {
   let timers: ManualClock;
@@ -237,6 +238,61 @@ describe('a write with a sender', () => {
     assert.equal(validity(), now() + 750);
   });
 
+  describe('that a proxy relays', () => {
+    const newSender = () => new Sender(service.pauses, now());
+
+    it('must arrive within 0.95 s at first, and within 0.1 s later, unless its client has given up', async () => {
+      const sender = newSender();
+      assert.equal(sender.arrivalDeadline(now()), 950);
+      await timers.pass(1_500);
+      assert.deepEqual([sender.arrivalDeadline(now()), sender.isAwaited(now())], [1_600, true]);
+      sender.onClose(now(), false);
+      assert.deepEqual([sender.arrivalDeadline(now()), sender.isAwaited(now())], [950, false]);
+    });
+
+    it('gets no new deadline just after a short pause', async () => {
+      const sender = newSender();
+      await timers.pass(1_900);
+      blocked.elapsedMs = 200;
+      assert.equal(sender.arrivalDeadline(now()), 950);
+    });
+
+    it('gets neither a new deadline nor a confirmation while the proxy catches up', async () => {
+      const sender = newSender();
+      service.pauses.waitFor(() => true);
+      blocked.elapsedMs = 2_000;
+      await timers.pass(500);
+      assert.deepEqual([sender.arrivalDeadline(now()), sender.isAwaited(now())], [950, false]);
+    });
+
+    it('is not confirmed while a timeout of a second is ending, counting its time in the socket', async () => {
+      blocked.elapsedMs = 300;
+      const sender = newSender();
+      await timers.pass(700);
+      assert.equal(sender.isAwaited(now()), false);
+      await timers.pass(200);
+      assert.equal(sender.isAwaited(now()), true);
+    });
+
+    it('has the earliest deadline of its clients, and is confirmed only if all of them wait', async () => {
+      const newOrigin = () => ({ principal: localPrincipal('test'), sender: newSender() });
+      const oldest = newOrigin();
+      await timers.pass(500);
+      const target = { reply() {}, fail() {} };
+      const others = [oldest, newOrigin()];
+      const outgoing = new OutgoingRequest(
+        service.clock,
+        newOrigin(),
+        { type: 'redis-set', items: [] },
+        target,
+        others,
+      );
+      assert.deepEqual([outgoing.arrivalDeadline(now()), outgoing.isAwaited(now())], [950, true]);
+      oldest.sender.onDisconnected();
+      assert.equal(outgoing.isAwaited(now()), false);
+    });
+  });
+
   describe('behind a proxy', () => {
     function add(senders: ProxySenders, sequence: number, lowestUnanswered = 1, body = new Uint8Array(1)) {
       return senders.add(
@@ -244,6 +300,31 @@ describe('a write with a sender', () => {
         now(),
       );
     }
+
+    function addLate(senders: ProxySenders, number: number) {
+      const wire = { number, operationCode: 1, timeoutMs: 5_000, sequence: number, lowestUnanswered: 1 };
+      return senders.add({ ...wire, arriveByMs: now(), body: new Uint8Array(1) }, now());
+    }
+
+    it('waits for its own confirmation if it arrives late, and stays canceled despite one', () => {
+      const senders = new ProxySenders(service.pauses);
+      const writes = [1, 2, 3].map((number) => addLate(senders, number));
+      senders.remove(3);
+      senders.confirm([2, 3]);
+      assert.deepEqual(
+        writes.map((sender) => sender.validity(now())),
+        ['later', 950, 'never'],
+      );
+    });
+
+    it('does not wait because a late write once had its number', () => {
+      const senders = new ProxySenders(service.pauses);
+      for (const end of [() => senders.remove(1), () => senders.clear()]) {
+        addLate(senders, 1);
+        end();
+        assert.equal(add(senders, 1).validity(now()), 950);
+      }
+    });
 
     it('ends when the proxy cancels it, declares it finished, or disconnects', () => {
       const senders = new ProxySenders(service.pauses);

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { decodeConfirm, encodeClock } from '@holdfast/protocol';
+import { type RelayOptions, senderOption } from '../src/options.ts';
+import { VirtualClient } from './virtual-client.ts';
+
+describe('a relayed write', () => {
+  let virtual: VirtualClient;
+
+  beforeEach(() => {
+    virtual = new VirtualClient({ timeoutMs: 10_000 });
+    for (const node of [virtual.a, virtual.b]) node.extensions = { ...node.extensions, clockMs: 5_000 };
+  });
+
+  /** Sends a write that gets no reply, and returns it as the node got it. */
+  async function send() {
+    const options: RelayOptions = { [senderOption]: { arrivalDeadline: () => 1_000, isAwaited: () => true } };
+    virtual.script.push('silence');
+    assert.equal(await virtual.outcome(virtual.client.delete('s', options), 1), 'pending');
+    return virtual.got[0] ?? assert.fail('nothing was sent');
+  }
+
+  it("carries its deadline on the node's clock", async () => {
+    assert.equal((await send()).wire.arriveByMs, 5_999);
+  });
+
+  it('carries no deadline to a node of the previous release', async () => {
+    for (const node of [virtual.a, virtual.b]) node.extensions = { cancelFrames: true };
+    assert.equal((await send()).wire.arriveByMs, undefined);
+  });
+
+  it('is confirmed on its second tick, because the first may follow a pause', async () => {
+    const { channel, wire } = await send();
+    const confirmed: number[] = [];
+    channel.onFrame = (frame) => confirmed.push(...decodeConfirm(frame));
+    await virtual.clock.pass(30);
+    assert.equal(confirmed.length, 0);
+    await virtual.clock.pass(60);
+    assert.deepEqual(confirmed, [wire.number]);
+  });
+
+  it('leaves a connection on which the node only reports its clock', async () => {
+    const { channel } = await send();
+    // Otherwise the client would move for another reason: a faster connection.
+    for (const node of [virtual.a, virtual.b]) node.isDead = () => true;
+    for (let atMs = 0; atMs < 4_000; atMs += 200) {
+      channel.send(encodeClock(5_000 + atMs));
+      await virtual.clock.pass(200);
+    }
+    assert(!virtual.a.channels.has(channel) && !virtual.b.channels.has(channel));
+  });
+
+  it('leaves no timer behind once the client is closed', async () => {
+    (await send()).channel.send(encodeClock(5_001));
+    virtual.answer(0);
+    assert.equal(await virtual.outcome(virtual.client.close(), 1), 'ok');
+    assert.equal(virtual.clock.pending, 0);
+  });
+});
