@@ -6,7 +6,14 @@ import { type Driven, openAtVersion, sessionOf, store } from '../../sessions/tes
 import { backUp } from '../../sessions/test/restore-harness.ts';
 import { type StorageBootPorts, salvageSurvivor } from '../src/index.ts';
 import { noLosses } from '../src/recovery/losses.ts';
-import { copyOf, directoryOfLog, overwriteBlocks, record, useDirectories } from './stored-directories.ts';
+import {
+  copyOf,
+  directoryOfLog,
+  overwriteBlocks,
+  overwriteText,
+  record,
+  useDirectories,
+} from './stored-directories.ts';
 
 const SEEDS = Number(process.env.HOLDFAST_SALVAGE_SEEDS ?? 3);
 
@@ -179,4 +186,22 @@ describe('a salvage with damage only in the index of sessions by user', () => {
       assert.deepEqual(await survivors(node, tail, ['restored', 'revoked']), isCommitted ? ['restored', 'b3'] : []);
     });
   }
+});
+
+describe("a salvage that loses a user's only session together with the index", () => {
+  useDirectories();
+
+  it('admits no login that the lost session had ruled out', async () => {
+    const node = await openNode();
+    node.done(1, store('lost', { user: 'user-a', data: Buffer.from('damaged') }));
+    // Further entries let the log start after the login, so that a replay cannot recover it.
+    for (const id of idsFrom('key', 200)) node.done(1, store(id));
+    const checkpoint = node.machine.appliedIndex;
+    node.apply(1, store('refused', { user: 'user-a', userLimit: { sessions: 1, whenFull: 'reject' } }));
+    assert.equal(node.machine.get('refused'), undefined);
+    const ports = await directoryOfLog(node.log.entries, [checkpoint], checkpoint - 1);
+    await overwriteText(ports, 'damaged');
+    const { sessions } = await salvageWithout(ports, (await indexBlocks(ports)).slice(0, 1), ['lost', 'refused']);
+    assert.deepEqual(sessions, []);
+  });
 });
