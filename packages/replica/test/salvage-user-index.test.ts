@@ -149,6 +149,13 @@ describe('a salvage with damage only in the index of sessions by user', () => {
     }).timeout(30_000);
   }
 
+  it('keeps a small transaction of a user with untracked sessions', async () => {
+    const node = await openNode();
+    node.applyAll(1, logins('user-a', idsFrom('s', limits.sessionsPerUserMax + 40)));
+    const txn: Command = { type: 'txn', guards: [], thenDo: [store('new', { user: 'user-a' })], elseDo: [] };
+    assert.deepEqual(await survivors(node, [txn], ['new']), ['new', 'b2', 'b3']);
+  });
+
   it('undoes no logout if the lost order decides which session a full index stops tracking', async () => {
     const node = await openNode();
     node.done(1, store('oldest'));

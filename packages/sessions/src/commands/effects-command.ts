@@ -6,6 +6,7 @@ import {
   limits,
   RequestError,
   type RequestOf,
+  type TxnOperation,
 } from '@holdfast/protocol';
 import { encodeHead } from '../collections/head.ts';
 import type { PagedCollection } from '../collections/paged-collection.ts';
@@ -82,7 +83,7 @@ function checkReplaced({ applied, changes, work }: Context, operations: readonly
   });
 }
 
-export function countWrites(operations: readonly Effect[]): number {
+export function countWrites(operations: readonly (Effect | TxnOperation)[]): number {
   return operations.reduce((sum, effect) => sum + (effect.type === 'delete' ? effect.ids.length : 1), 0);
 }
 

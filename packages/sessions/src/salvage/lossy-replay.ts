@@ -176,24 +176,24 @@ export class LossyReplay {
 
   /** Whether the size of a doubtful index could decide if a transaction exceeds the limit on work per command. */
   #mayBeTooLarge(command: Command): boolean {
-    const writes = command.type === 'effects' ? countWrites(command.operations) : limits.txnOperationsMax;
-    if (command.type !== 'txn' && writes <= limits.txnOperationsMax) return false;
-    const ids = namedIds(command);
+    const steps = boundedSteps(command);
+    if (steps === 0 || this.#doubtfulUsers.size === 0) return false;
+    const ids = [...namedIds(command), ...(command.type === 'txn' ? command.guards.map(({ id }) => id) : [])];
     const owners = ids.flatMap((id) => this.machine.get(id)?.user ?? []);
-    const sessionBytes = WORK_PER_BYTE * (this.#sizeOf(ids) + LOOKUP_BYTES);
-    return [...new Set([...owners, ...usersOf(command).map(({ user }) => user)])].some(
-      (user) =>
-        this.#doubtfulUsers.has(user) &&
-        commandWorkBytes.isReachedBy(writes * (sessionBytes + 2 * this.#indexBytesMax(user))),
-    );
+    const users = [...new Set([...owners, ...usersOf(command).map(({ user }) => user)])];
+    if (!users.some((user) => this.#doubtfulUsers.has(user))) return false;
+    const indexBytes = users.reduce((largest, user) => Math.max(largest, this.#indexBytesMax(user)), 0);
+    // A step can move a session between two indexes, and each is charged at most twice its size.
+    return commandWorkBytes.isReachedBy(steps * (WORK_PER_BYTE * (this.#sizeOf(ids) + LOOKUP_BYTES) + 4 * indexBytes));
   }
 
-  /** The size of an index that lists all of a user's sessions, or infinity if they are not known. */
+  /** The size of an index that lists all of a user's sessions. Untracked ones count as having the longest IDs. */
   #indexBytesMax(user: string): number {
     const { ids, untracked } = this.#indexOf(user);
-    if (untracked > 0) return Number.POSITIVE_INFINITY;
     const lostIds = this.#salvage.lostIdsByUser.get(user) ?? [];
-    return [...ids, ...lostIds].reduce((sum, id) => sum + ID_LENGTH_BYTES + Buffer.byteLength(id), 0);
+    const untrackedBytes =
+      Math.min(untracked, limits.sessionsPerUserMax) * (ID_LENGTH_BYTES + limits.userSessionIdBytesMax);
+    return [...ids, ...lostIds].reduce((sum, id) => sum + ID_LENGTH_BYTES + Buffer.byteLength(id), untrackedBytes);
   }
 
   /** Whether the user's original index could have given the command another outcome. */
@@ -371,4 +371,12 @@ export class LossyReplay {
     const sizeOf = ({ sizeBytes = 0, collectionBytes = 0 } = {}) => sizeBytes + collectionBytes;
     return ids.reduce((largest, id) => Math.max(largest, sizeOf(this.machine.get(id))), 0);
   }
+}
+
+/** The number of a command's steps that count toward the limit on work per command. */
+function boundedSteps(command: Command): number {
+  if (command.type === 'txn')
+    return command.guards.length + Math.max(countWrites(command.thenDo), countWrites(command.elseDo));
+  const writes = command.type === 'effects' ? countWrites(command.operations) : 0;
+  return writes > limits.txnOperationsMax ? writes : 0;
 }
