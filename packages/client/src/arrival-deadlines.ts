@@ -3,8 +3,8 @@
  * last check and sending a write, so each attempt carries a deadline. A node holds back a write that arrives later, until
  * the proxy confirms or cancels it.
  *
- * The proxy confirms every write that is not answered promptly, without being asked. On a slow link, the confirmation
- * therefore arrives right behind the write, and costs no round trip.
+ * The proxy confirms every write that is not answered promptly, without being asked, and ahead of any later write. On a
+ * slow link, the confirmation therefore arrives right behind its write, and costs no round trip.
  */
 import { Threshold, type Timer } from '@holdfast/base';
 import { encodeConfirm, encodeReadClock } from '@holdfast/protocol';
@@ -13,23 +13,33 @@ import type { ClientClock } from './environment.ts';
 import { NodeClock } from './node-clock.ts';
 import type { OpenRequest } from './open-request.ts';
 
-const confirmEveryMs = new Threshold('client.confirmEveryMs', 20, [5, 10]);
+const confirmEveryMs = new Threshold('client.confirmEveryMs', 10, [5, 8]);
 const READ_CLOCK_EVERY_MS = 1_000;
+
+interface Attempt {
+  readonly request: OpenRequest;
+  readonly number: number;
+  /** On the local clock. */
+  readonly deadlineMs: number;
+  /** How often the timer has fired since the attempt was sent. */
+  ticks: number;
+}
 
 export class ArrivalDeadlines {
   readonly #clock: ClientClock;
   readonly #channel: Channel;
-  readonly #inFlight: () => Iterable<OpenRequest>;
   readonly #nodeClock: NodeClock;
+  #unconfirmed: Attempt[] = [];
+  /** Attempts have been sent in this task. They reach the socket only at its end, so a pause could still delay them. */
+  #isSending = false;
   #askedAtMs = 0;
   #clockTimer: Timer;
   #confirmTimer: Timer | undefined;
 
   /** @param nodeMs the node's time in its welcome */
-  constructor(clock: ClientClock, channel: Channel, inFlight: () => Iterable<OpenRequest>, nodeMs: number) {
+  constructor(clock: ClientClock, channel: Channel, nodeMs: number) {
     this.#clock = clock;
     this.#channel = channel;
-    this.#inFlight = inFlight;
     this.#nodeClock = new NodeClock(nodeMs, clock.monotonicMs());
     this.#clockTimer = clock.after(READ_CLOCK_EVERY_MS, this.#readClock);
   }
@@ -38,9 +48,29 @@ export class ArrivalDeadlines {
   onSend(request: OpenRequest, nowMs: number): number | undefined {
     const deadlineMs = request.sender?.arrivalDeadline(nowMs) ?? Number.POSITIVE_INFINITY;
     if (deadlineMs === Number.POSITIVE_INFINITY) return undefined;
-    request.confirmation = 'new';
-    this.#confirmTimer ??= this.#clock.after(confirmEveryMs.value, this.#confirm);
+    if (!this.#isSending) queueMicrotask(this.#onSent);
+    this.#isSending = true;
+    this.#unconfirmed.push({ request, number: request.number, deadlineMs, ticks: 0 });
+    this.#confirmTimer ??= this.#clock.after(confirmEveryMs.value, this.#tick);
     return this.#nodeClock.toNodeMs(deadlineMs);
+  }
+
+  /** Confirms the attempts that have left in time, and those whose clients have not given up. */
+  confirm(nowMs: number): void {
+    if (this.#isSending || this.#unconfirmed.length === 0) return;
+    const numbers: number[] = [];
+    const waiting: Attempt[] = [];
+    for (const attempt of this.#unconfirmed) {
+      const { request, number, deadlineMs, ticks } = attempt;
+      if (request.connection === undefined || request.number !== number) continue;
+      // Past the deadline, the write may have left late. The first tick after a pause runs before the proxy has read
+      // whether a client has gone.
+      if (nowMs < deadlineMs || (ticks > 1 && request.sender?.isAwaited(nowMs) === true)) numbers.push(number);
+      else waiting.push(attempt);
+    }
+    this.#unconfirmed = waiting;
+    confirmEveryMs.hits += numbers.length;
+    if (numbers.length > 0) this.#channel.send(encodeConfirm(numbers));
   }
 
   onClock(nodeMs: number, nowMs: number): void {
@@ -54,27 +84,18 @@ export class ArrivalDeadlines {
     this.#confirmTimer?.cancel();
   }
 
+  readonly #onSent = (): void => {
+    this.#isSending = false;
+  };
+
   readonly #readClock = (): void => {
     this.#askedAtMs = this.#clock.monotonicMs();
     this.#channel.send(encodeReadClock());
   };
 
-  /** A write waits for its second tick. The first may follow a pause, and run before the proxy reads that a client has gone. */
-  readonly #confirm = (): void => {
-    const nowMs = this.#clock.monotonicMs();
-    const numbers: number[] = [];
-    this.#confirmTimer = undefined;
-    for (const request of this.#inFlight()) {
-      if (request.confirmation === undefined) continue;
-      if (request.confirmation === 'due' && request.sender?.isAwaited(nowMs) === true) {
-        request.confirmation = undefined;
-        numbers.push(request.number);
-      } else {
-        request.confirmation = 'due';
-        this.#confirmTimer ??= this.#clock.after(confirmEveryMs.value, this.#confirm);
-      }
-    }
-    confirmEveryMs.hits += numbers.length;
-    if (numbers.length > 0) this.#channel.send(encodeConfirm(numbers));
+  readonly #tick = (): void => {
+    for (const attempt of this.#unconfirmed) attempt.ticks += 1;
+    this.confirm(this.#clock.monotonicMs());
+    this.#confirmTimer = this.#unconfirmed.length > 0 ? this.#clock.after(confirmEveryMs.value, this.#tick) : undefined;
   };
 }

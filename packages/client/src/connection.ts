@@ -180,8 +180,7 @@ export class Connection {
     const nowMs = this.#clock.monotonicMs();
     this.liveness = new Liveness(nowMs, nowMs - openedAtMs);
     const clockMs = welcome.extensions?.clockMs;
-    if (typeof clockMs === 'number')
-      this.#arrivals = new ArrivalDeadlines(this.#clock, channel, () => this.requests, clockMs);
+    if (typeof clockMs === 'number') this.#arrivals = new ArrivalDeadlines(this.#clock, channel, clockMs);
     this.address = address;
     this.welcome = welcome;
     this.openedAtMs = openedAtMs;
@@ -254,6 +253,7 @@ export class Connection {
   /** Sends requests in as few frames as their size allows. Writes must already have request IDs. */
   send(requests: readonly OpenRequest[]): void {
     const nowMs = this.#clock.monotonicMs();
+    if (requests[0]?.isWrite === true) this.#arrivals?.confirm(nowMs);
     let wire: WireRequest[] = [];
     let bytes = 0;
     for (const request of requests) {

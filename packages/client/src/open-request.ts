@@ -44,8 +44,6 @@ export class OpenRequest {
 
   /** Set for a write that a proxy relays: see `ArrivalDeadlines`. */
   sender: RelayedSender | undefined;
-  /** Set until the latest attempt of such a write has been confirmed. */
-  confirmation: 'new' | 'due' | undefined;
 
   /** The number of sessions whose earlier writes must finish first. */
   blockers = 0;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { decodeConfirm, encodeClock } from '@holdfast/protocol';
+import { decodeConfirm, encodeClock, frameKind } from '@holdfast/protocol';
 import { type RelayOptions, senderOption } from '../src/options.ts';
 import { VirtualClient } from './virtual-client.ts';
 
@@ -12,8 +12,8 @@ describe('a relayed write', () => {
   });
 
   /** Sends a write that gets no reply, and returns it as the node got it. */
-  async function send() {
-    const options: RelayOptions = { [senderOption]: { arrivalDeadline: () => 1_000, isAwaited: () => true } };
+  async function send(deadlineMs = 1_000) {
+    const options: RelayOptions = { [senderOption]: { arrivalDeadline: () => deadlineMs, isAwaited: () => true } };
     virtual.script.push('silence');
     assert.equal(await virtual.outcome(virtual.client.delete('s', options), 1), 'pending');
     return virtual.got[0] ?? assert.fail('nothing was sent');
@@ -28,11 +28,24 @@ describe('a relayed write', () => {
     assert.equal((await send()).wire.arriveByMs, undefined);
   });
 
-  it('is confirmed on its second tick, because the first may follow a pause', async () => {
-    const { channel, wire } = await send();
+  for (const [deadlineMs, title, expected] of [
+    [1_000, 'is confirmed ahead of the next write, which could delay that on a narrow link', ['confirm', 'requests']],
+    [0, 'is not confirmed with the next write if it may have left late', ['requests']],
+  ] as const) {
+    it(title, async () => {
+      const { channel } = await send(deadlineMs);
+      const kinds: string[] = [];
+      channel.onFrame = (frame) => kinds.push(frameKind(frame));
+      await virtual.outcome(virtual.client.delete('other'), 1);
+      assert.deepEqual(kinds, expected);
+    });
+  }
+
+  it('is confirmed on its second tick if it left late, because the first may follow a pause', async () => {
+    const { channel, wire } = await send(0);
     const confirmed: number[] = [];
     channel.onFrame = (frame) => confirmed.push(...decodeConfirm(frame));
-    await virtual.clock.pass(30);
+    await virtual.clock.pass(15);
     assert.equal(confirmed.length, 0);
     await virtual.clock.pass(60);
     assert.deepEqual(confirmed, [wire.number]);

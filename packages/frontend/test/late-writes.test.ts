@@ -301,29 +301,15 @@ describe('a write with a sender', () => {
       );
     }
 
-    function addLate(senders: ProxySenders, number: number) {
-      const wire = { number, operationCode: 1, timeoutMs: 5_000, sequence: number, lowestUnanswered: 1 };
-      return senders.add({ ...wire, arriveByMs: now(), body: new Uint8Array(1) }, now());
-    }
-
-    it('waits for its own confirmation if it arrives late, and stays canceled despite one', () => {
+    it('is held until its own confirmation, its cancellation or a new client ID, whichever comes first', () => {
       const senders = new ProxySenders(service.pauses);
-      const writes = [1, 2, 3].map((number) => addLate(senders, number));
+      const resumed: string[] = [];
+      for (const number of [1, 2, 3]) senders.hold(number, (isConfirmed) => resumed.push(`${number} ${isConfirmed}`));
       senders.remove(3);
       senders.confirm([2, 3]);
-      assert.deepEqual(
-        writes.map((sender) => sender.validity(now())),
-        ['later', 950, 'never'],
-      );
-    });
-
-    it('does not wait because a late write once had its number', () => {
-      const senders = new ProxySenders(service.pauses);
-      for (const end of [() => senders.remove(1), () => senders.clear()]) {
-        addLate(senders, 1);
-        end();
-        assert.equal(add(senders, 1).validity(now()), 950);
-      }
+      senders.clear();
+      senders.confirm([1, 2]);
+      assert.deepEqual(resumed, ['3 false', '2 true', '1 false']);
     });
 
     it('ends when the proxy cancels it, declares it finished, or disconnects', () => {

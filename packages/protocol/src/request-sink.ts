@@ -28,7 +28,7 @@ export interface WriteSender {
 export interface RelayedSender {
   /** By when an attempt that is sent now must reach a node, or else be confirmed. */
   arrivalDeadline(nowMs: number): number;
-  /** Whether the clients are known to wait for the write, so that the proxy may confirm it. */
+  /** Whether the clients are known not to have given up on the write, so that the proxy may confirm it. */
   isAwaited(nowMs: number): boolean;
 }
 

@@ -83,10 +83,10 @@ describe('a write that reaches a node late from a proxy', () => {
     assert.equal(await cluster.complete(connectRedis(proxy).send('INCR', 'visits'), 1_700), 1);
   });
 
-  for (const lagMs of [800, 1_200, 1_800]) {
+  for (const lagMs of [960, 1_200, 1_930]) {
     it(`needs no further round trip on a link with a delay of ${lagMs} ms`, async () => {
       setLag(lagMs);
-      assert.equal(await cluster.complete(connectRedis(proxy).send('INCR', 'visits'), lagMs + 120), 1);
+      assert.equal(await cluster.complete(connectRedis(proxy).send('INCR', 'visits'), lagMs + 25), 1);
     });
   }
 

@@ -61,6 +61,12 @@ const FAILURE_BYTES = 2_048;
 /** The approximate memory of a pending request, besides its body. */
 const REQUEST_OVERHEAD_BYTES = 512;
 
+const unconfirmed: Failure = {
+  code: 'UNREACHABLE',
+  addresses: [],
+  problem: 'the write reached the node too late; nothing was written',
+};
+
 export interface ClientConnectionPorts extends HandshakePorts {
   /** Runs a callback after the I/O events that are ready now, so that the replies they produce share one frame. */
   readonly soon: (run: () => void) => void;
@@ -290,10 +296,20 @@ export class ClientConnection implements ReplyTarget, BufferHolder {
       const problem = `this client has too many pending requests: ${this.#open.size} (${this.#openBytes} bytes)`;
       requests.reject(client.principal, request, { code: 'OVERLOADED', problem }, this);
     } else {
-      const sender = request.sequence > 0 ? this.#senders?.add(request, clock.monotonicMs()) : undefined;
-      const target = client.principal.isUnconfirmed ? this.#delayingRefusal(request) : this;
-      requests.submitEncoded(client, request, target, this.#queueOf(client, request), sender);
+      const nowMs = clock.monotonicMs();
+      const { number, sequence, arriveByMs = Number.POSITIVE_INFINITY } = request;
+      const sender = sequence > 0 ? this.#senders?.add(request, nowMs) : undefined;
+      if (sender === undefined || nowMs < arriveByMs) this.#start(client, request, sender);
+      else
+        this.#senders?.hold(number, (isConfirmed) =>
+          isConfirmed ? this.#start(client, request, sender) : this.fail(number, unconfirmed),
+        );
     }
+  }
+
+  #start(client: AcceptedClient, request: WireRequest, sender: WriteSender | undefined): void {
+    const target = client.principal.isUnconfirmed ? this.#delayingRefusal(request) : this;
+    this.#ports.requests.submitEncoded(client, request, target, this.#queueOf(client, request), sender);
   }
 
   /**

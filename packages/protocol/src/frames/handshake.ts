@@ -196,7 +196,7 @@ export function decodeCancel(bytes: Uint8Array): number {
   return number;
 }
 
-/** The clients of these writes still wait for them. Only for a node that sent the extension `clockMs`. */
+/** These writes may be proposed even if they arrived late. Only for a node that sent the extension `clockMs`. */
 export function encodeConfirm(numbers: readonly number[]): Uint8Array {
   return frame('confirm', encodeArray(numbers));
 }
