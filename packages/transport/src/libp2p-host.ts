@@ -36,6 +36,8 @@ class Libp2pHost implements Host {
   readonly #directListener: DirectListener | undefined;
   readonly #limits: HostLimits;
   readonly #channels = new Set<Channel>();
+  /** The connections that this host has opened to known peers. */
+  readonly #dialled = new WeakSet<Connection>();
   readonly #protocols = new Set<string>();
   readonly #releaseNames = names.retain();
   #closed: Promise<void> | undefined;
@@ -60,7 +62,9 @@ class Libp2pHost implements Host {
       throw new TransportError({ code: 'WRONG_PEER', address, expected: expected ?? null, actual: target.peerId });
     }
     const signal = options.signal ?? AbortSignal.timeout(this.#limits.dialTimeoutMs);
-    const existing = expected === undefined ? undefined : this.#connectionTo(expected, address);
+    const [existing, ...surplus] = expected === undefined ? [] : this.#connectionsTo(expected, address);
+    // Simultaneous dials, as after a pause of the peer, open a connection each. Only the first is ever reused.
+    for (const connection of surplus) if (this.#dialled.has(connection)) closeUnused(connection);
     if (existing !== undefined) {
       try {
         return await this.#openOn(existing, target, protocol, signal);
@@ -70,7 +74,10 @@ class Libp2pHost implements Host {
       }
     }
     const connection = await this.#connect(target, expected, signal);
-    if (expected !== undefined) return this.#open(connection, target, protocol, signal);
+    if (expected !== undefined) {
+      this.#dialled.add(connection);
+      return this.#open(connection, target, protocol, signal);
+    }
     // Dials without a peer ID never reuse a connection, so close this one with its channel.
     try {
       return await this.#open(connection, target, protocol, signal, () => closeUnused(connection));
@@ -81,14 +88,14 @@ class Libp2pHost implements Host {
   }
 
   /** @throws {TransportError} `INVALID_ADDRESS` if the peer ID is malformed */
-  #connectionTo(peerId: string, address: string): Connection | undefined {
+  #connectionsTo(peerId: string, address: string): Connection[] {
     let peer: PeerId;
     try {
       peer = peerIdFromString(peerId);
     } catch (error) {
       throw new TransportError({ code: 'INVALID_ADDRESS', address, problem: problemOf(error) }, { cause: error });
     }
-    return this.#libp2p.getConnections(peer).find(({ status }) => status === 'open');
+    return this.#libp2p.getConnections(peer).filter(({ status }) => status === 'open');
   }
 
   async #connect(target: Address, expected: string | undefined, signal: AbortSignal): Promise<Connection> {

@@ -48,6 +48,22 @@ describe('a host', () => {
     assert.equal(await left, client.peerId);
   });
 
+  it('closes the surplus connections of simultaneous dials once they are unused', async () => {
+    const server = await listening();
+    const client = await dialling();
+    server.handle(protocol, () => {});
+    const sockets = () => process.getActiveResourcesInfo().filter((name) => name === 'TCPSocketWrap').length;
+    const dial = () => client.dial(addressOf(server), protocol, { peerId: server.peerId });
+    const channels = await Promise.all([dial(), dial(), dial(), dial()]);
+    const before = sockets();
+    await (await dial()).close();
+    assert.equal(sockets(), before);
+    await Promise.all(channels.map((channel) => channel.close()));
+    await dial();
+    // Both ends of three connections are in this process.
+    await until(() => sockets() === before - 6);
+  });
+
   it('closes a connection to a host that refuses the protocol', async () => {
     const server = await listening();
     const client = await dialling();
