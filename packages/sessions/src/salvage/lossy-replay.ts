@@ -41,6 +41,8 @@ import { hasLostSessions, mayBeLost, type Salvage } from './snapshot-salvage.ts'
 const skipped: Failure = { code: 'OVERLOADED', problem: 'a salvage has skipped this write' };
 /** The estimated work of a skipped write per byte of its session, which it would read, parse and rewrite. */
 const WORK_PER_BYTE = 8;
+/** An upper bound on that work, for data that consists of tiny fields. */
+const WORK_PER_BYTE_MAX = 256;
 
 export class LossyReplay {
   readonly machine: SessionMachine;
@@ -127,7 +129,7 @@ export class LossyReplay {
       return reply;
     };
     if (this.isExact) {
-      if (command === undefined || !this.#dependsOnLostIndex(command, workBytes))
+      if (command === undefined || !this.#dependsOnLostIndex(logged, command, workBytes))
         return runAndTrack(decoded, logged.identity);
       this.#becomeLossy(machine.restores.unfinished);
     }
@@ -151,7 +153,7 @@ export class LossyReplay {
     const isUncertain = (): boolean => mayRepeat || this.#mayHitLimit(logged, ids, workBytes);
     if ((command.type === 'create-token' || command.type === 'revoke-token') && isUncertain())
       this.#doubtfulTokens.add(command.name);
-    if (isChecked && (isUncertain() || this.#mayBeTooLarge(command) || this.#mayDiffer(command, ids, users))) {
+    if (isChecked && (isUncertain() || this.#mayBeTooLarge(logged, command) || this.#mayDiffer(command, ids, users))) {
       this.#skip(logged, command, ids, users);
       return run(skipped, identity);
     }
@@ -168,14 +170,16 @@ export class LossyReplay {
     else if (restore !== undefined) this.#loseRestore(restore.mode);
   }
 
-  #dependsOnLostIndex(command: Command, workBytes: number): boolean {
+  #dependsOnLostIndex(logged: BatchCommand, command: Command, workBytes: number): boolean {
     // The size of an index counts as work, so it can decide whether a command still fits into its entry.
     if (this.#doubtfulUsers.size > 0 && this.#mayExceedWork(workBytes)) return true;
-    return this.#mayBeTooLarge(command) || affectedUsers(command).some((user) => this.#isIndexInDoubt(user, command));
+    return (
+      this.#mayBeTooLarge(logged, command) || affectedUsers(command).some((user) => this.#isIndexInDoubt(user, command))
+    );
   }
 
   /** Whether the size of a doubtful index could decide if a transaction exceeds the limit on work per command. */
-  #mayBeTooLarge(command: Command): boolean {
+  #mayBeTooLarge({ body }: BatchCommand, command: Command): boolean {
     const steps = boundedSteps(command);
     if (steps === 0 || this.#doubtfulUsers.size === 0) return false;
     const ids = [...namedIds(command), ...(command.type === 'txn' ? command.guards.map(({ id }) => id) : [])];
@@ -183,8 +187,12 @@ export class LossyReplay {
     const users = [...new Set([...owners, ...usersOf(command).map(({ user }) => user)])];
     if (!users.some((user) => this.#doubtfulUsers.has(user))) return false;
     const indexBytes = users.reduce((largest, user) => Math.max(largest, this.#indexBytesMax(user)), 0);
+    const sizeBytes = this.#sizeOf(ids);
+    // Only a native transaction parses sessions, including those that it has just written.
+    const sessionBytes =
+      command.type === 'txn' ? WORK_PER_BYTE_MAX * (sizeBytes + body.length) : WORK_PER_BYTE * sizeBytes;
     // A step can move a session between two indexes, and each is charged at most twice its size.
-    return commandWorkBytes.isReachedBy(steps * (WORK_PER_BYTE * (this.#sizeOf(ids) + LOOKUP_BYTES) + 4 * indexBytes));
+    return commandWorkBytes.isReachedBy(steps * (sessionBytes + 4 * (LOOKUP_BYTES + indexBytes)));
   }
 
   /** The size of an index that lists all of a user's sessions. Untracked ones count as having the longest IDs. */
