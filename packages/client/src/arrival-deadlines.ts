@@ -30,7 +30,7 @@ export class ArrivalDeadlines {
   readonly #channel: Channel;
   readonly #nodeClock: NodeClock;
   #unconfirmed: Attempt[] = [];
-  /** Attempts have been sent in this task. They reach the socket only at its end, so a pause could still delay them. */
+  /** Attempts have been sent in this task. They reach the socket no sooner than its end, so a pause could still delay them. */
   #isSending = false;
   #askedAtMs = 0;
   #clockTimer: Timer;
@@ -58,14 +58,15 @@ export class ArrivalDeadlines {
   /** Confirms the attempts that have left in time, and those whose clients have not given up. */
   confirm(nowMs: number): void {
     if (this.#isSending || this.#unconfirmed.length === 0) return;
+    const hasLeft = this.#channel.queuedBytes === 0;
     const numbers: number[] = [];
     const waiting: Attempt[] = [];
     for (const attempt of this.#unconfirmed) {
       const { request, number, deadlineMs, ticks } = attempt;
       if (request.connection === undefined || request.number !== number) continue;
-      // Past the deadline, the write may have left late. The first tick after a pause runs before the proxy has read
-      // whether a client has gone.
-      if (nowMs < deadlineMs || (ticks > 1 && request.sender?.isAwaited(nowMs) === true)) numbers.push(number);
+      // The first tick after a pause runs before the proxy has read whether a client has gone.
+      if ((hasLeft && nowMs < deadlineMs) || (ticks > 1 && request.sender?.isAwaited(nowMs) === true))
+        numbers.push(number);
       else waiting.push(attempt);
     }
     this.#unconfirmed = waiting;

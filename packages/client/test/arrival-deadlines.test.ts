@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { decodeConfirm, encodeClock, frameKind } from '@holdfast/protocol';
+import type { Channel } from '@holdfast/transport';
+import { ArrivalDeadlines } from '../src/arrival-deadlines.ts';
+import type { OpenRequest } from '../src/open-request.ts';
 import { type RelayOptions, senderOption } from '../src/options.ts';
 import { VirtualClient } from './virtual-client.ts';
 
@@ -40,6 +43,22 @@ describe('a relayed write', () => {
       assert.deepEqual(kinds, expected);
     });
   }
+
+  it('is not confirmed as having left in time while it is still in the process', async () => {
+    const frames: Uint8Array[] = [];
+    const channel = { queuedBytes: 0, send: (frame: Uint8Array) => void frames.push(frame) };
+    const arrivals = new ArrivalDeadlines(virtual.clock, channel as unknown as Channel, 0);
+    const write = { number: 7, connection: {}, sender: { arrivalDeadline: () => 1_000 } };
+    arrivals.onSend(write as unknown as OpenRequest, 0);
+    arrivals.confirm(0);
+    await virtual.clock.pass(1);
+    channel.queuedBytes = 1;
+    arrivals.confirm(1);
+    assert.equal(frames.length, 0);
+    channel.queuedBytes = 0;
+    arrivals.confirm(1);
+    assert.deepEqual(frames.map(decodeConfirm), [[7]]);
+  });
 
   it('is confirmed on its second tick if it left late, because the first may follow a pause', async () => {
     const { channel, wire } = await send(0);
