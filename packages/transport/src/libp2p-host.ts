@@ -63,11 +63,12 @@ class Libp2pHost implements Host {
     }
     const signal = options.signal ?? AbortSignal.timeout(this.#limits.dialTimeoutMs);
     const [existing, ...surplus] = expected === undefined ? [] : this.#connectionsTo(expected, address);
-    // Simultaneous dials, as after a pause of the peer, open a connection each. Only the first is ever reused.
-    for (const connection of surplus) if (this.#dialled.has(connection)) closeUnused(connection);
     if (existing !== undefined) {
       try {
-        return await this.#openOn(existing, target, protocol, signal);
+        const channel = await this.#openOn(existing, target, protocol, signal);
+        // Simultaneous dials, as after a pause of the peer, open a connection each. One that works is enough.
+        for (const connection of surplus) if (this.#dialled.has(connection)) closeUnused(connection);
+        return channel;
       } catch (error) {
         // Retry once on a new connection if this one is broken, but not if the peer refused the protocol.
         if (signal.aborted || (error instanceof TransportError && error.code === 'PROTOCOL_NOT_SUPPORTED')) throw error;
