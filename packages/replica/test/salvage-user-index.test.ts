@@ -152,7 +152,8 @@ describe('a salvage with damage only in the index of sessions by user', () => {
   it('keeps a small transaction of a user with untracked sessions', async () => {
     const node = await openNode();
     node.applyAll(1, logins('user-a', idsFrom('s', limits.sessionsPerUserMax + 40)));
-    const txn: Command = { type: 'txn', guards: [], thenDo: [store('new', { user: 'user-a' })], elseDo: [] };
+    const thenDo = Array(8).fill(store('new', { user: 'user-a', data: new Uint8Array(8_200) }));
+    const txn: Command = { type: 'txn', guards: [], thenDo, elseDo: [] };
     assert.deepEqual(await survivors(node, [txn], ['new']), ['new', 'b2', 'b3']);
   });
 

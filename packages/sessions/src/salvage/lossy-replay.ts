@@ -188,9 +188,8 @@ export class LossyReplay {
     if (!users.some((user) => this.#doubtfulUsers.has(user))) return false;
     const indexBytes = users.reduce((largest, user) => Math.max(largest, this.#indexBytesMax(user)), 0);
     const sizeBytes = this.#sizeOf(ids);
-    // Only a native transaction parses sessions, including those that it has just written.
-    const sessionBytes =
-      command.type === 'txn' ? WORK_PER_BYTE_MAX * (sizeBytes + body.length) : WORK_PER_BYTE * sizeBytes;
+    // A transaction can also parse the sessions that it has just written.
+    const sessionBytes = mayParse(command) ? WORK_PER_BYTE_MAX * (sizeBytes + body.length) : WORK_PER_BYTE * sizeBytes;
     // A step can move a session between two indexes, and each is charged at most twice its size.
     return commandWorkBytes.isReachedBy(steps * (sessionBytes + 4 * (LOOKUP_BYTES + indexBytes)));
   }
@@ -387,4 +386,10 @@ function boundedSteps(command: Command): number {
     return command.guards.length + Math.max(countWrites(command.thenDo), countWrites(command.elseDo));
   const writes = command.type === 'effects' ? countWrites(command.operations) : 0;
   return writes > limits.txnOperationsMax ? writes : 0;
+}
+
+function mayParse(command: Command): boolean {
+  if (command.type !== 'txn') return false;
+  const isOpaque = ({ type }: { type: string }): boolean => type === 'store' || type === 'delete';
+  return command.guards.some(({ type }) => type === 'field') || ![...command.thenDo, ...command.elseDo].every(isOpaque);
 }
