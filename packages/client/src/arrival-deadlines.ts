@@ -3,8 +3,8 @@
  * last check and sending a write, so each attempt carries a deadline. A node holds back a write that arrives later, until
  * the proxy confirms or cancels it.
  *
- * The proxy confirms every write that is not answered promptly, without being asked, and ahead of any later write. On a
- * slow link, the confirmation therefore arrives right behind its write, and costs no round trip.
+ * The proxy confirms every write that is not answered promptly, without being asked, so that a slow link costs no further
+ * round trip.
  */
 import { Threshold, type Timer } from '@holdfast/base';
 import { encodeConfirm, encodeReadClock } from '@holdfast/protocol';
