@@ -7,6 +7,16 @@ import { replaceJsonFile } from '../src/directory/json-file.ts';
 import { DataDirectory, NodeDisk, type StorageError } from '../src/index.ts';
 import { nodeRecord as record } from './log-fixtures.ts';
 
+/** Needs root. Builds of Node.js 20 that may use io_uring refuse it even then. */
+function canChangeUser(): boolean {
+  try {
+    process.seteuid?.(0);
+    return process.geteuid?.() === 0;
+  } catch {
+    return false;
+  }
+}
+
 describe('data directory', () => {
   const root = useTemporaryDirectory();
   let path: string;
@@ -44,7 +54,7 @@ describe('data directory', () => {
   });
 
   it("reads a key that belongs to another user, and warns only if the key is not just its group's", async function () {
-    if (process.geteuid?.() !== 0) return skip(this, 'only root can act as another user');
+    if (!canChangeUser()) return skip(this, 'this process cannot act as another user');
     const directory = await DataDirectory.open(path);
     await directory.privateKey(async () => Uint8Array.of(1, 2), false);
     for (const parent of [root, dirname(path), path]) await chmod(parent, 0o770);
@@ -68,7 +78,7 @@ describe('data directory', () => {
   });
 
   it("warns of another user's engine only if all users can reach it", async function () {
-    if (process.geteuid?.() !== 0) return skip(this, 'only root can act as another user');
+    if (!canChangeUser()) return skip(this, 'this process cannot act as another user');
     const directory = await DataDirectory.open(path);
     await mkdir(directory.engineDirectory);
     for (const parent of [root, dirname(path)]) await chmod(parent, 0o770);
