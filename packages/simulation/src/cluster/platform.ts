@@ -56,7 +56,8 @@ export function configOf({ profile, seed }: World, hardware: Hardware): Omit<Nod
     backend: 'memory',
     // Only the `restores` workload retains log for backups: an incremental backup needs all entries since the previous
     // backup.
-    backupLogBytesMax: profile.workload === 'restores' ? 32 * profile.logSegmentBytes : 0,
+    // `BackupHolds` requires every chain to continue, so its workload must not reach the limit.
+    backupLogBytesMax: profile.workload === 'restores' ? 1_024 * profile.logSegmentBytes : 0,
     cleanupIntervalMs: profile.cleanupIntervalMs,
     snapshotBytesPerSecond: profile.snapshotBytesPerSecond,
     tickMs: profile.tickMs,
