@@ -1,10 +1,11 @@
 /** Nodes and proxies in this process. The test controls the native connections between them. */
+
 import { randomBytes } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '@holdfast/client';
 import { processGauges, systemClock } from '@holdfast/node/process';
-import { formatToken, type RequestOf, verifierOf } from '@holdfast/protocol';
+import { formatToken, frameKinds, type RequestOf, verifierOf } from '@holdfast/protocol';
 import { RedisListener } from '@holdfast/redis';
 import type { Channel, Dialler } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
@@ -35,10 +36,18 @@ class Network implements Dialler {
     this.dials += 1;
     const channel = await this.#dialler.dial(...args);
     const send = channel.send.bind(channel);
-    channel.send = (...parts) =>
-      this.intercept === undefined
-        ? send(...parts)
-        : this.intercept(Buffer.concat(parts), () => send(...parts), args[0]);
+    const confirmations: Uint8Array[][] = [];
+    channel.send = (...parts) => {
+      if (parts[0]?.[0] === frameKinds.confirm) confirmations.push(parts);
+      const sent = confirmations.length;
+      const deliver = (): void => {
+        send(...parts);
+        // On a real connection, a confirmation cannot overtake its write.
+        for (const confirmation of confirmations.slice(sent)) send(...confirmation);
+      };
+      if (this.intercept === undefined) deliver();
+      else this.intercept(Buffer.concat(parts), deliver, args[0]);
+    };
     this.channels.add(channel);
     return channel;
   };
