@@ -196,7 +196,9 @@ export class LateWrites implements Scenario {
     proxy.start();
     await scheduler.sleep(50);
     const id = this.#newId();
-    await this.#attempt(proxy, id, 'logout', TIMEOUT_MS);
+    if (!(await this.#attempt(proxy, id, 'logout', TIMEOUT_MS))) return proxy.crash(false);
+    // The proxy must be idle. The timer of an earlier write would confirm the save before the pause, as having left in time.
+    await scheduler.sleep(500);
     const links = this.#machines.map(({ name }) => network.link(proxy.name, name));
     const lagMs = this.#random.between(TIMEOUT_MS, 1.5 * TIMEOUT_MS);
     for (const link of links) link.lagMs = () => lagMs;
