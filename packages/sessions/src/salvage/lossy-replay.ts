@@ -186,10 +186,12 @@ export class LossyReplay {
     const owners = ids.flatMap((id) => this.machine.get(id)?.user ?? []);
     const users = [...new Set([...owners, ...usersOf(command).map(({ user }) => user)])];
     if (!users.some((user) => this.#doubtfulUsers.has(user))) return false;
+    // A per-user limit reads sessions that the command does not name.
+    if (affectedUsers(command).length > 0) return true;
     const indexBytes = users.reduce((largest, user) => Math.max(largest, this.#indexBytesMax(user)), 0);
-    const sizeBytes = this.#sizeOf(ids);
-    // A transaction can also parse the sessions that it has just written.
-    const sessionBytes = mayParse(command) ? WORK_PER_BYTE_MAX * (sizeBytes + body.length) : WORK_PER_BYTE * sizeBytes;
+    // A transaction is also charged for the sessions that it writes, and may then parse them.
+    const sizeBytes = this.#sizeOf(ids) + (command.type === 'txn' ? body.length : 0);
+    const sessionBytes = (mayParse(command) ? WORK_PER_BYTE_MAX : WORK_PER_BYTE) * sizeBytes;
     // A step can move a session between two indexes, and each is charged at most twice its size.
     return commandWorkBytes.isReachedBy(steps * (sessionBytes + 4 * (LOOKUP_BYTES + indexBytes)));
   }
