@@ -42,7 +42,7 @@ class Network implements Dialler {
       const sent = confirmations.length;
       const deliver = (): void => {
         send(...parts);
-        // On a real connection, a confirmation cannot overtake its write.
+        // Repeat the confirmations that overtook this frame, which they cannot do on a real connection.
         for (const confirmation of confirmations.slice(sent)) send(...confirmation);
       };
       if (this.intercept === undefined) deliver();
