@@ -33,7 +33,7 @@ const SMOKE_LANES = 2;
 /** Tests of the pure packages that run whole clusters, use real disks, or try thousands of cases. */
 const integration = [
   'packages/replica/test/@(backups|engine-damage|full-disk|hung-disk|known-changes|measured|recovery|replacement).test.ts',
-  'packages/replica/test/@(replica-*|restore-requests|rollback|rolling-upgrade|storage-boot|transfer).test.ts',
+  'packages/replica/test/@(replica-*|restore-requests|rollback|rolling-upgrade|salvage-user-index|storage-boot|transfer).test.ts',
   'packages/storage/test/@(batch-resumption|directory-lock|disk-database|engine|engine-encrypted|log-crash|replacement).test.ts',
   'packages/sessions/test/@(determinism|engines|known-ids|previous-release).test.ts',
   'packages/raft/test/save-load.test.ts',
