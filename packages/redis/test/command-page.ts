@@ -34,7 +34,7 @@ const collections = `## Collections
 - [Blocking commands](../using/redis-blocking.md) are woken through any node, and pop in a write of their own.
 - Counting, trimming, renaming and deleting work at any size.
 - Small sets of integers are returned in insertion order, whereas Redis sorts them.
-- Scores are printed with the fewest digits that identify them. Redis occasionally prints more.
+- Integer scores up to 2^62 are printed in full, and others with the fewest digits that identify them. Redis occasionally prints more.
 - \`SORT ... ALPHA\` compares bytes. Every key that a \`BY\` or \`GET\` pattern names must be in the token's scope.
 - \`MOVE\` emits \`rename_from\` and \`rename_to\`. \`OBJECT\` supports \`ENCODING\`, which is approximate, and \`REFCOUNT\`.
 `;
