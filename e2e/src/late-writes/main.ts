@@ -63,8 +63,8 @@ async function slowNode(servers: Servers, flags: readonly string[], role: 'leade
     return overview.nodes.find(({ name }) => name === victim.name) ?? assert.fail();
   };
   const proxies = await until(`${victim.name} serves a proxy`, async () => (await stateOfVictim()).proxies || false);
-  const [fault, ...shared] = await Promise.all(
-    [victim, ...others].map(({ pid }) => disks.slow(pid ?? assert.fail(), STALLING_FSYNC_MS)),
+  const [fault, ...shared] = await users.betweenVisits(() =>
+    Promise.all([victim, ...others].map(({ pid }) => disks.slow(pid ?? assert.fail(), STALLING_FSYNC_MS))),
   );
   await sleep(Math.max(...plan.timeoutsMs));
   await Promise.all(shared.map((other) => other[Symbol.asyncDispose]()));

@@ -49,6 +49,8 @@ export class Users implements AsyncDisposable {
   readonly #returned = new Set<string>();
   #refused = 0;
   #isOver = false;
+  /** Defined during `betweenVisits`. Each function lets one waiting user continue. */
+  #waiting: (() => void)[] | undefined;
 
   constructor({ cluster, nodes, proxies }: Servers, { routes, timeoutsMs, users }: UserPlan) {
     this.#reader = new Client({ nodes: cluster.addresses, timeoutMs: 60_000 });
@@ -99,6 +101,19 @@ export class Users implements AsyncDisposable {
     await until('the users log out', async () => this.#loggedOut.size >= this.#loops.length);
   }
 
+  /** Starts a fault while no write is in flight, so that the fault meets a save of every user, and not a logout. */
+  async betweenVisits<T>(inject: () => Promise<T>): Promise<T> {
+    const waiting: (() => void)[] = [];
+    this.#waiting = waiting;
+    try {
+      await until('all users have logged out', async () => waiting.length === this.#loops.length);
+      return await inject();
+    } finally {
+      this.#waiting = undefined;
+      for (const resume of waiting) resume();
+    }
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isOver = true;
     await Promise.all(this.#loops);
@@ -122,6 +137,7 @@ export class Users implements AsyncDisposable {
         }
       }
       this.#loggedOut.add(id);
+      if (this.#waiting !== undefined) await new Promise<void>((resolve) => this.#waiting?.push(resolve));
       await sleep(this.#random() * 400);
     }
   }
