@@ -33,9 +33,10 @@ const SMOKE_LANES = 2;
 /** Tests of the pure packages that run whole clusters, use real disks, or try thousands of cases. */
 const integration = [
   'packages/replica/test/@(backups|engine-damage|full-disk|hung-disk|known-changes|measured|recovery|replacement).test.ts',
-  'packages/replica/test/@(replica-*|restore-requests|rollback|rolling-upgrade|salvage-user-index|storage-boot|transfer).test.ts',
+  'packages/replica/test/@(replica-*|restore-requests|rollback|rolling-upgrade|storage-boot|transfer).test.ts',
+  'packages/replica/test/@(conversion|salvage|salvage-seeds|salvage-user-index).test.ts',
   'packages/storage/test/@(batch-resumption|directory-lock|disk-database|engine|engine-encrypted|log-crash|replacement).test.ts',
-  'packages/sessions/test/@(determinism|engines|known-ids|previous-release).test.ts',
+  'packages/sessions/test/@(client-spill|determinism|engines|known-ids|previous-release).test.ts',
   'packages/raft/test/save-load.test.ts',
 ];
 
@@ -46,9 +47,7 @@ const shortInProcess = [
   'packages/redis/test/@(commands|doubles|glob|pipeline|protocol|reply-writer|request-reader).test.ts',
   'packages/http/test/@(sessions|conditions|exchange).test.ts',
 ];
-const shortSimulation = [
-  'packages/simulation/test/@(clock-corrections|clock-steps|default-seeds|failover|virtual-cluster).test.ts',
-];
+const shortSimulation = ['packages/simulation/test/@(clock-steps|default-seeds|virtual-cluster).test.ts'];
 /** The manual, and real nodes on every protocol. */
 const shortClusters = ['e2e/test/@(cluster|mixed-history|manual-limits|manual-recipes|manual-tables).test.ts'];
 
