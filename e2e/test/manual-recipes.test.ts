@@ -17,8 +17,8 @@ describe('the recipes', () => {
 
   it('have no code block that the stress test does not run', () => {
     const used = Object.values<Stack>(stacks).flatMap(({ blocks }) => blocks);
-    // Symfony's `prepare` writes this block to a second file.
-    assert.deepEqual(blockNames, new Set([...used, 'symfony-front']));
+    // Symfony and Laravel write these blocks to further files.
+    assert.deepEqual(blockNames, new Set([...used, 'symfony-front', 'symfony-handler', 'laravel-boot']));
     for (const page of ['redis-applications', 'redis-other-routes']) {
       assert.deepEqual(
         readFromClone(`docs/using/${page}.md`).match(/^```(?!sh$)\w+$/gm),

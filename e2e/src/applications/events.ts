@@ -11,7 +11,10 @@ export type EventName =
   'calm' | 'kill' | 'freeze' | 'partition' | 'drain' | 'restart' | 'clocks' | 'quorum' | 'proxy-restart';
 
 /** The events that no route can hide from an application. */
-export const outages: readonly string[] = ['quorum', 'proxy-restart'] satisfies EventName[];
+export const outages: readonly string[] = ['quorum', 'proxy-restart', 'lost-writes'] satisfies (
+  | EventName
+  | 'lost-writes'
+)[];
 
 interface Size {
   /** How many of the four victims are hit. */

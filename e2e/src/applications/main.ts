@@ -19,7 +19,8 @@ import { SessionEvents } from './session-events.ts';
 import { lifetimeS, routesOf, type Stack, stacks } from './stacks.ts';
 import { ValkeyDeployment } from './valkey-deployment.ts';
 import { excessiveFaults, type Fault, isDocumented, isLimitation, mayFailRequests } from './verdict.ts';
-import { Findings } from './visitor.ts';
+import { Findings, type Visitor } from './visitor.ts';
+import type { WriteDropper } from './write-dropper.ts';
 
 /** All cells share one rate of requests, so that they fit on two cores. */
 const pauseMsPerCell = 80;
@@ -39,7 +40,7 @@ const size = sizes[chosen(values.size, ['full', 'short'] as const)[0] ?? 'full']
 const fronts = {
   proxy: {
     Store: ProxyDeployment,
-    standard: 'expiry,calm,drain,restart,clocks,kill,freeze,partition,quorum,proxy-restart,planted',
+    standard: 'expiry,calm,drain,restart,clocks,kill,freeze,partition,quorum,proxy-restart,lost-writes,planted',
   },
   // A partition is part of the comparison with Valkey.
   haproxy: {
@@ -49,7 +50,7 @@ const fronts = {
       : 'expiry,drain,clocks,kill,quorum,freeze,planted,spring,lock',
   },
 };
-const allSteps = [...Object.keys(events), 'expiry', 'planted', 'spring', 'lock'];
+const allSteps = [...Object.keys(events), 'expiry', 'lost-writes', 'planted', 'spring', 'lock'];
 const chosenSteps = values.events === undefined ? undefined : chosen(values.events, allSteps);
 const chosenRoutes = chosen(values.routes, Object.keys(routes) as Route[]).filter(
   (route) => !isValkey || routes[route].front === 'haproxy',
@@ -130,6 +131,26 @@ async function idleUsers(): Promise<() => Promise<void>> {
   };
 }
 
+/** A login, a change or a logout whose write is lost must not look successful to its user. */
+async function loseWrites(dropper: WriteDropper): Promise<void> {
+  const actions: ((visitor: Visitor) => Promise<void>)[] = [
+    (visitor) => visitor.logIn(),
+    (visitor) => visitor.change('repeat'),
+    (visitor) => visitor.logOut().then(() => visitor.logIn()),
+  ];
+  for (const cell of cells) cell.findings = new Findings();
+  for (const act of actions) {
+    const visitors = await Promise.all(cells.map((cell) => cell.logIn()));
+    dropper.isDropping = true;
+    const acting = Promise.all(visitors.map(act));
+    await sleep(size.silentMs);
+    dropper.isDropping = false;
+    await acting;
+    await Promise.all(visitors.map((visitor) => visitor.checkLogin()));
+  }
+  report('lost-writes');
+}
+
 /**
  * A restore loses a login, a change, an increment and a lock, and undoes a logout. An increment is repeated, and keyspace
  * events are turned off. The users of every cell must notice each of these faults.
@@ -173,6 +194,8 @@ async function runMatrix(deployment: Deployment, some: readonly Cell[], steps: r
   const checkExpiry = steps.includes('expiry') ? await idleUsers() : undefined;
   for (const name of steps) if (name in events) await undergo(name as EventName, deployment);
   await checkExpiry?.();
+  if (deployment instanceof ProxyDeployment && steps.includes('lost-writes'))
+    await deployment.withWriteDropper(loseWrites);
   let holds = true;
   if (deployment instanceof HoldfastDeployment) {
     if (steps.includes('planted')) holds = await detectsPlantedFaults(deployment);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { Redis } from 'ioredis';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { sleep } from '../../../test-kit/src/waiting.ts';
 import { command } from '../cluster-process.ts';
 import { Program } from '../program.ts';
@@ -9,12 +10,25 @@ import { seconds } from '../stress-tests/output.ts';
 import { HoldfastDeployment } from './holdfast-deployment.ts';
 import type { Host } from './hosts.ts';
 import { PATH } from './install.ts';
+import { WriteDropper } from './write-dropper.ts';
 
 /** The same nodes behind one `holdfast proxy`, which has no option but their addresses. */
 export class ProxyDeployment extends HoldfastDeployment {
   async restartProxy(signal: NodeJS.Signals): Promise<void> {
     await this.front?.stop(signal);
     await this.startFront();
+  }
+
+  /** Runs `use` with a `WriteDropper` between the applications and the proxy. */
+  async withWriteDropper(use: (dropper: WriteDropper) => Promise<void>): Promise<void> {
+    const port = await freePort();
+    await this.front?.stop('SIGTERM');
+    await this.startFront('--redis', `127.0.0.1:${port}`);
+    {
+      await using dropper = await WriteDropper.start(6379, port);
+      await use(dropper);
+    }
+    await this.restartProxy('SIGTERM');
   }
 
   /**
@@ -45,8 +59,9 @@ export class ProxyDeployment extends HoldfastDeployment {
     return connected.find(({ name }) => name !== leader) ?? connected[0] ?? assert.fail('the proxy has no connection');
   }
 
-  protected override async startFront(): Promise<void> {
-    this.front = new Program([process.execPath, command, 'proxy', '--node', this.nodes.join(',')], { env: { PATH } });
+  protected override async startFront(...flags: string[]): Promise<void> {
+    const words = ['proxy', '--node', this.nodes.join(','), ...flags];
+    this.front = new Program([process.execPath, command, ...words], { env: { PATH } });
     await this.front.printed(/^ready/m, 60_000);
   }
 }

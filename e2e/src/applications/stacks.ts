@@ -177,15 +177,18 @@ export const stacks = {
     blocks: ['symfony'],
     file: 'framework.yaml',
     routes: ['defaults'],
-    prepare: (directory, route) =>
-      writeFile(join(directory, 'front.php'), `<?php\n${recipe(['symfony-front'], route)}`),
+    async prepare(directory, route) {
+      for (const name of ['front', 'handler'])
+        await writeFile(join(directory, `${name}.php`), `<?php\n${recipe([`symfony-${name}`], route)}`);
+    },
     command: phpServer('symfony.php'),
   },
   Laravel: {
     blocks: ['laravel'],
     file: '.env',
     routes: ['defaults'],
-    async prepare(directory) {
+    async prepare(directory, route) {
+      await writeFile(join(directory, 'boot.php'), `<?php\n${recipe(['laravel-boot'], route)}`);
       await cp(join(programs, 'laravel/config'), join(directory, 'config'), { recursive: true });
       await mkdir(join(directory, 'bootstrap/cache'), { recursive: true });
     },

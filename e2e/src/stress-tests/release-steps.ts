@@ -4,7 +4,7 @@
  * @param runtime the Node.js binary that goes into the package
  */
 export function releaseSteps(previous: string, runtime: string): string[][] {
-  const events = 'drain,kill,freeze,quorum,proxy-restart,planted';
+  const events = 'drain,kill,freeze,quorum,proxy-restart,lost-writes,planted';
   return [
     // The upgrade, the package and a lost site.
     ['upgrade', previous],

@@ -1,6 +1,7 @@
 <?php
 // Symfony, with the recipe's framework.yaml in the working directory. Serves every path: php -S HOST:PORT symfony.php
 require 'Symfony/Bundle/FrameworkBundle/autoload.php';
+require getcwd() . '/handler.php';
 require getcwd() . '/front.php';
 
 use Symfony\Bundle\FrameworkBundle\Kernel\MicroKernelTrait;
@@ -44,7 +45,7 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
     {
         $session = $request->getSession();
         match ($what) {
-            'login' => $session->set('user', $word),
+            'login' => $session->start() && $session->migrate(true) && $session->set('user', $word),
             'keep' => $session->set('value', $word),
             'logout' => $session->start() && $session->invalidate(),
             '' => null,

@@ -1,5 +1,5 @@
 <?php
-// Laravel, with the recipe's .env in the working directory. Serves every path: php -S HOST:PORT index.php
+// Laravel, with the recipe's .env and boot.php in the working directory. Serves every path: php -S HOST:PORT index.php
 require 'Illuminate/autoload.php';
 
 use Illuminate\Http\Request;
@@ -22,8 +22,9 @@ class Handler extends Illuminate\Foundation\Exceptions\Handler
 $app = new Illuminate\Foundation\Application(getcwd());
 $app->singleton(Illuminate\Contracts\Debug\ExceptionHandler::class, Handler::class);
 $app->booted(function () {
+    require getcwd() . '/boot.php';
     Route::middleware('web')->group(function () {
-        Route::get('/login/{user}', fn (string $user) => session(['user' => $user]));
+        Route::get('/login/{user}', fn (string $user) => [session(['user' => $user]), session()->migrate(true)]);
         Route::get('/keep/{value}', fn (string $value) => session(['value' => $value]));
         Route::get('/logout', fn () => [session()->invalidate()]);
         Route::get('/', fn () => ['user' => session('user'), 'values' => [session('value')]]);
