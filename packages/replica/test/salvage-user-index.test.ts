@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { withThresholds } from '@holdfast/base';
 import { type Command, limits, MACHINE_VERSION_MAX } from '@holdfast/protocol';
 import { Random } from '../../../test-kit/src/random.ts';
 import { effects } from '../../sessions/test/collection-harness.ts';
@@ -147,6 +148,30 @@ describe('a salvage with damage only in the index of sessions by user', () => {
       const kept = await survivors(node, [effects({ type: 'delete', ids })], ids);
       assert.deepEqual([kept.length, kept.at(0), kept.at(1)], [2, 'b2', 'b3']);
     }).timeout(30_000);
+  }
+
+  // Each write leaves enough of the work limit for the original index of `user-a`, but not for the rebuilt one.
+  for (const [work, write] of Object.entries({
+    'written data': store('new', { data: new Uint8Array(62_000) }),
+    "another user's limit": store('new', { user: 'user-c', userLimit: { sessions: 20, whenFull: 'reject' } }),
+  })) {
+    it(`undoes no deletion in a transaction that spends most of its work on ${work}`, () =>
+      withThresholds({ 'sessions.commandWorkBytes': 65_536 }, async () => {
+        const node = await openNode();
+        const tracked = idsFrom('s', limits.sessionsPerUserMax);
+        const deleted = 'untracked';
+        node.applyAll(1, logins('user-a', [...tracked, deleted, ...idsFrom('u'.repeat(508), 5)]));
+        node.done(1, { type: 'delete', ids: tracked });
+        node.applyAll(1, logins('user-c', idsFrom('c', 14)));
+        const txn: Command = {
+          type: 'txn',
+          guards: [],
+          thenDo: [write, { type: 'delete', ids: [deleted] }],
+          elseDo: [],
+        };
+        const kept = await survivors(node, [txn], [deleted]);
+        assert.deepEqual([kept, node.machine.get(deleted)], [['b2', 'b3'], undefined]);
+      }));
   }
 
   it('keeps a small transaction of a user with untracked sessions', async () => {
