@@ -6,6 +6,7 @@ import {
   type Extensions,
   encodeAuthCode,
   encodeAuthenticate,
+  encodeReadClock,
   handshakeAuthCode,
   limits,
   offerExtended,
@@ -233,6 +234,27 @@ describe('client handler', () => {
     assert.ok(responded >= 15 && responded <= 19, `${responded} answers of 1 MB were kept`);
     assert.equal(client.replies.length, 100, 'the others were refused, not lost');
     assert.equal(sink.submitted.length, 101, 'read again');
+  });
+
+  it('does not read from a proxy that leaves its clock frames unread', async () => {
+    serve();
+    const proxy = await dial();
+    await proxy.hello({ nonce: offerExtended(bytes(32)) });
+    proxy.channel.send(encodeAuthenticate({ authCodes: [], extensions: { proxy: '1.0.0' } }));
+    await proxy.send(get(1), get(2), get(3), get(4));
+    proxy.channel.pause();
+    // Clock frames are tiny, so other replies fill most of the 4 MiB that may wait.
+    const data = bytes(1_048_576 - 512);
+    for (const { target, number } of sink.submitted) target.reply(number, 'get', { id: 's', data, metadata });
+    await settled();
+    await proxy.send(get(5));
+    assert.equal(sink.submitted.length, 5, 'the other replies do not stop the reading');
+    for (let i = 0; i < 2_048; i++) proxy.channel.send(encodeReadClock());
+    await proxy.send(get(6));
+    assert.equal(sink.submitted.length, 5, 'nothing more is read');
+    proxy.channel.resume();
+    await settled();
+    assert.equal(sink.submitted.length, 6, 'read again');
   });
 
   it('splits replies of one turn that do not fit one frame', async () => {
