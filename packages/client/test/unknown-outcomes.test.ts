@@ -3,6 +3,7 @@ import { createdInFuture, type Failure, type FailureCode, type RequestError } fr
 import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { Dispatcher } from '../src/dispatcher.ts';
+import { environmentOption, systemEnvironment } from '../src/environment.ts';
 import type { Client } from '../src/index.ts';
 import { OpenRequest } from '../src/open-request.ts';
 import { settingsOf } from '../src/options.ts';
@@ -41,6 +42,10 @@ const failures: { readonly [Code in FailureCode]: Extract<Failure, { code: Code 
   RESULT_DROPPED: { code: 'RESULT_DROPPED', problem },
 };
 
+function withoutJitter(): object {
+  return { [environmentOption]: { ...systemEnvironment(), random: () => 1 } };
+}
+
 function codeOf(write: Promise<unknown>): Promise<string> {
   return write.then(
     () => 'applied',
@@ -54,7 +59,7 @@ describe('a write with an unknown outcome', () => {
   let client: Client;
   beforeEach(async () => {
     node = await startNode();
-    client = clientOf([node]);
+    client = clientOf([node], withoutJitter());
     await client.store('first', 1);
   });
   afterEach(closeAll);
@@ -170,7 +175,8 @@ describe('a write with an unknown outcome', () => {
     it("fails that deletion unsent, with its fence's refusal", async () => {
       for (const code of ['FORBIDDEN', 'NOT_READY', 'OVERLOADED'] as const) {
         node.decide = () => failures[code];
-        assert.equal(await codeOf(client.delete('a', { timeoutMs: 500 })), code);
+        // Each deadline falls between two retries. A fence that is in flight has no refusal to report.
+        assert.equal(await codeOf(client.delete('a', { timeoutMs: 400 })), code);
       }
       assert.ok(node.got.every(({ request }) => request.type !== 'delete'));
     });
