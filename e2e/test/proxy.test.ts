@@ -33,6 +33,8 @@ describe('holdfast proxy', function () {
     const deleted: string[] = [];
     listener.on('message', (_channel, key) => deleted.push(key));
     await listener.subscribe('__keyevent@0__:del');
+    // A leader that has restarted from a checkpoint cannot rule out that a missing key was created and deleted.
+    await main.set('untouched', 0);
     await watcher.watch('untouched');
     const popped = worker.blpop('jobs', 0);
 
