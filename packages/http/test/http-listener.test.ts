@@ -43,6 +43,8 @@ describe('the HTTP listener', () => {
       { origin: 'null' },
       { host: 'shop.example' },
       { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'no-cors' },
+      { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate', 'sec-fetch-dest': 'iframe' },
+      { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate', 'sec-fetch-dest': 'object' },
     ]) {
       const { status, json } = await get('/livez', headers as Record<string, string>);
       assert.deepEqual([status, json.error.code], [403, 'NOT_AUTHORISED']);
@@ -59,6 +61,7 @@ describe('the HTTP listener', () => {
       { host: address, origin: `http://${address}` },
       { host: 'sessions.example', origin: 'https://sessions.example' },
       { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate' },
+      { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate', 'sec-fetch-dest': 'document' },
     ]) {
       assert.equal((await get('/livez', headers as Record<string, string>)).status, 200, JSON.stringify(headers));
     }

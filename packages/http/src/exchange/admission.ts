@@ -38,9 +38,9 @@ export function refuseForeignPages(
       "send the request from a server or from the node's dashboard",
     );
   }
-  // Any site may link to any route. Cross-site image and script loads carry no Origin, and are rejected here.
-  const site = headers['sec-fetch-site'];
-  const isLink = method === 'GET' && headers['sec-fetch-mode'] === 'navigate';
+  // Any site may link to any route. Cross-site images, scripts and frames carry no Origin, and are rejected here.
+  const { 'sec-fetch-site': site, 'sec-fetch-mode': mode, 'sec-fetch-dest': destination = 'document' } = headers;
+  const isLink = method === 'GET' && mode === 'navigate' && destination === 'document';
   if (origin === undefined && (site === 'cross-site' || site === 'same-site') && !isLink) {
     throw forbidden(
       'cross-site requests are not allowed',
