@@ -142,7 +142,8 @@ async function loseWrites(dropper: WriteDropper): Promise<void> {
   for (const act of actions) {
     const visitors = await Promise.all(cells.map((cell) => cell.logIn()));
     dropper.isDropping = true;
-    const acting = Promise.all(visitors.map(act));
+    // phpredis 5 can wait out its read timeout after a connection closes, which takes all the time that an action has.
+    const acting = Promise.all(visitors.map((visitor) => act(visitor).catch(() => act(visitor))));
     await sleep(size.silentMs);
     dropper.isDropping = false;
     await acting;
