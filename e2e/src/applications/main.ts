@@ -133,20 +133,23 @@ async function idleUsers(): Promise<() => Promise<void>> {
 
 /** A login, a change or a logout whose write is lost must not look successful to its user. */
 async function loseWrites(dropper: WriteDropper): Promise<void> {
+  // Some applications store nothing but the login, so their change writes nothing.
+  const change = (visitor: Visitor): Promise<void> => visitor.change('repeat');
   const actions: ((visitor: Visitor) => Promise<void>)[] = [
     (visitor) => visitor.logIn(),
-    (visitor) => visitor.change('repeat'),
+    change,
     (visitor) => visitor.logOut().then(() => visitor.logIn()),
   ];
   for (const cell of cells) cell.findings = new Findings();
   for (const act of actions) {
     const visitors = await Promise.all(cells.map((cell) => cell.logIn()));
     dropper.isDropping = true;
-    // phpredis 5 can wait out its read timeout after a connection closes, which takes all the time that an action has.
-    const acting = Promise.all(visitors.map((visitor) => act(visitor).catch(() => act(visitor))));
+    dropper.droppedWrites = 0;
+    const acting = Promise.all(visitors.map(act));
     await sleep(size.silentMs);
     dropper.isDropping = false;
     await acting;
+    if (act !== change) assert.ok(dropper.droppedWrites >= cells.length, 'the relay dropped too few writes');
     await Promise.all(visitors.map((visitor) => visitor.checkLogin()));
   }
   report('lost-writes');

@@ -11,6 +11,7 @@ import { RequestReader } from '../../../packages/redis/src/protocol/request-read
  */
 export class WriteDropper implements AsyncDisposable {
   isDropping = false;
+  droppedWrites = 0;
   readonly #server = createServer({ noDelay: true }, (client) => this.#relay(client));
   readonly #clients = new Set<Socket>();
   readonly #upstreamPort: number;
@@ -49,6 +50,7 @@ export class WriteDropper implements AsyncDisposable {
         const { name, access } = commandOf(args[0] ?? Buffer.alloc(0)) ?? {};
         hasDropped = this.isDropping && (isInTransaction ? name === 'exec' : access === 'write');
         isInTransaction = name === 'multi' || (isInTransaction && name !== 'exec' && name !== 'discard');
+        this.droppedWrites += Number(hasDropped);
         writer.write(args, 2);
         // The proxy answers the earlier commands before it closes its side, so the error follows their replies.
         if (hasDropped) upstream.end();
