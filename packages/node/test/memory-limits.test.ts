@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
@@ -82,6 +82,24 @@ describe('the memory gauge', function () {
       while (gauge.usedBytes() < 0.85 * 2 ** 32) kept.push(Array.from({ length: 500 }, (_, i) => ({ i })));
       console.log('refusing');`;
     assert.equal(await run(['--max-old-space-size=128', '--max-semi-space-size=16'], script), 'refusing\n');
+  });
+
+  it('returns free pages to the system in time, also far below the limit', async function () {
+    if (process.platform !== 'linux' || !usesGlibc(readFileSync('/proc/self/maps', 'latin1'))) this.skip();
+    // The buffers that stay keep malloc from shrinking its heap.
+    const script = `
+      let nowMs = 0;
+      performance.now = () => nowMs;
+      const gauge = processMemoryGauge(2 ** 34);
+      globalThis.kept = Array.from({ length: 2_048 }, () => Buffer.alloc(65_536, 1));
+      for (let index = 0; index < kept.length; index += 16) kept.fill(null, index, index + 15);
+      gc();
+      const beforeBytes = gauge.usedBytes();
+      nowMs += 60_000;
+      console.log(beforeBytes - gauge.usedBytes());`;
+    const flags = ['--expose-gc', '--no-concurrent-array-buffer-sweeping', '--max-old-space-size=32768'];
+    const returnedBytes = Number(await run(flags, script));
+    assert(returnedBytes > 64 * MEBIBYTE, `${returnedBytes}`);
   });
 
   it('counts buffers but no mapped files where the system does not tell them apart', async () => {

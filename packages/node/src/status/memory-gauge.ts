@@ -35,9 +35,11 @@ const CRITICAL_FROM = 0.88;
 const COLLECTION_PAUSE_FACTOR = 20;
 /** With a memory limit below this, large buffers use mmap, which returns freed memory at once but costs page faults. */
 const SMALL_LIMIT_BYTES = 1_024 * 1_048_576;
+/** How often malloc's free pages are returned to the system. Each thread's arena would otherwise stay at its peak. */
+const RELEASE_INTERVAL_MS = 5_000;
 /**
- * Above this share of the limit, malloc's free pages are returned to the system. This is repeated each time resident
- * memory has grown by `GARBAGE_SHARE / 2` of the limit.
+ * Above this share of the limit, free pages are also returned each time resident memory has grown by
+ * `GARBAGE_SHARE / 2` of the limit.
  */
 const RELEASE_FROM = 0.65;
 /** An estimate of the memory allocated outside V8 after startup, such as for storage buffers and compression threads. */
@@ -60,12 +62,15 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
   let collectedBytes = 0;
   /** The least resident size since free pages were last returned. */
   let releasedBytes = 0;
+  let releasedAtMs = performance.now();
   const measure = (): number => {
     const sizeBytes = processBytes();
     releasedBytes = Math.min(releasedBytes, sizeBytes);
     const hasGrown = sizeBytes > releasedBytes + (GARBAGE_SHARE / 2) * limitBytes;
-    if (!hasGrown || sizeBytes < RELEASE_FROM * limitBytes) return sizeBytes;
+    const isUrgent = hasGrown && sizeBytes >= RELEASE_FROM * limitBytes;
+    if (!isUrgent && performance.now() < releasedAtMs + RELEASE_INTERVAL_MS) return sizeBytes;
     releaseFreeMemory();
+    releasedAtMs = performance.now();
     releasedBytes = processBytes();
     return releasedBytes;
   };
