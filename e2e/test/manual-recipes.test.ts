@@ -29,8 +29,9 @@ describe('the recipes', () => {
   });
 
   it('leave failover to the proxy, except for three that must retry in an outage or a restart', () => {
+    // phpredis's read timeout outlasts the proxy's, so it plays no part in a failover.
     const retrying = Object.entries<Stack>(stacks).filter(([, { blocks }]) =>
-      /catch|retry|max_retries|reconnect|timeout/i.test(recipe(blocks, 'proxy')),
+      /catch|retry|max_retries|reconnect|timeout/i.test(recipe(blocks, 'proxy').replace(/read_timeout=10\b/, '')),
     );
     assert.deepEqual(
       retrying.map(([name]) => name),

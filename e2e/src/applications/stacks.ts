@@ -176,8 +176,6 @@ export const stacks = {
   Symfony: {
     blocks: ['symfony'],
     file: 'framework.yaml',
-    // The manual's optional read timeout, without which a request can hang for a minute after a lost write.
-    replacements: { ':6379': ':6379?read_timeout=10' },
     routes: ['defaults'],
     async prepare(directory, route) {
       for (const name of ['front', 'handler'])
