@@ -18,7 +18,10 @@ describe('the recipes', () => {
   it('have no code block that the stress test does not run', () => {
     const used = Object.values<Stack>(stacks).flatMap(({ blocks }) => blocks);
     // Symfony and Laravel write these blocks to further files.
-    assert.deepEqual(blockNames, new Set([...used, 'symfony-front', 'symfony-handler', 'laravel-boot']));
+    assert.deepEqual(
+      blockNames,
+      new Set([...used, 'symfony-front', 'symfony-handler', 'laravel-boot', 'laravel-handler']),
+    );
     for (const page of ['redis-applications', 'redis-other-routes']) {
       assert.deepEqual(
         readFromClone(`docs/using/${page}.md`).match(/^```(?!sh$)\w+$/gm),

@@ -131,27 +131,30 @@ async function idleUsers(): Promise<() => Promise<void>> {
   };
 }
 
-/** A login, a change or a logout whose write is lost must not look successful to its user. */
+/**
+ * A login, a change or a logout whose write is lost must not look successful to its user. A login that fails to delete
+ * the earlier session must not be saved in it.
+ */
 async function loseWrites(dropper: WriteDropper): Promise<void> {
-  // Some applications store nothing but the login, so their change writes nothing.
-  const change = (visitor: Visitor): Promise<void> => visitor.change('repeat');
-  const actions: ((visitor: Visitor) => Promise<void>)[] = [
-    (visitor) => visitor.logIn(),
-    change,
-    (visitor) => visitor.logOut().then(() => visitor.logIn()),
-  ];
-  for (const cell of cells) cell.findings = new Findings();
-  for (const act of actions) {
+  /** Resolves to the number of dropped commands. */
+  const drop = async (what: WriteDropper['dropping'], act: (visitor: Visitor) => Promise<void>): Promise<number> => {
     const visitors = await Promise.all(cells.map((cell) => cell.logIn()));
-    dropper.isDropping = true;
+    dropper.dropping = what;
     dropper.droppedWrites = 0;
     const acting = Promise.all(visitors.map(act));
     await sleep(size.silentMs);
-    dropper.isDropping = false;
+    dropper.dropping = undefined;
     await acting;
-    if (act !== change) assert.ok(dropper.droppedWrites >= cells.length, 'the relay dropped too few writes');
     await Promise.all(visitors.map((visitor) => visitor.checkLogin()));
-  }
+    return dropper.droppedWrites;
+  };
+  for (const cell of cells) cell.findings = new Findings();
+  const logins = await drop('writes', (visitor) => visitor.logIn());
+  const logouts = await drop('writes', (visitor) => visitor.logOut().then(() => visitor.logIn()));
+  assert.ok(Math.min(logins, logouts) >= cells.length, 'the relay dropped too few writes');
+  // Some applications write nothing at a change, or delete nothing at a login.
+  await drop('writes', (visitor) => visitor.change('repeat'));
+  await drop('deletions', (visitor) => visitor.checkFixation().then(() => visitor.logIn()));
   report('lost-writes');
 }
 

@@ -188,7 +188,7 @@ export const stacks = {
     file: '.env',
     routes: ['defaults'],
     async prepare(directory, route) {
-      await writeFile(join(directory, 'boot.php'), `<?php\n${recipe(['laravel-boot'], route)}`);
+      await writeFile(join(directory, 'boot.php'), `<?php\n${recipe(['laravel-boot', 'laravel-handler'], route)}`);
       await cp(join(programs, 'laravel/config'), join(directory, 'config'), { recursive: true });
       await mkdir(join(directory, 'bootstrap/cache'), { recursive: true });
     },

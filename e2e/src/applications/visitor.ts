@@ -114,6 +114,14 @@ export class Visitor {
     for (const jar of this.#left) await this.#mustBeOut(jar, 'logout undone');
   }
 
+  /** Another user logs in with a copy of the cookies. If that fails, the original must not have become that user's. */
+  async checkFixation(): Promise<void> {
+    const other = crypto.randomUUID();
+    if (await this.#findings.attempt(() => this.#site.logIn(new CookieJar(this.#jar), other))) return;
+    const { user } = await this.#findings.repeat(() => this.#site.read(this.#jar));
+    if (user === other) this.#findings.faults.push('session fixation');
+  }
+
   /** For a session that has been idle for its lifetime. */
   checkExpiry(): Promise<void> {
     return this.#mustBeOut(this.#jar, 'never expires');

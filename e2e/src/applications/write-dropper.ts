@@ -5,12 +5,15 @@ import { OutcomeUnknown } from '../../../packages/redis/src/execution/problems.t
 import { ReplyWriter } from '../../../packages/redis/src/protocol/reply-writer.ts';
 import { RequestReader } from '../../../packages/redis/src/protocol/request-reader.ts';
 
+/** What the relay can drop, with its reply. */
+const errors = { writes: new OutcomeUnknown().message, deletions: 'LOADING the cluster has no leader' };
+
 /**
- * Relays Redis connections, and on demand answers each write as if it had timed out. A real outage fails a web request's
- * read first, so it meets a write only if it begins between the two.
+ * Relays Redis connections. On demand, it answers each write as if it had timed out, or refuses only deletions. A real
+ * outage fails a web request's read first, so it meets a write only if it begins between the two.
  */
 export class WriteDropper implements AsyncDisposable {
-  isDropping = false;
+  dropping: keyof typeof errors | undefined;
   droppedWrites = 0;
   readonly #server = createServer({ noDelay: true }, (client) => this.#relay(client));
   readonly #clients = new Set<Socket>();
@@ -34,7 +37,8 @@ export class WriteDropper implements AsyncDisposable {
   #relay(client: Socket): void {
     const upstream = connect({ port: this.#upstreamPort, host: '127.0.0.1', noDelay: true });
     const [reader, writer] = [new RequestReader(), new ReplyWriter()];
-    let [isInTransaction, hasDropped] = [false, false];
+    let isInTransaction = false;
+    let error = '';
     reader.isTrusted = true;
     this.#clients.add(client);
     for (const socket of [client, upstream]) socket.on('error', () => client.destroy());
@@ -43,18 +47,25 @@ export class WriteDropper implements AsyncDisposable {
       upstream.destroy();
     });
     upstream.pipe(client, { end: false });
-    upstream.on('end', () => client.end(hasDropped ? `-${new OutcomeUnknown().message}\r\n` : ''));
+    upstream.on('end', () => client.end(error));
     client.on('data', (bytes: Buffer) => {
       reader.push(bytes);
-      for (let args = reader.next(); args !== undefined && !hasDropped; args = reader.next()) {
+      for (let args = reader.next(); args !== undefined && error === ''; args = reader.next()) {
         const { name, access } = commandOf(args[0] ?? Buffer.alloc(0)) ?? {};
-        hasDropped = this.isDropping && (isInTransaction ? name === 'exec' : access === 'write');
+        const matches = {
+          writes: isInTransaction ? name === 'exec' : access === 'write',
+          deletions: !isInTransaction && (name === 'del' || name === 'unlink'),
+        };
         isInTransaction = name === 'multi' || (isInTransaction && name !== 'exec' && name !== 'discard');
-        this.droppedWrites += Number(hasDropped);
-        writer.write(args, 2);
-        // The proxy answers the earlier commands before it closes its side, so the error follows their replies.
-        if (hasDropped) upstream.end();
-        else upstream.write(writer.take());
+        if (this.dropping !== undefined && matches[this.dropping]) {
+          error = `-${errors[this.dropping]}\r\n`;
+          this.droppedWrites += 1;
+          // The proxy answers the earlier commands before it closes its side, so the error follows their replies.
+          upstream.end();
+        } else {
+          writer.write(args, 2);
+          upstream.write(writer.take());
+        }
       }
     });
   }
