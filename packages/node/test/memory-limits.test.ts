@@ -84,23 +84,31 @@ describe('the memory gauge', function () {
     assert.equal(await run(['--max-old-space-size=128', '--max-semi-space-size=16'], script), 'refusing\n');
   });
 
-  it('returns free pages to the system in time, also far below the limit', async function () {
-    if (process.platform !== 'linux' || !usesGlibc(readFileSync('/proc/self/maps', 'latin1'))) this.skip();
-    // The buffers that stay keep malloc from shrinking its heap.
-    const script = `
-      let nowMs = 0;
-      performance.now = () => nowMs;
-      const gauge = processMemoryGauge(2 ** 34);
-      globalThis.kept = Array.from({ length: 2_048 }, () => Buffer.alloc(65_536, 1));
-      for (let index = 0; index < kept.length; index += 16) kept.fill(null, index, index + 15);
-      gc();
-      const beforeBytes = gauge.usedBytes();
-      nowMs += 60_000;
-      console.log(beforeBytes - gauge.usedBytes());`;
-    const flags = ['--expose-gc', '--no-concurrent-array-buffer-sweeping', '--max-old-space-size=32768'];
-    const returnedBytes = Number(await run(flags, script));
-    assert(returnedBytes > 64 * MEBIBYTE, `${returnedBytes}`);
-  });
+  for (const [title, buffers, afterMs, isReturned] of [
+    ['returns free pages to the system periodically, also far below the limit', 2_048, 60_000, true],
+    ['does not return free pages at every measurement', 2_048, 1_000, false],
+    ['does not pause a large process to return free pages', 9_216, 60_000, false],
+  ] as const) {
+    it(title, async function () {
+      if (process.platform !== 'linux' || !usesGlibc(readFileSync('/proc/self/maps', 'latin1'))) this.skip();
+      // The buffers that stay keep malloc from shrinking its heap.
+      const script = `
+        let nowMs = 0;
+        performance.now = () => nowMs;
+        const gauge = processMemoryGauge(2 ** 34);
+        nowMs += 60_000;
+        gauge.usedBytes();
+        globalThis.kept = Array.from({ length: ${buffers} }, () => Buffer.alloc(65_536, 1));
+        for (let index = 0; index < kept.length; index += 16) kept.fill(null, index, index + 15);
+        gc();
+        const beforeBytes = process.memoryUsage.rss();
+        nowMs += ${afterMs};
+        gauge.usedBytes();
+        console.log(beforeBytes - process.memoryUsage.rss());`;
+      const returnedBytes = Number(await run(['--expose-gc', '--no-concurrent-array-buffer-sweeping'], script));
+      assert.equal(returnedBytes > 64 * MEBIBYTE, isReturned, `${returnedBytes}`);
+    });
+  }
 
   it('counts buffers but no mapped files where the system does not tell them apart', async () => {
     const script = `

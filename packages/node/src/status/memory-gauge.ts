@@ -37,6 +37,8 @@ const COLLECTION_PAUSE_FACTOR = 20;
 const SMALL_LIMIT_BYTES = 1_024 * 1_048_576;
 /** How often malloc's free pages are returned to the system. Each thread's arena would otherwise stay at its peak. */
 const RELEASE_INTERVAL_MS = 5_000;
+/** A larger process skips that periodic release, which blocks the event loop for about 0.15 ms per MiB returned. */
+const PERIODIC_RELEASE_BYTES_MAX = 512 * 1_048_576;
 /**
  * Above this share of the limit, free pages are also returned each time resident memory has grown by
  * `GARBAGE_SHARE / 2` of the limit.
@@ -68,7 +70,8 @@ export function processMemoryGauge(limitBytes: number): MemoryGauge {
     releasedBytes = Math.min(releasedBytes, sizeBytes);
     const hasGrown = sizeBytes > releasedBytes + (GARBAGE_SHARE / 2) * limitBytes;
     const isUrgent = hasGrown && sizeBytes >= RELEASE_FROM * limitBytes;
-    if (!isUrgent && performance.now() < releasedAtMs + RELEASE_INTERVAL_MS) return sizeBytes;
+    const isDue = sizeBytes <= PERIODIC_RELEASE_BYTES_MAX && performance.now() >= releasedAtMs + RELEASE_INTERVAL_MS;
+    if (!isUrgent && !isDue) return sizeBytes;
     releaseFreeMemory();
     releasedAtMs = performance.now();
     releasedBytes = processBytes();
