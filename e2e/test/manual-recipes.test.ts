@@ -20,7 +20,7 @@ describe('the recipes', () => {
     // Symfony and Laravel write these blocks to further files.
     assert.deepEqual(
       blockNames,
-      new Set([...used, 'symfony-front', 'symfony-handler', 'laravel-boot', 'laravel-handler']),
+      new Set([...used, 'symfony-front', 'symfony-handler', 'laravel-boot', 'laravel-register']),
     );
     for (const page of ['redis-applications', 'redis-other-routes']) {
       assert.deepEqual(

@@ -188,7 +188,8 @@ export const stacks = {
     file: '.env',
     routes: ['defaults'],
     async prepare(directory, route) {
-      await writeFile(join(directory, 'boot.php'), `<?php\n${recipe(['laravel-boot', 'laravel-handler'], route)}`);
+      for (const name of ['register', 'boot'])
+        await writeFile(join(directory, `${name}.php`), `<?php\n${recipe([`laravel-${name}`], route)}`);
       await cp(join(programs, 'laravel/config'), join(directory, 'config'), { recursive: true });
       await mkdir(join(directory, 'bootstrap/cache'), { recursive: true });
     },

@@ -9,8 +9,9 @@ import { RequestReader } from '../../../packages/redis/src/protocol/request-read
 const errors = { writes: new OutcomeUnknown().message, deletions: 'LOADING the cluster has no leader' };
 
 /**
- * Relays Redis connections. On demand, it answers each write as if it had timed out, or refuses only deletions. A real
- * outage fails a web request's read first, so it meets a write only if it begins between the two.
+ * Relays Redis connections. On demand, it answers each write as if it had timed out, or refuses only deletions, and then
+ * closes the connection. A real outage fails a web request's read first, so it meets a write only if it begins between
+ * the two.
  */
 export class WriteDropper implements AsyncDisposable {
   dropping: keyof typeof errors | undefined;

@@ -1,5 +1,5 @@
 <?php
-// Laravel, with the recipe's .env and boot.php in the working directory. Serves every path: php -S HOST:PORT index.php
+// Laravel, with the recipe's .env, register.php and boot.php in the working directory. Serves every path: php -S HOST:PORT index.php
 require 'Illuminate/autoload.php';
 
 use Illuminate\Http\Request;
@@ -21,7 +21,10 @@ class Handler extends Illuminate\Foundation\Exceptions\Handler
 
 $app = new Illuminate\Foundation\Application(getcwd());
 $app->singleton(Illuminate\Contracts\Debug\ExceptionHandler::class, Handler::class);
+$app->afterBootstrapping(Illuminate\Foundation\Bootstrap\RegisterProviders::class, fn () => require getcwd() . '/register.php');
 $app->booted(function () {
+    // A package can create the session driver before the application boots.
+    app('session.store');
     require getcwd() . '/boot.php';
     Route::middleware('web')->group(function () {
         Route::get('/login/{user}', fn (string $user) => [session(['user' => $user]), session()->migrate(true)]);
