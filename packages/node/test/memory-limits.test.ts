@@ -84,10 +84,11 @@ describe('the memory gauge', function () {
     assert.equal(await run(['--max-old-space-size=128', '--max-semi-space-size=16'], script), 'refusing\n');
   });
 
-  for (const [title, buffers, afterMs, isReturned] of [
-    ['returns free pages to the system periodically, also far below the limit', 2_048, 60_000, true],
-    ['does not return free pages at every measurement', 2_048, 1_000, false],
-    ['does not pause a large process to return free pages', 9_216, 60_000, false],
+  for (const [title, limitBytes, buffers, afterMs, isReturned] of [
+    ['returns free pages to the system periodically, also far below the limit', 2 ** 34, 2_048, 60_000, true],
+    ['does not return free pages at every measurement', 2 ** 34, 2_048, 1_000, false],
+    ['does not pause a large process to return free pages', 2 ** 34, 9_216, 60_000, false],
+    ['returns free pages at once near the limit', 768 * MEBIBYTE, 9_216, 0, true],
   ] as const) {
     it(title, async function () {
       if (process.platform !== 'linux' || !usesGlibc(readFileSync('/proc/self/maps', 'latin1'))) this.skip();
@@ -95,7 +96,7 @@ describe('the memory gauge', function () {
       const script = `
         let nowMs = 0;
         performance.now = () => nowMs;
-        const gauge = processMemoryGauge(2 ** 34);
+        const gauge = processMemoryGauge(${limitBytes});
         nowMs += 60_000;
         gauge.usedBytes();
         globalThis.kept = Array.from({ length: ${buffers} }, () => Buffer.alloc(65_536, 1));

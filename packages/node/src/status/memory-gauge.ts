@@ -37,7 +37,7 @@ const COLLECTION_PAUSE_FACTOR = 20;
 const SMALL_LIMIT_BYTES = 1_024 * 1_048_576;
 /** How often malloc's free pages are returned to the system. Each thread's arena would otherwise stay at its peak. */
 const RELEASE_INTERVAL_MS = 5_000;
-/** A larger process skips that periodic release, which blocks the event loop for about 0.15 ms per MiB returned. */
+/** A process larger than this skips the periodic release, which blocks the event loop for about 0.15 ms per MiB. */
 const PERIODIC_RELEASE_BYTES_MAX = 512 * 1_048_576;
 /**
  * Above this share of the limit, free pages are also returned each time resident memory has grown by
