@@ -1,13 +1,15 @@
 /** Functions of glibc that Node.js does not expose. On other systems, a node works without them. */
-import { readFileSync } from 'node:fs';
+import { fsyncSync, readFileSync } from 'node:fs';
+import { isMainThread } from 'node:worker_threads';
 import { loadKoffi } from './koffi.ts';
 
 const M_TRIM_THRESHOLD = -1;
 const M_MMAP_THRESHOLD = -3;
 const F_DUPFD_CLOEXEC = 1_030;
+const STDERR_FILENO = 2;
 
 type CFunction = (...args: number[]) => number;
-type Libc = Readonly<Record<'mallopt' | 'mallocTrim' | 'fcntl', CFunction>>;
+type Libc = Readonly<Record<'mallopt' | 'mallocTrim' | 'fcntl' | 'exit', CFunction>>;
 
 interface Koffi {
   load(name: string): { func(prototype: string): CFunction };
@@ -32,11 +34,34 @@ function libc(): Libc | null {
       mallopt: library.func('int mallopt(int, int)'),
       mallocTrim: library.func('int malloc_trim(size_t)'),
       fcntl: library.func('int fcntl(int, int, int)'),
+      exit: library.func('void _exit(int)'),
     };
+    if (isMainThread) process.on('exit', avoidExitDeadlock);
   } catch {
     // The CPU architecture is unsupported, or native addons are disabled.
   }
   return loaded;
+}
+
+/**
+ * Koffi's destructor syncs stderr, and deadlocks if that fails, as it can for a log file on a failing disk. In that case,
+ * this exits without running destructors. `EINVAL` only means that stderr is not a file.
+ */
+function avoidExitDeadlock(exitCode: number): void {
+  try {
+    fsyncSync(STDERR_FILENO);
+  } catch (error) {
+    const { syscall, code } = error as NodeJS.ErrnoException;
+    if (syscall === 'fsync' && code !== 'EINVAL') loaded?.exit(exitCode);
+  }
+}
+
+/**
+ * Call this on the main thread before a worker runs a node. Otherwise the worker's end unloads Koffi, which runs its
+ * destructor without `avoidExitDeadlock`.
+ */
+export function keepKoffiLoaded(): void {
+  libc();
 }
 
 /**

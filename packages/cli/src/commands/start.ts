@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupSchedule } from '@holdfast/backup';
 import { isLoopback, pathProblem, splitHostPort } from '@holdfast/base';
+import { keepKoffiLoaded } from '@holdfast/node/process';
 import { isRequestError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { newCommand } from '../command.ts';
@@ -60,6 +61,7 @@ async function runNode(
     ...(ignored.length > 0 && { ignoredSettings: ignored }),
     ...(secrets && { watchRootSecrets: (onReload) => void secrets.follow(starting.signal, onReload) }),
   };
+  keepKoffiLoaded();
   const node = await io.startNode(watched).catch((error: unknown) => {
     // A start that was aborted by a stop request is not an error.
     if (starting.signal.aborted) return undefined;
