@@ -7,7 +7,7 @@ describe('a node whose fsyncs fail', () => {
   it('exits with 1, although stderr cannot be synced either', async function () {
     const missing = await fsyncError.missing?.();
     if (missing !== undefined) skip(this, `needs ${missing}`);
-    // A small memory limit makes the node load Koffi at startup.
+    // A small memory limit makes the node's worker thread load Koffi at startup.
     await assert.doesNotReject(runFaults({ flags: ['--max-memory', '768M'] }, 1, [fsyncError, 1]));
   });
 });

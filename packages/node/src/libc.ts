@@ -6,6 +6,7 @@ import { loadKoffi } from './koffi.ts';
 const M_TRIM_THRESHOLD = -1;
 const M_MMAP_THRESHOLD = -3;
 const F_DUPFD_CLOEXEC = 1_030;
+const STDOUT_FILENO = 1;
 const STDERR_FILENO = 2;
 
 type CFunction = (...args: number[]) => number;
@@ -44,15 +45,18 @@ function libc(): Libc | null {
 }
 
 /**
- * Koffi's destructor syncs stderr, and deadlocks if that fails, as it can for a log file on a failing disk. In that case,
- * this exits without running destructors. `EINVAL` only means that stderr is not a file.
+ * Koffi's destructor syncs stdout and stderr, and can deadlock while it reports a failure, as for a log file on a failing
+ * disk. So this syncs them first, and exits without running destructors if that fails.
  */
 function avoidExitDeadlock(exitCode: number): void {
-  try {
-    fsyncSync(STDERR_FILENO);
-  } catch (error) {
-    const { syscall, code } = error as NodeJS.ErrnoException;
-    if (syscall === 'fsync' && code !== 'EINVAL') loaded?.exit(exitCode);
+  for (const descriptor of [STDOUT_FILENO, STDERR_FILENO]) {
+    try {
+      fsyncSync(descriptor);
+    } catch (error) {
+      // A pipe or terminal gives `EINVAL`, and Node.js's permission model refuses without a system call.
+      const { syscall, code } = error as NodeJS.ErrnoException;
+      if (syscall === 'fsync' && code !== 'EINVAL') loaded?.exit(exitCode);
+    }
   }
 }
 
