@@ -70,7 +70,7 @@ export class HoldfastStore implements FastifySessionStore {
   /**
    * Saves a new session, or the changes since the session was read. The save is dropped if the session has since been
    * destroyed. Without changes it only resets the time to live, unless the expiry would move by less than the
-   * `touchAfterMs` option.
+   * `touchAfterMs` option. With `conflict: 'last-write'`, that reset also replaces the session.
    */
   set(sessionId: string, session: Session): Promise<void>;
   set(sessionId: string, session: Session, callback: Callback): void;
