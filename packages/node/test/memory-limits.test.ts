@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { skip } from '../../../test-kit/src/skip.ts';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { usesGlibc } from '../src/libc.ts';
 import { sessionCacheBytes } from '../src/start/resources.ts';
@@ -84,14 +85,16 @@ describe('the memory gauge', function () {
     assert.equal(await run(['--max-old-space-size=128', '--max-semi-space-size=16'], script), 'refusing\n');
   });
 
-  for (const [title, limitBytes, buffers, afterMs, isReturned] of [
+  for (const [title, limitBytes, buffers, afterMs, isReturned, hasGrown = true] of [
     ['returns free pages to the system periodically, also far below the limit', 2 ** 34, 2_048, 60_000, true],
     ['does not return free pages at every measurement', 2 ** 34, 2_048, 1_000, false],
     ['does not pause a large process to return free pages', 2 ** 34, 9_216, 60_000, false],
     ['returns free pages at once near the limit', 768 * MEBIBYTE, 9_216, 0, true],
+    ['does not return free pages again near the limit until the process grows', 768 * MEBIBYTE, 9_216, 0, false, false],
   ] as const) {
     it(title, async function () {
-      if (process.platform !== 'linux' || !usesGlibc(readFileSync('/proc/self/maps', 'latin1'))) this.skip();
+      if (process.platform !== 'linux' || !usesGlibc(readFileSync('/proc/self/maps', 'latin1')))
+        skip(this, 'needs glibc');
       // The buffers that stay keep malloc from shrinking its heap.
       const script = `
         let nowMs = 0;
@@ -100,6 +103,8 @@ describe('the memory gauge', function () {
         nowMs += 60_000;
         gauge.usedBytes();
         globalThis.kept = Array.from({ length: ${buffers} }, () => Buffer.alloc(65_536, 1));
+        // The first measurement collects garbage, after which the second returns free pages again.
+        if (${!hasGrown}) for (const _ of [1, 2]) gauge.usedBytes();
         for (let index = 0; index < kept.length; index += 16) kept.fill(null, index, index + 15);
         gc();
         const beforeBytes = process.memoryUsage.rss();
