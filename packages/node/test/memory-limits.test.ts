@@ -103,7 +103,7 @@ describe('the memory gauge', function () {
         nowMs += 60_000;
         gauge.usedBytes();
         globalThis.kept = Array.from({ length: ${buffers} }, () => Buffer.alloc(65_536, 1));
-        // The first measurement collects garbage, after which the second returns free pages again.
+        // Two measurements make this size the baseline, because the garbage collection of the first one resets it.
         if (${!hasGrown}) for (const _ of [1, 2]) gauge.usedBytes();
         for (let index = 0; index < kept.length; index += 16) kept.fill(null, index, index + 15);
         gc();
