@@ -32,7 +32,7 @@ const requests: readonly Metric[] = [
   ),
   histogram(
     'holdfast_read_duration_seconds',
-    'Latency of single-session reads, including failed ones.',
+    'Latency of lookups and Redis reads, including failed ones. A batched read counts the whole batch.',
     ({ requests: { reads } }) => reads,
   ),
   histogram(
