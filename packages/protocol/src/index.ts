@@ -24,6 +24,8 @@ export * from './frames/handshake-auth.ts';
 export * from './frames/token-format.ts';
 export * from './frames/wire.ts';
 export * from './id-map.ts';
+export * from './keys/glob-elements.ts';
+export * from './keys/key-ids.ts';
 export * from './limits/limits.ts';
 export * from './load-shedder.ts';
 export * from './machine-versions.ts';

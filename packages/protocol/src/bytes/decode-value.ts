@@ -138,3 +138,11 @@ class ValueUnpacker extends Unpacker {
 function notValue(problem: string): Error {
   return invalid(`the session data is not a msgpack value: ${problem}`, 'encode one value with encodeValue');
 }
+
+/** The header length of a text or binary value, given its first byte. Undefined for other types. */
+export function stringHeadBytes(token: number): number | undefined {
+  if (token >= 0xa0 && token <= 0xbf) return 1;
+  if (token === 0xd9 || token === 0xc4) return 2;
+  if (token === 0xda || token === 0xc5) return 3;
+  return token === 0xdb || token === 0xc6 ? 5 : undefined;
+}

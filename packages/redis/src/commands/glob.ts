@@ -1,5 +1,6 @@
 /** Redis glob patterns, matched bytewise: `*`, `?`, `[a-z]`, `[^a]`, and `\` as the escape. */
 
+import { endOfMatch, globSigns } from '@holdfast/protocol';
 import { Abort } from '../execution/interruptions.ts';
 import { ReplyError } from '../protocol/reply.ts';
 
@@ -9,13 +10,7 @@ export const STEPS_MAX = 20_000_000;
 /** Each searched key adds these steps to the `MatchBudget`. An ordinary pattern takes one or two steps per byte. */
 const STEPS_PER_KEY = 1_024;
 const STEPS_PER_BYTE = 32;
-const STAR = 0x2a;
-const QUESTION_MARK = 0x3f;
-const OPEN = 0x5b;
-const CLOSE = 0x5d;
-const BACKSLASH = 0x5c;
-const CARET = 0x5e;
-const DASH = 0x2d;
+const { STAR, QUESTION_MARK, OPEN, CLOSE, BACKSLASH, DASH } = globSigns;
 
 /** Limits the segment after each star, because it is compared at every offset of a key. @throws {ReplyError} */
 export function checkPattern(pattern: Buffer): void {
@@ -93,31 +88,4 @@ export function matches(pattern: Buffer, key: Buffer, spend?: (steps: number) =>
   while (pattern[at] === STAR) at += 1;
   spend?.(1 + at - spentAt);
   return at >= pattern.length;
-}
-
-/** The offset after the pattern element at `at`, negated if the byte does not match. */
-function endOfMatch(pattern: Buffer, at: number, byte: number): number {
-  const sign = pattern[at];
-  if (sign === QUESTION_MARK) return at + 1;
-  if (sign === OPEN) return endOfClass(pattern, at + 1, byte);
-  const literal = sign === BACKSLASH && at + 1 < pattern.length ? at + 1 : at;
-  return pattern[literal] === byte ? literal + 1 : -(literal + 1);
-}
-
-function endOfClass(pattern: Buffer, from: number, byte: number): number {
-  const isNot = pattern[from] === CARET;
-  let at = isNot ? from + 1 : from;
-  let isIn = false;
-  while (at < pattern.length && pattern[at] !== CLOSE) {
-    if (pattern[at] === BACKSLASH && at + 1 < pattern.length) at += 1;
-    else if (pattern[at + 1] === DASH && at + 2 < pattern.length) {
-      const [left = 0, right = 0] = [pattern[at], pattern[at + 2]];
-      if (byte >= Math.min(left, right) && byte <= Math.max(left, right)) isIn = true;
-      at += 3;
-      continue;
-    }
-    if (pattern[at] === byte) isIn = true;
-    at += 1;
-  }
-  return isIn === isNot ? -(at + 1) : at + 1;
 }

@@ -12,11 +12,12 @@ import {
   type ReplyTarget,
   RequestError,
   type Session,
+  stringHeadBytes,
   type ViewQuery,
 } from '@holdfast/protocol';
 import { encodeBulk } from '../protocol/encoded-bulk.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
-import { decodeText, headBytesOf } from '../values/text-value.ts';
+import { decodeText } from '../values/text-value.ts';
 import { typeOf } from '../values/value.ts';
 import { replyErrorOf, WRONG_TYPE } from './problems.ts';
 import { sliceBytes } from './run.ts';
@@ -141,7 +142,7 @@ export function outcomeOf(data: Uint8Array | null): Outcome {
 
 /** @param data a view of memory that the node may reuse, so the reply must copy it */
 function replyOf(data: Uint8Array): Reply {
-  const headBytes = headBytesOf(data[0] ?? 0xc0);
+  const headBytes = stringHeadBytes(data[0] ?? 0xc0);
   if (headBytes !== undefined) return encodeBulk(data, headBytes) ?? pooledCopy(data.subarray(headBytes));
   // The value is a collection, or was written by a non-Redis client.
   try {

@@ -1,6 +1,6 @@
 /** Converts between Redis strings and MessagePack. UTF-8 is stored as text, for tools to show; the rest as binary. */
 import { isUtf8 } from 'node:buffer';
-import { decodeStored, legacyLimits, limits, pooledBytes, textHead } from '@holdfast/protocol';
+import { decodeStored, legacyLimits, limits, pooledBytes, stringHeadBytes, textHead } from '@holdfast/protocol';
 
 /**
  * The longest MessagePack header. The header counts toward the value size limit for text, but not for binary. Text
@@ -39,16 +39,8 @@ function bytesHead(length: number): readonly number[] {
 
 /** The bytes of a value that is text or bytes, as a view; undefined for any other. */
 export function textIn(value: Uint8Array): Uint8Array | undefined {
-  const headBytes = headBytesOf(value[0] ?? 0xc0);
+  const headBytes = stringHeadBytes(value[0] ?? 0xc0);
   return headBytes === undefined ? undefined : value.subarray(headBytes);
-}
-
-/** The header length of a text or binary value, given its first byte. Undefined for other types. */
-export function headBytesOf(token: number): number | undefined {
-  if (token >= 0xa0 && token <= 0xbf) return 1;
-  if (token === 0xd9 || token === 0xc4) return 2;
-  if (token === 0xda || token === 0xc5) return 3;
-  return token === 0xdb || token === 0xc6 ? 5 : undefined;
 }
 
 /** Returns any value as a Redis string. Numbers and objects stored by non-Redis clients become JSON. */
@@ -72,7 +64,7 @@ export function textsIn(array: Uint8Array): Set<string> | undefined {
   let at = bytes[0] === 0xdd ? 5 : bytes[0] === 0xdc ? 3 : 1;
   while (at < bytes.length) {
     const token = bytes[at] ?? 0xc0;
-    const headBytes = headBytesOf(token);
+    const headBytes = stringHeadBytes(token);
     if (headBytes === undefined || at + headBytes > bytes.length) return undefined;
     const start = at + headBytes;
     at = start + (headBytes === 1 ? token & 0x1f : bytes.readUIntBE(at + 1, headBytes - 1));
