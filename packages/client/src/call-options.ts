@@ -1,10 +1,14 @@
 /** Option and result types of the client's methods. */
-import type { IncrementSettings, SaveSettings, SessionMetadata, StoreSettings } from '@holdfast/protocol';
+import type { IncrementSettings, SaveSettings, SessionMetadata, StoreSettings, UserLimit } from '@holdfast/protocol';
 import type { RequestOptions } from './options.ts';
 
 export interface StoreOptions extends RequestOptions, StoreSettings {}
 export interface SaveOptions extends RequestOptions, SaveSettings {}
 export interface IncrementOptions extends RequestOptions, IncrementSettings {}
+export interface SetUserOptions extends RequestOptions {
+  /** Limits the user's sessions in this session's Redis database. Default: unlimited. */
+  readonly userLimit?: UserLimit | undefined;
+}
 export interface ReadOptions extends RequestOptions {
   /** Read the node's local copy without a quorum. Faster, but the result may be stale. */
   readonly stale?: boolean | undefined;

@@ -30,6 +30,7 @@ import type {
   LoadedSession,
   ReadOptions,
   SaveOptions,
+  SetUserOptions,
   StoreOptions,
   TouchOptions,
 } from './call-options.ts';
@@ -134,6 +135,19 @@ export abstract class Operations {
   /** Removes the sliding time to live, but not the maximum lifetime. Returns undefined if the session does not exist. */
   persist(id: string, options: RequestOptions = {}): Promise<SessionMetadata | undefined> {
     return this.submit({ type: 'persist', id }, options, decodeResponse, true) as Promise<SessionMetadata | undefined>;
+  }
+
+  /**
+   * Gives a stored session a user, or clears it with null. Setting one needs a policy that covers the session. If
+   * `userLimit` does not admit the session, it is deleted, and the result is `rejected`.
+   */
+  async setUser(
+    id: string,
+    user: string | null,
+    options: SetUserOptions = {},
+  ): Promise<Answers['set-user']['outcome']> {
+    const command = { type: 'set-user', id, user, userLimit: options.userLimit ?? null } as const;
+    return (await this.execute<'set-user'>(command, options)).outcome;
   }
 
   /**

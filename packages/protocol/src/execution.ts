@@ -1,6 +1,7 @@
 /** The interfaces between a replica and code that executes commands on its state, in the same process. */
 import type { Collection, CollectionKind } from './collection.ts';
 import type { Failure } from './errors.ts';
+import type { PolicySettings } from './operations/cluster/policies.ts';
 import type { ChangeCause, Effects } from './operations/internal/execute.ts';
 import type { SessionMetadata } from './operations/shared/session.ts';
 import type { ReplyTarget } from './request-sink.ts';
@@ -78,6 +79,8 @@ export interface LeaderView {
   refuseId?(id: string): Failure | undefined;
   /** The active state machine version. */
   readonly version?: number;
+  /** Undefined if the cluster has no policy. */
+  readonly policies?: PolicyView | undefined;
   /** Why a quota would refuse these changes; undefined if none would. */
   refuseQuota?(operations: Effects['operations']): Failure | undefined;
   /**
@@ -98,6 +101,12 @@ export interface LeaderView {
   /** The number of other members that have stored the log up to this index. */
   replicasAt(index: number): number;
   readonly scheduler?: ExecutionScheduler;
+}
+
+export interface PolicyView {
+  policyOf(id: string): PolicySettings | undefined;
+  /** Whether a policy keeps this ID from being created. The caller must have read the session, and found it missing. */
+  staysDeleted(id: string): boolean;
 }
 
 /** Lets interactive requests go ahead of bulk work, which is scripts and commands that may be slow. */
@@ -198,6 +207,8 @@ export interface LocalState {
   storedBytes(id: string, withPages?: boolean): number;
   /** Whether a user has sessions that did not fit into the per-user index. False if unknown. */
   hasUntrackedSessions(user: string): boolean;
+  /** The policy that covers this ID, as far as this node knows. */
+  policyOf(id: string): PolicySettings | undefined;
   /** Why a key changed at a recent revision, for keyspace notifications. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index and its state machine version. `replicas` counts the followers that certainly have that entry. */

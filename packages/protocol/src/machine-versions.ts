@@ -104,10 +104,16 @@ export const sinceVersion = {
   tombstoneCutoff: 8,
   /** A small delivery to a stream's consumer succeeds at any quota usage. */
   smallDeliveries: 8,
+
+  // Version 9, release 0.9.0.
+  /** Policies, under which a deleted session stays deleted. */
+  policies: 9,
+  /** `set-user` and `revoke-keys` exist, and under a policy, a session keeps its user when a string replaces its data. */
+  keyUsers: 9,
 } as const;
 
 /** The newest state machine version that this code can run. */
-export const MACHINE_VERSION_MAX = 8;
+export const MACHINE_VERSION_MAX = 9;
 
 let decodedVersion: number = MACHINE_VERSION_MAX;
 

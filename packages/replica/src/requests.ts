@@ -7,6 +7,7 @@ import {
   isLinearizable,
   type LocalState,
   type Operation,
+  type PolicySettings,
   type ReplyTarget,
   type RequestIdentity,
   type RequestSink,
@@ -123,6 +124,10 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
       // Ignore a damaged index: applying the write reports the damage.
       return false;
     }
+  }
+
+  policyOf(id: string): PolicySettings | undefined {
+    return this.#ports.machine().policies.policyOf(id)?.settings;
   }
 
   causeOf(id: string, revision: number): ChangeCause | undefined {

@@ -3,6 +3,7 @@
 import { decodeArray, encodeArray, Fields, parts, sinceVersion, unsupportedFormat } from '@holdfast/protocol';
 import { type CollectionCounters, newCollectionCounters } from './collections/record-ids.ts';
 import { MemberTable } from './member-table.ts';
+import { PolicyTable } from './policies/policy-table.ts';
 import { QuotaTable } from './quotas/quota-table.ts';
 import { ShardCounters } from './records/shard-counters.ts';
 import { type BackupHold, holdsPart } from './restore/backup-holds.ts';
@@ -57,6 +58,8 @@ export interface MachineState extends WallOffset {
   tokens: TokenTable;
   /** Not encoded before version 3. */
   collections: CollectionCounters;
+  /** Empty, and not encoded, before version 9. */
+  policies: PolicyTable;
   /** Always empty before version 4. Not encoded if it is empty and `lastRound` is null. */
   quotas: QuotaTable;
   /**
@@ -100,6 +103,7 @@ export function bootstrapState(shards: number, bootstrap: Bootstrap): MachineSta
     holds: [],
     tokens: new TokenTable(),
     collections: newCollectionCounters(),
+    policies: new PolicyTable(),
     quotas: new QuotaTable(),
     lastRound: null,
   };
@@ -148,6 +152,7 @@ export function encodeState(state: MachineState): Uint8Array {
     ...(state.version >= sinceVersion.stepBack ? [stepBack && [stepBack.fromOffsetMs, stepBack.atMs]] : []),
     ...(state.version >= sinceVersion.mergeRule ? parts.valuesOf(missStatePart, state.misses) : []),
     ...(state.version >= sinceVersion.tombstoneCutoff ? parts.valuesOf(cutoffPart, state.cutoff) : []),
+    ...(state.version >= sinceVersion.policies ? [state.policies.export()] : []),
     ...(state.quotas.all.length > 0 || lastRound !== null ? [state.quotas.export()] : []),
     ...(lastRound === null ? [] : [lastRound.round, lastRound.applied]),
   ]);
@@ -180,6 +185,7 @@ export function decodeState(bytes: Uint8Array, versions: MachineVersions = built
     stepBack: version >= sinceVersion.stepBack ? readStepBack(fields.listOrNull('stepBack')) : null,
     misses: version >= sinceVersion.mergeRule ? missStatePart.read(fields, 'misses') : newMissState(),
     cutoff: version >= sinceVersion.tombstoneCutoff ? cutoffPart.read(fields, 'cutoff') : noCutoff,
+    policies: version >= sinceVersion.policies ? PolicyTable.import(fields.list('policies')) : new PolicyTable(),
     quotas: fields.left > 0 ? QuotaTable.import(fields.list('quotas')) : new QuotaTable(),
     lastRound: fields.left > 0 ? { round: fields.integer('round'), applied: fields.integer('applied') } : null,
   };

@@ -23,6 +23,7 @@ import { RecentChanges } from './events/recent-changes.ts';
 import { hashId } from './hash.ts';
 import { type Loaded, loadMachine, loadSystem } from './machine-loader.ts';
 import { encodeState, infoOf, type MachineState, type StateInfo } from './machine-state.ts';
+import { FinalDeletions } from './policies/final-deletions.ts';
 import { Quotas } from './quotas/quotas.ts';
 import { Contents } from './records/contents.ts';
 import { LazyRecords } from './records/lazy-records.ts';
@@ -95,7 +96,8 @@ export class SessionMachine {
     this.recent = new RecentChanges(state.revision);
     const work = new WorkMeter(state);
     const pages = new HiddenRecords(state, records, hashBytes, work);
-    const shared = { ...kept, work, times, recent: this.recent, pages, reclaimer: new Reclaimer(pages) };
+    const deletions = new FinalDeletions(state, kept.tombstones);
+    const shared = { ...kept, work, times, recent: this.recent, pages, reclaimer: new Reclaimer(pages), deletions };
     const changes = new AppliedChanges(shared);
     this.#reading = { engine, hashBytes, yieldTurn, versions, sliceBytes: options.blocks?.batchBytes };
     this.#context = { ...shared, versions, changes, applied: changes, staging, hashBytes };
@@ -189,6 +191,10 @@ export class SessionMachine {
 
   get tokens(): Pick<MachineState['tokens'], 'get' | 'list'> {
     return this.#state.tokens;
+  }
+
+  get policies(): Pick<MachineState['policies'], 'all' | 'list' | 'policyOf'> {
+    return this.#state.policies;
   }
 
   get removedMemberIds(): readonly NodeId[] {

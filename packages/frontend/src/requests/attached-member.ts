@@ -30,6 +30,7 @@ const noState: AttachedMember['state'] = {
   totals: () => Promise.reject(new RequestError(starting)),
   storedBytes: () => 0,
   hasUntrackedSessions: () => false,
+  policyOf: () => undefined,
   causeOf: () => undefined,
   committed: () => ({ index: 0, version: 0, replicas: 0 }),
   wallOffsetMs: () => 0,

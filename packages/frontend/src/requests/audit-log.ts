@@ -14,6 +14,8 @@ const loggedFields: ReadonlySet<string> = new Set([
   'name',
   'role',
   'prefix',
+  'pattern',
+  'stayDeletedMs',
   'db',
   'validMs',
   'sessionsMax',

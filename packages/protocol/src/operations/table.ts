@@ -17,6 +17,7 @@ import { keys } from './cluster/keys.ts';
 import { members } from './cluster/members.ts';
 import { promoteMember, removeMember, replaceMember, stepDown } from './cluster/membership.ts';
 import { overview } from './cluster/overview.ts';
+import { listPolicies, removePolicy, setPolicy } from './cluster/policies.ts';
 import { listQuotas, setQuota } from './cluster/quotas.ts';
 import { slowlog } from './cluster/slowlog.ts';
 import { stats } from './cluster/stats.ts';
@@ -47,8 +48,10 @@ import { list } from './sessions/list.ts';
 import { loadMembers } from './sessions/load-members.ts';
 import { meta } from './sessions/meta.ts';
 import { readMembers } from './sessions/read-members.ts';
+import { revokeKeys } from './sessions/revoke-keys.ts';
 import { revokeSessions } from './sessions/revoke-sessions.ts';
 import { save } from './sessions/save.ts';
+import { setUser } from './sessions/set-user.ts';
 import { take } from './sessions/take.ts';
 import { touchDue } from './sessions/touch-due.ts';
 import { txn } from './sessions/txn.ts';
@@ -63,6 +66,8 @@ export const writes = [
   deleteByUser,
   deleteUnchanged,
   revokeSessions,
+  revokeKeys,
+  setUser,
   txn,
   loadMembers,
   restoreBegin,
@@ -75,6 +80,8 @@ export const writes = [
   createToken,
   revokeToken,
   setQuota,
+  setPolicy,
+  removePolicy,
   ...proxyWrites,
 ] as const;
 
@@ -96,6 +103,7 @@ const stateQueries = [
   restoreStatus,
   listTokens,
   listQuotas,
+  listPolicies,
   time,
 ] as const;
 

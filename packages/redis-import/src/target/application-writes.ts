@@ -5,6 +5,7 @@
 import { formatTime } from '@holdfast/base';
 import {
   type EventCursor,
+  HOUSEKEEPING_TAG,
   invalid,
   isBefore,
   RECOVERY_REVISION_GAP,
@@ -14,7 +15,7 @@ import {
 import { type ClusterClient, currentPosition, ignoring, listSessions, requestOptions } from '../cluster-client.ts';
 import { covers, keyWithin, overlap, type Scope } from '../scope.ts';
 import { type Checkpoint, writeCheckpoint } from './checkpoints.ts';
-import { DELETION_TAG, hasImportedExpiry, isUnmodified, isUnmodifiedCollection, markerOf } from './marker.ts';
+import { hasImportedExpiry, isUnmodified, isUnmodifiedCollection, markerOf } from './marker.ts';
 
 const WRITTEN_MAX = 100_000;
 const HISTORY_LOST =
@@ -140,7 +141,9 @@ export class ApplicationWrites {
 
 function isApplicationWrite({ type, metadata }: SessionEvent): boolean {
   if ((type === 'create' || type === 'update') && isUnmodifiedCollection(metadata)) return false;
-  return type === 'create' ? !hasImportedExpiry(metadata) : type !== 'expire' && !metadata.tags.includes(DELETION_TAG);
+  return type === 'create'
+    ? !hasImportedExpiry(metadata)
+    : type !== 'expire' && !metadata.tags.includes(HOUSEKEEPING_TAG);
 }
 
 function alreadyInUse(change: string): Error {

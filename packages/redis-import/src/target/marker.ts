@@ -14,12 +14,6 @@ export interface Marker {
   readonly digest: string;
 }
 
-/**
- * An import sets this tag in the transaction that deletes a session, to distinguish its deletion events from an
- * application's.
- */
-export const DELETION_TAG = 'redis-import-deletion';
-
 const format = /^redis-import:([\w-]{8}):(-|\w+):(-|\w+):([\w-]+)$/;
 const legacyFormat = /^redis-import:(-|\d+):([\w-]+)$/;
 /** Numbers are written in base 36, to keep the tag within 64 bytes. */

@@ -1,12 +1,13 @@
 /** Writes keys to the cluster. It replaces or deletes only unmodified sessions that came from the same source. */
 import {
-  encodeValue,
+  housekeepingDeletion,
+  isRequestError,
+  isStaysDeleted,
   limits,
   type RequestOf,
   type Session,
   type SessionMetadata,
   storeCommand,
-  type TxnOperation,
 } from '@holdfast/protocol';
 import { type ClusterClient, ignoring, readSession, requestOptions } from '../cluster-client.ts';
 import type { Outcome } from '../options.ts';
@@ -14,7 +15,7 @@ import type { Ownership } from '../ownership.ts';
 import { hasMembers, type SourceClock, type SourceKey, type SourceMembers } from '../source/key-reader.ts';
 import { uploadCollection } from './collection-upload.ts';
 import type { ImportLock } from './import-lock.ts';
-import { DELETION_TAG, digestOf, isUnmodified, isUnmodifiedCollection, markerOf, tagOf } from './marker.ts';
+import { digestOf, isUnmodified, isUnmodifiedCollection, markerOf, tagOf } from './marker.ts';
 
 /** `absent`: nothing to write or delete. `foreign`: the session came from another source. */
 export type WriteResult = Outcome | 'absent' | 'foreign';
@@ -71,7 +72,15 @@ export class SessionWriter {
     return result ?? (hasExpired && mayCreate ? this.#create(id, key) : 'kept');
   }
 
-  async #create(id: string, key: SourceKey): Promise<WriteResult> {
+  /** A session that an application has deleted from the cluster under a policy stays deleted. */
+  #create(id: string, key: SourceKey): Promise<WriteResult> {
+    return this.#createIfAbsent(id, key).catch((error) => {
+      if (isRequestError(error) && isStaysDeleted(error.failure)) return 'kept';
+      throw error;
+    });
+  }
+
+  async #createIfAbsent(id: string, key: SourceKey): Promise<WriteResult> {
     if (this.#isLiveCollection(key)) return (await this.#upload(id, null, key)) ? 'created' : 'kept';
     const store = this.#storeCommand(id, key);
     if (store === undefined) return 'absent';
@@ -91,11 +100,7 @@ export class SessionWriter {
     const store = this.#storeCommand(id, key);
     // Delete and recreate the session: an expiry other than creation time plus TTL would look like an application's
     // change.
-    const thenDo: TxnOperation[] = [
-      storeCommand(id, encodeValue(null), { ...(ttlMs !== null && { ttlMs }), tags: [DELETION_TAG] }),
-      { type: 'delete', ids: [id] },
-      ...(store === undefined ? [] : [store]),
-    ];
+    const thenDo = [...housekeepingDeletion(id, ttlMs), ...(store === undefined ? [] : [store])];
     this.#lock.assertHeld();
     const txn = { type: 'txn', guards: [{ type: 'revision', id, revision }], thenDo, elseDo: [] } as const;
     if (!(await this.#client.execute<'txn'>(txn, requestOptions)).succeeded) return undefined;

@@ -4,7 +4,7 @@
  */
 import { evictOldest } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
-import { type Answers, type ListItem, limits } from '@holdfast/protocol';
+import { type Answers, housekeepingDeletion, type ListItem, limits } from '@holdfast/protocol';
 import type { RedisBackend } from '../backend.ts';
 import type { CacheSettings } from '../settings.ts';
 import { databaseOf, prefixOf } from '../values/ids.ts';
@@ -102,8 +102,14 @@ export class Evictor {
   }
 
   /** Skips keys that were written since they were listed. */
-  async #delete(items: readonly ListItem[]): Promise<number> {
+  async #delete(listed: readonly ListItem[]): Promise<number> {
+    const { state } = this.#node.requester.service;
+    const items: ListItem[] = [];
     let count = 0;
+    for (const item of listed) {
+      if (state.policyOf(item.id) === undefined) items.push(item);
+      else count += Number(await this.#deleteUnderPolicy(item));
+    }
     for (let at = 0; at < items.length; ) {
       const sessions = items
         .slice(at, at + KEYS_PER_COMMAND)
@@ -116,5 +122,12 @@ export class Evictor {
       at += sessions.length - left;
     }
     return count;
+  }
+
+  /** A database that became a cache may still have a policy, which must not take an eviction for a logout. */
+  async #deleteUnderPolicy({ id, metadata: { revision, ttlMs } }: ListItem): Promise<boolean> {
+    const guards = [{ type: 'revision', id, revision }] as const;
+    const txn = { type: 'txn', guards, thenDo: housekeepingDeletion(id, ttlMs), elseDo: [] } as const;
+    return (await this.#node.requester.execute<'txn'>(txn)).succeeded;
   }
 }

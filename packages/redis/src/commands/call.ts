@@ -162,7 +162,9 @@ export class Call {
     const isLookup = this.isRead && this.command.name !== 'eval_ro';
     // Record the keys for CLIENT TRACKING before the command can throw, because a client may cache an error reply.
     if (isLookup && keyspace.readIds !== undefined) for (const id of this.keys) keyspace.readIds.set(id, true);
+    if (isLookup && keyspace.guard !== undefined) for (const id of this.keys) keyspace.guard.noteTested(id);
     const reply = this.command.run(keyspace, this);
+    keyspace.endCommand(this);
     if (isLookup) for (const id of this.keys) this.#countLookup(keyspace.has(id), keyspace);
     if (keyspace.view.leader?.recordsMisses && !this.isRead && !readsSomeKeys.test(this.command.name))
       for (const id of this.keys) keyspace.noteIfMissing(id);

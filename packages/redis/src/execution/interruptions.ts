@@ -13,6 +13,9 @@ export class WorkTimeExceeded extends Abort {}
 /** Refuses a write that adds data while the cluster lacks disk space or memory. */
 export class ClusterFull extends Abort {}
 
+/** Refuses a conditional write that would create a key which a policy keeps deleted. */
+export class KeyStaysDeleted extends Abort {}
+
 /** Stops a write that turns out to be large (`sizeBytes`). The sending node or proxy queues it behind other large writes. */
 export class AdmissionNeeded extends Abort {
   readonly sizeBytes: number;

@@ -24,6 +24,12 @@ export class Key {
   isReplaced = false;
   labels: Pick<SessionMetadata, 'user' | 'tags' | 'lifetimeMs'> | undefined;
   cause: ChangeCause | undefined;
+  /** Set while a command changes a key under a policy: whether the key existed before that command. */
+  wasPresent: boolean | undefined;
+  /** An earlier command deleted the key under a policy, so it cannot be created again. */
+  isDeleted = false;
+  /** A policy kept a command from creating the key. */
+  isDropped = false;
 }
 
 /** A value's approximate memory in bytes: 0 if paged, and a fixed amount per member for a decoded hash or set. */

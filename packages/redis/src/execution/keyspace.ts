@@ -1,5 +1,5 @@
 import type { Requester } from '@holdfast/frontend';
-import type { ChangeCause, FlushCommand, MemberChange, SessionMetadata, StateView } from '@holdfast/protocol';
+import type { ChangeCause, FlushCommand, MemberChange, StateView } from '@holdfast/protocol';
 import { collectionPageBytes, IdMap, limits, memberChangeBytes } from '@holdfast/protocol';
 import type { ScriptCache } from '../cluster/script-cache.ts';
 import type { SubscriberCounts } from '../cluster/subscriber-counts.ts';
@@ -25,6 +25,7 @@ import { type Abort, type Listing, ListingNeeded } from './interruptions.ts';
 import { copyOf, Key, sizeOf, treesOf } from './key.ts';
 import { MemoryUse, type OnGrowth, type ValueLimits } from './memory-use.ts';
 import { type Plan, planOf } from './plan.ts';
+import { type EndedCall, PolicyGuard } from './policy-guard.ts';
 import { pastByteLimit, pastMemberLimit, WRONG_TYPE } from './problems.ts';
 import { requestStall } from './stalls.ts';
 
@@ -74,6 +75,8 @@ export class Keyspace {
   /** Collects the keys that read-only commands name, for CLIENT TRACKING. */
   readIds: IdMap<true> | undefined;
   flushes: FlushCommand[] | undefined;
+  /** Undefined unless this is the leader, and the cluster has a policy. */
+  readonly guard: PolicyGuard | undefined;
   readonly #memory: MemoryUse;
   readonly #listings: Listings | undefined;
   readonly #keys = new IdMap<Key>();
@@ -86,6 +89,7 @@ export class Keyspace {
     this.nowMs = view.nowMs;
     this.environment = environment;
     this.#listings = listings;
+    this.guard = view.leader?.policies && new PolicyGuard(view.leader.policies);
     this.#memory = new MemoryUse(environment.valueBytesMax, onGrowth);
   }
 
@@ -175,6 +179,7 @@ export class Keyspace {
 
   hasChanged({ id, revision, expiresAt }: WatchedKey): boolean {
     const { isPresent, areTimesChanged } = this.#key(id);
+    this.guard?.noteTested(id);
     if (isPresent !== undefined || areTimesChanged) return true;
     return (this.has(id) ? this.expiresAt(id) : 0) !== expiresAt || this.view.wasWrittenAfter(id, revision);
   }
@@ -205,6 +210,7 @@ export class Keyspace {
   /** @param expiresAt null: never; undefined: as before */
   set(id: string, value: NonNullable<Key['value']>, expiresAt?: number | null): void {
     const key = this.#key(id);
+    const user = this.#noteChange(id, key) && this.has(id) ? this.#labelsOf(key)?.user : null;
     const isKept = expiresAt === undefined && this.has(id);
     if (expiresAt !== undefined && expiresAt !== null && expiresAt <= this.nowMs) {
       this.#remove(key);
@@ -220,7 +226,8 @@ export class Keyspace {
     key.isReplaced = true;
     key.expiresAt = expiresAt ?? null;
     key.areTimesChanged = true;
-    key.labels = undefined;
+    // Under a policy, the user stays with the session.
+    key.labels = user ? { user, tags: [], lifetimeMs: null } : undefined;
   }
 
   /** Stores an increment's result, and returns it as GET would. A value stored as a MessagePack number keeps that type. */
@@ -239,6 +246,7 @@ export class Keyspace {
     // does not count, because its event has a lower size limit.
     if (key.value === undefined && key.loaded?.collectionKind === undefined)
       this.#memory.countDeleted(key.loaded?.metadata.sizeBytes ?? 0);
+    this.#noteChange(id, key);
     this.#remove(key);
     key.cause = cause;
     return true;
@@ -262,6 +270,7 @@ export class Keyspace {
   expire(id: string, expiresAt: number | null): void {
     const key = this.#key(id);
     if (expiresAt !== null && expiresAt <= this.nowMs) {
+      this.#noteChange(id, key);
       this.#remove(key);
       return;
     }
@@ -273,11 +282,11 @@ export class Keyspace {
   rename(from: string, to: string): void {
     const value = this.#get(from);
     if (value === undefined || from === to) return;
-    const { labels, loaded, isReplaced, newBytes } = this.#key(from);
+    const { newBytes } = this.#key(from);
     if (value instanceof Map || value instanceof Set) this.#countMembers(value.size);
     this.delete(to);
     this.set(to, value, this.expiresAt(from));
-    this.#key(to).labels = labels ?? (isReplaced ? undefined : this.#labelsOf(loaded?.metadata));
+    this.#key(to).labels = this.#labelsOf(this.#key(from));
     this.#key(to).cause = 'rename_to';
     this.delete(from, 'rename_from');
     this.#memory.hold(this.#key(to), newBytes);
@@ -310,6 +319,16 @@ export class Keyspace {
       if (kind === 'list') this.#apply(to, copy, { type: 'insert', rank: copy.size, value: member.value });
       else this.#apply(to, copy, { type: 'put', ...member, score: kind === 'zset' ? member.score : 0 });
     }
+  }
+
+  /** Discards the keys that the command has created although a policy keeps them deleted. @throws {Abort} */
+  endCommand(call: EndedCall): void {
+    this.guard?.endCommand(call, (key) => {
+      this.#remove(key);
+      key.isDropped = true;
+      // A key that was created and deleted earlier in the run must still be logged, to leave its tombstone.
+      key.isValueChanged &&= key.isDeleted;
+    });
   }
 
   plan(): Plan {
@@ -381,6 +400,13 @@ export class Keyspace {
     return key;
   }
 
+  /** Returns whether a policy covers the key. */
+  #noteChange(id: string, key: Key): boolean {
+    if (this.guard?.covers(id) !== true) return false;
+    this.guard.noteChange(id, key, this.has(id));
+    return true;
+  }
+
   #remove(key: Key): void {
     key.isPresent = false;
     key.isEnded = true;
@@ -398,10 +424,10 @@ export class Keyspace {
     return data;
   }
 
-  /** A renamed key's user, tags and lifetime. Renaming resets its creation time, so it gets the remaining lifetime. */
-  #labelsOf(metadata: SessionMetadata | undefined): Key['labels'] {
-    if (metadata === undefined) return undefined;
-    const { user, tags, lifetimeMs, createdAt } = metadata;
+  /** A key's user, tags and remaining lifetime, which it needs when renaming resets its creation time. */
+  #labelsOf({ labels, loaded, isReplaced }: Key): Key['labels'] {
+    if (isReplaced || !loaded) return labels;
+    const { user, tags, lifetimeMs, createdAt } = loaded.metadata;
     return { user, tags, lifetimeMs: lifetimeMs === null ? null : Math.max(1, createdAt + lifetimeMs - this.nowMs) };
   }
 }

@@ -96,6 +96,7 @@ export function planOf(keys: IdMap<Key>, view: StateView, pageBytes: number): Pl
   for (const [id, key] of keys) {
     const { loaded, cause } = key;
     if (cause !== undefined) causes.push({ id, cause });
+    if (key.isDropped) causes.push({ id, cause: 'dropped' });
     // While a backup is being restored, log the deletion even of a missing key, or the restore could bring it back.
     const hasEnded = key.isMissed || (key.isEnded && (loaded !== null || view.leader?.recordsMisses === true));
     if (hasEnded && key.isPresent === true) endings.push({ type: 'delete', ids: [id] });

@@ -117,6 +117,7 @@ function executeSlice(
   for (const unit of units) {
     let reply: Reply;
     keyspace.readIds = unit.tracking && new IdMap();
+    keyspace.guard?.beginUnit();
     try {
       reply = executeUnit(unit, keyspace, clock);
     } catch (error) {

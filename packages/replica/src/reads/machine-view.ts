@@ -3,6 +3,7 @@ import {
   type CollectionKind,
   collectionPageBytes,
   type LeaderView,
+  type PolicyView,
   pooledCopy,
   type QueryView,
   RequestError,
@@ -100,6 +101,19 @@ export class MachineView implements QueryView {
     if (!isLive(record, this.nowMs) || this.#accesses.isFirstRead(record)) return undefined;
     this.#count(record);
     return record.data;
+  }
+
+  get policies(): PolicyView {
+    return {
+      policyOf: (id) => this.#machine.policies.policyOf(id)?.settings,
+      staysDeleted: (id) => {
+        try {
+          return this.#overlay?.staysDeleted(id) === true;
+        } catch (error) {
+          throw new RequestError(asFailure(error));
+        }
+      },
+    };
   }
 
   newCollection(kind: CollectionKind): Collection {

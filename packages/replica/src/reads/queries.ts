@@ -240,6 +240,8 @@ export class Queries {
         return { items: machine().tokens.list() };
       case 'list-quotas':
         return { items: machine().quotas.list() };
+      case 'list-policies':
+        return { items: machine().policies.list(nowMs) };
       case 'time':
         return { logTimeMs: nowMs, wallOffsetMs: machine().wallOffsetMs };
       case 'cleanup':

@@ -121,6 +121,7 @@ export class ExecutionRound {
       backlogBytes: () => Math.max(raft.uncommittedBytes, awaitedBytes) + this.#sizeBytes,
       version: this.#machine.version,
       refuseId: (id) => refuseAmbiguousId(this.#machine.version, id),
+      policies: this.#machine.policies.all.length === 0 ? undefined : this.#view.policies,
       refuseQuota: (operations) => this.#overlay.quotaRefusal(operations),
       listIds: (prefix) => this.#listIds(prefix),
       requestStall: () => ports.driver.stalls.request(),

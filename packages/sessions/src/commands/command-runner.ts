@@ -36,8 +36,15 @@ import { runRegenerate, runTake } from './move-commands.ts';
 import { runPersist } from './persist-command.ts';
 import type { AppliedChanges } from './session-changes.ts';
 import { runDelete, runExpire, runStore, runTouch } from './session-commands.ts';
+import { runSetUser } from './set-user-command.ts';
 import { runTxn } from './txn.ts';
-import { runDeleteByUser, runDeleteUnchanged, runRevokeSessions, trackAdmitted } from './user-commands.ts';
+import {
+  runDeleteByUser,
+  runDeleteUnchanged,
+  runRevokeKeys,
+  runRevokeSessions,
+  trackAdmitted,
+} from './user-commands.ts';
 
 const MARKS_MAX = 8;
 /** Thrown errors that become a command's reply. Others, such as CORRUPT, concern only this node and must propagate. */
@@ -61,6 +68,8 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'delete-by-user': runDeleteByUser,
   'delete-unchanged': runDeleteUnchanged,
   'revoke-sessions': runRevokeSessions,
+  'revoke-keys': runRevokeKeys,
+  'set-user': runSetUser,
   txn: (context, command) => runTxn(context, command, runCommand),
   'restore-begin': runRestoreBegin,
   'restore-copy': runRestoreCopy,
@@ -72,6 +81,8 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'create-token': ({ state, times }, command) => done('create-token', state.tokens.create(command, times.timeMs)),
   'revoke-token': ({ state }, command) => done('revoke-token', state.tokens.revoke(command)),
   'set-quota': runSetQuota,
+  'set-policy': ({ state }, command) => done('set-policy', { existed: state.policies.set(command) }),
+  'remove-policy': ({ state }, command) => done('remove-policy', { existed: state.policies.remove(command) }),
   'quota-baseline': runQuotaBaseline,
   evict: runEvict,
   'scoped-write': runScoped,

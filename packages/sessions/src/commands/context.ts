@@ -1,9 +1,10 @@
-import type { Answers, CommandType, Failure, ScopedCommand, SystemResults } from '@holdfast/protocol';
+import type { Answers, CommandType, Failure, Guard, ScopedCommand, SystemResults } from '@holdfast/protocol';
 import type { PageStore } from '../collections/hidden-records.ts';
 import type { Reclaimer } from '../collections/reclaimer.ts';
 import type { RecentChanges } from '../events/recent-changes.ts';
 import { hashId } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
+import type { FinalDeletions } from '../policies/final-deletions.ts';
 import type { QuotaCharge } from '../quotas/quota-charge.ts';
 import type { Contents } from '../records/contents.ts';
 import type { RecordStore } from '../records/record-store.ts';
@@ -29,7 +30,8 @@ export interface Context {
    * to commit buffered changes, to read the state before a transaction, and to charge an atomic write to the work
    * budget before it changes anything.
    */
-  readonly applied: Pick<AppliedChanges, 'applyStep' | 'chargeMove' | 'evict' | 'peek'>;
+  readonly applied: Pick<AppliedChanges, 'applyStep' | 'chargeMove' | 'drop' | 'evict' | 'peek'>;
+  readonly deletions: FinalDeletions;
   readonly work: WorkMeter;
   readonly pages: PageStore;
   readonly reclaimer: Reclaimer;
@@ -52,6 +54,8 @@ export interface Context {
    * `limits.endedBytesPerCommandMax`.
    */
   readonly isAtomic?: boolean;
+  /** Set in a transaction: the conditions on which its operations depend. */
+  readonly guards?: readonly Guard[];
   /**
    * Set for a scoped token's command that has a per-user limit or deletes by user. Both then ignore sessions outside
    * the scope.

@@ -1,4 +1,5 @@
 import { RequestError, type SessionMetadata } from '@holdfast/protocol';
+import type { Policy } from '../policies/policy-table.ts';
 import { QuotaCharge } from '../quotas/quota-charge.ts';
 import { hasOverflowRow } from '../records/record-codec.ts';
 import { isLive, metadataOf, withData } from '../records/session-record.ts';
@@ -21,6 +22,7 @@ export class Draft implements SessionChanges {
   readonly #lastSteps = new Map<string, Step>();
   /** The bytes of intermediate versions' data that are kept for watchers, who receive it in delete or expire events. */
   #endedBytes = 0;
+  readonly #drops: (readonly [id: string, idHash: number])[] = [];
 
   constructor(context: Context) {
     this.#context = context;
@@ -57,9 +59,18 @@ export class Draft implements SessionChanges {
     this.#add(before.id, { before, after: undefined, isTouch: false, isReplaced: false });
   }
 
+  policyKeepingDeleted(id: string, idHash: number): Policy | undefined {
+    return this.#context.changes.policyKeepingDeleted(id, idHash);
+  }
+
+  drop(id: string, idHash: number): void {
+    this.#drops.push([id, idHash]);
+  }
+
   /** @throws {RequestError} QUOTA_EXCEEDED, with nothing changed */
   commit(): void {
     this.#checkQuotas();
+    for (const [id, idHash] of this.#drops) this.#context.applied.drop(id, idHash);
     this.#lastSteps.clear();
     // Each step is released once it is written, so that the data is not in memory twice.
     const steps = this.#steps.reverse();

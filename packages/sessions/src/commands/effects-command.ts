@@ -11,6 +11,7 @@ import {
 import { encodeHead } from '../collections/head.ts';
 import type { PagedCollection } from '../collections/paged-collection.ts';
 import { hashId } from '../hash.ts';
+import { admitCreation } from '../policies/admit-creation.ts';
 import { refusalOfDeliveries } from '../quotas/deliveries.ts';
 import { chargeOfEffects } from '../quotas/effect-charge.ts';
 import { isLive } from '../records/session-record.ts';
@@ -30,7 +31,7 @@ import { runDelete, runStore, runTouch } from './session-commands.ts';
  */
 export function runEffects(context: Context, command: RequestOf<'effects'>): Reply {
   const { index, revision, dependencies, operations, causes, output } = command;
-  const { state, recent } = context;
+  const { state, recent, deletions, times } = context;
   if (index !== undefined && index !== state.appliedIndex + 1) return retryExecution();
   const isStale =
     dependencies === undefined ? revision !== null && revision !== state.revision : !holds(context, dependencies);
@@ -45,6 +46,7 @@ export function runEffects(context: Context, command: RequestOf<'effects'>): Rep
   }
   if (dependencies !== undefined) state.lastRound = { round: dependencies.round, applied: dependencies.position + 1 };
   recent.noteCauses(state.revision + 1, causes);
+  for (const { id, cause } of causes) if (cause === 'dropped') deletions.countDrop(id, hashId(id), times.timeMs);
   return done('effects', { outcome: 'applied', output });
 }
 
@@ -110,6 +112,7 @@ export function checkEffects(context: Context, operations: readonly Effect[]): P
 export function applyEffects(context: Context, operations: readonly Effect[]): void {
   const drafts = checkEffects(context, operations);
   reserveCollectionIds(context, operations);
+  const stored: PagedCollection[] = [];
   let next = 0;
   for (const operation of operations) {
     if (operation.type === 'store') runStore(context, operation);
@@ -118,13 +121,15 @@ export function applyEffects(context: Context, operations: readonly Effect[]): v
     else if (operation.type === 'delete')
       for (const id of operation.ids) runDelete(context, { type: 'delete', ids: [id] });
     else {
-      const draft = drafts[next++];
-      const reply =
-        draft && runStore(context, { ...operation.store, data: encodeHead(draft.pager.head) }, draft.sizeBytes);
-      if (reply?.ok !== true) throw new Error('the head of a collection was not stored');
+      const draft = drafts[next++] as PagedCollection;
+      const { id } = operation.store;
+      if (!admitCreation(context, id, hashId(id), false)) continue;
+      const reply = runStore(context, { ...operation.store, data: encodeHead(draft.pager.head) }, draft.sizeBytes);
+      if (!reply.ok) throw new Error('the head of a collection was not stored');
+      stored.push(draft);
     }
   }
   // Write the collections' pages last: a rename sends watchers the old key's contents, which must be read from the
   // unchanged pages.
-  for (const { pager } of drafts) pager.commit(context.pages.write);
+  for (const { pager } of stored) pager.commit(context.pages.write);
 }

@@ -11,7 +11,8 @@ import {
   spliceFields,
 } from '@holdfast/protocol';
 import { hashId, hashLabels } from '../hash.ts';
-import { expiryFrom, plain, type WritableRecord } from '../records/session-record.ts';
+import { admitCreation } from '../policies/admit-creation.ts';
+import { expiryFrom, metadataOf, plain, type WritableRecord } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, done, getLive, notFound, refused } from './context.ts';
 import { allChanged, revisionOfField, withChanged } from './field-revisions.ts';
@@ -120,7 +121,8 @@ function createCounter(context: Context, { id, field, by, ttlMs }: RequestOf<'in
     dataHash: hashBytes(data, 0) >>> 0,
     labelsHash: hashLabels(null, []),
   };
-  const metadata = changes.put(changes.get(id, idHash), record);
+  const isAdmitted = admitCreation(context, id, idHash, false);
+  const metadata = isAdmitted ? changes.put(changes.get(id, idHash), record) : metadataOf(record);
   return done('increment', { value: by, metadata });
 }
 

@@ -8,6 +8,8 @@ import {
   storeCommand,
 } from '@holdfast/protocol';
 import { openCollection } from '../collections/paged-collection.ts';
+import { hashId } from '../hash.ts';
+import { admitCreation } from '../policies/admit-creation.ts';
 import { expiryFrom, metadataOf } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import { type Context, conflict, done, notFound, peekLive } from './context.ts';
@@ -24,6 +26,7 @@ export function runLoadMembers(context: Context, command: RequestOf<'load-member
   }
   const revision = peekLive(context, id)?.revision ?? null;
   if (revision !== command.ifRevision) return conflict(id, revision);
+  admitCreation(context, id, hashId(id), true);
 
   const changes = command.members.map(
     (member, i): MemberChange =>

@@ -4,6 +4,7 @@ import { copyOf } from '@holdfast/base';
 import { limits, type RequestOf, type Session, tooLarge } from '@holdfast/protocol';
 import { isStream, memberCountOf, requireNativeData } from '../collections/native-data.ts';
 import { hashId } from '../hash.ts';
+import { admitCreation } from '../policies/admit-creation.ts';
 import { isLive, logicalBytes, metadataOf, plain } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import { type Context, conflict, done, notFound } from './context.ts';
@@ -22,6 +23,7 @@ export function runRegenerate(context: Context, { id, newId }: RequestOf<'regene
   const idHash = hashId(newId);
   const existing = changes.peek(newId, idHash);
   if (existing !== undefined && isLive(existing, timeMs)) return conflict(newId, existing.revision);
+  admitCreation(context, newId, idHash, true);
   const revision = state.revision + 1;
   changes.remove(record);
   const moved = plain(record);

@@ -19,6 +19,8 @@ export class Overlay implements SessionChanges {
   revision: number;
   /** The changed sessions by ID. Undefined marks a removed session. */
   readonly changed = new IdMap<SessionRecord | undefined>();
+  /** By ID, whether the latest removal of the session was a deletion under a policy. */
+  readonly #isDeleted = new IdMap<boolean>();
   readonly #pages = new Map<string, Uint8Array | undefined>();
   readonly #context: Context;
   readonly #charge: QuotaCharge;
@@ -73,6 +75,22 @@ export class Overlay implements SessionChanges {
   readonly readPage: ReadPage = (id) =>
     this.#pages.has(id) ? this.#pages.get(id) : this.#context.records.evictAndGet(id, hashId(id))?.data;
 
+  /** Whether a policy keeps this ID from being created once the effects so far are applied. */
+  staysDeleted(id: string): boolean {
+    const { deletions, times } = this.#context;
+    if (this.get(id) !== undefined) return false;
+    return this.#isDeleted.get(id) ?? deletions.find(id, hashId(id), times.timeMs) !== undefined;
+  }
+
+  /** Effects create no deleted session, because the leader has asked `staysDeleted` while it computed them. */
+  policyKeepingDeleted(): undefined {
+    return undefined;
+  }
+
+  drop(): never {
+    throw new Error('effects are not dropped');
+  }
+
   userIndexOf(): never {
     throw new Error('effects have no user limits');
   }
@@ -88,6 +106,8 @@ export class Overlay implements SessionChanges {
   remove(before: SessionRecord): void {
     this.#charge.replace(before.id, before, undefined);
     this.changed.set(before.id, undefined);
+    const { deletions, times } = this.#context;
+    this.#isDeleted.set(before.id, deletions.policyOfRemoval(before, times.timeMs) !== undefined);
     this.#hasChanged = true;
   }
 }

@@ -6,6 +6,8 @@ import type { Reclaimer } from '../collections/reclaimer.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { RecentChanges } from '../events/recent-changes.ts';
 import type { MachineState } from '../machine-state.ts';
+import type { FinalDeletions } from '../policies/final-deletions.ts';
+import type { Policy } from '../policies/policy-table.ts';
 import { LazyRecords } from '../records/lazy-records.ts';
 import type { RecordStore } from '../records/record-store.ts';
 import { isLive, logicalBytes, metadataOf } from '../records/session-record.ts';
@@ -35,6 +37,10 @@ export interface SessionChanges {
    */
   put(before: SessionRecord | undefined, after: SessionRecord, isTouch?: boolean): SessionMetadata;
   remove(before: SessionRecord): void;
+  /** The policy that keeps this ID from being created, because an earlier command deleted its session. */
+  policyKeepingDeleted(id: string, idHash: number): Policy | undefined;
+  /** Counts a write that such a policy has dropped. The write still takes a revision, which its reply names. */
+  drop(id: string, idHash: number): void;
 }
 
 /** Replaces `before` by `after`, unless this is a touch that changes no timestamp. */
@@ -64,6 +70,7 @@ export interface AppliedChangesPorts {
   readonly events: EventLog;
   readonly recent: RecentChanges;
   readonly tombstones: Tombstones;
+  readonly deletions: FinalDeletions;
   readonly misses: MissedDeletions;
   readonly times: EntryTimes;
   readonly pages: PageStore;
@@ -86,6 +93,7 @@ export class AppliedChanges implements SessionChanges {
 
   /** Returns whether the command wrote or removed a session through this object. */
   endCommand(): boolean {
+    this.#ports.deletions.endCommand(this.#ports.times.timeMs);
     this.#ports.reclaimer.settle();
     this.#records.endCommand();
     this.#eventBytes = 0;
@@ -116,6 +124,18 @@ export class AppliedChanges implements SessionChanges {
     return this.#put(before, after, isTouch, false);
   }
 
+  policyKeepingDeleted(id: string, idHash: number): Policy | undefined {
+    const { deletions, times } = this.#ports;
+    const deletion = deletions.find(id, idHash, times.timeMs);
+    // A stored session, even an expired one, was created after that deletion: by a restore, or without the policy.
+    return deletion !== undefined && this.peek(id, idHash) === undefined ? deletion.policy : undefined;
+  }
+
+  drop(id: string, idHash: number): void {
+    this.#hasChanged = true;
+    this.#ports.deletions.countDrop(id, idHash, this.#ports.times.timeMs);
+  }
+
   /** Applies one buffered change of a `Draft`, which has already charged for the written bytes. */
   applyStep({ before, after, isTouch, isReplaced }: Step): void {
     if (after !== undefined) this.#put(before, after, isTouch, isReplaced);
@@ -133,6 +153,7 @@ export class AppliedChanges implements SessionChanges {
     const revision = state.revision + 1;
     this.#hasChanged = true;
     if (before !== undefined) tombstones.changed(before, after, timeMs, state.version);
+    else this.#ports.deletions.noteStored(after.id);
     if (before !== undefined) state.counters.remove(before);
     state.counters.add(after);
     if (before !== undefined) state.quotas.count(before, -1);
@@ -155,8 +176,9 @@ export class AppliedChanges implements SessionChanges {
   }
 
   remove(before: SessionRecord): void {
-    const { state, tombstones, times } = this.#ports;
+    const { state, tombstones, deletions, times } = this.#ports;
     tombstones.removed(before, state.revision + 1, times.timeMs, state.version);
+    deletions.noteRemoved(before, times.timeMs);
     this.evict(before);
   }
 

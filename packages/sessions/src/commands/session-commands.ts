@@ -1,9 +1,17 @@
 /** Commands on whole sessions. They depend only on the context and the command. */
 
-import type { ExpireCommand, RequestOf } from '@holdfast/protocol';
+import { type ExpireCommand, type RequestOf, stringHeadBytes } from '@holdfast/protocol';
 import { hashId, hashLabels } from '../hash.ts';
+import { admitCreation } from '../policies/admit-creation.ts';
 import { GROUP_LENGTH } from '../records/record-store.ts';
-import { expiryAfterTouch, expiryFrom, isLive, logicalBytes, withTimes } from '../records/session-record.ts';
+import {
+  expiryAfterTouch,
+  expiryFrom,
+  isLive,
+  logicalBytes,
+  metadataOf,
+  withTimes,
+} from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, done, getLive, notFound } from './context.ts';
 import { allChanged } from './field-revisions.ts';
@@ -23,8 +31,11 @@ export function runStore(context: Context, command: RequestOf<'store'>, collecti
   if (ifRevision !== null && live?.revision !== ifRevision) return conflict(id, live?.revision ?? null);
 
   const keepsLabels = command.keepTtl && live !== undefined;
-  const { user, tags, ttlMs, lifetimeMs } = keepsLabels ? live : command;
-  const refusal = enforceUserLimit(context, id, live?.user ?? null, user, command.userLimit);
+  const { tags, ttlMs, lifetimeMs } = keepsLabels ? live : command;
+  const user = live !== undefined && (keepsLabels || keepsUser(context, command, live)) ? live.user : command.user;
+  // A dropped write must not end the user's other sessions, so it is not checked against their limit.
+  const isAdmitted = stored !== undefined || admitCreation(context, id, idHash, command.ifAbsent);
+  const refusal = enforceUserLimit(context, id, live?.user ?? null, user, isAdmitted ? command.userLimit : null);
   if (refusal !== undefined) return refusal;
 
   const revision = state.revision + 1;
@@ -54,7 +65,20 @@ export function runStore(context: Context, command: RequestOf<'store'>, collecti
     labelsHash: keepsLabels ? live.labelsHash : hashLabels(user, tags),
     fieldsHash: fields.fieldsHash,
   };
-  return done('store', changes.put(stored, record));
+  return done('store', isAdmitted ? changes.put(stored, record) : metadataOf(record));
+}
+
+/**
+ * Under a policy, a Redis SET keeps the session's user, which it has no way to name. It arrives as an unconditional
+ * `store` of a string, even from a proxy of an earlier release. The Node.js stores write objects, or compare revisions.
+ */
+function keepsUser(
+  { state }: Context,
+  { id, data, user, ifRevision }: RequestOf<'store'>,
+  live: SessionRecord,
+): boolean {
+  if (user !== null || live.user === null || ifRevision !== null) return false;
+  return stringHeadBytes(data[0] ?? 0) !== undefined && state.policies.policyOf(id) !== undefined;
 }
 
 /** @param isChange the session gets a new revision even if its TTL stays the same */

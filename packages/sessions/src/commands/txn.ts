@@ -9,7 +9,8 @@ type RunOne = (context: Context, operation: RequestOf<'txn'>['thenDo'][number]) 
 /** Runs `thenDo` or `elseDo`, as the guards decide. The changes take effect only if every operation succeeds. */
 export function runTxn(context: Context, command: RequestOf<'txn'>, runOne: RunOne): Reply {
   const draft = new Draft(context);
-  const reply = context.work.bounded(() => runBranch({ ...context, changes: draft, isAtomic: true }, command, runOne));
+  const within = { ...context, changes: draft, isAtomic: true, guards: command.guards };
+  const reply = context.work.bounded(() => runBranch(within, command, runOne));
   if (reply.ok) draft.commit();
   return reply;
 }

@@ -30,6 +30,7 @@ type Age = Pick<SessionRecord, 'id' | 'createdRevision'>;
 /**
  * Enforces the limit before a session is assigned to the user `to`, by refusing or by removing the oldest sessions.
  * @param from the session's current user, if any
+ * @param isCounted narrows the limit to some of the user's sessions
  * @returns the refusal, or undefined if the session may be assigned
  */
 export function enforceUserLimit(
@@ -38,6 +39,7 @@ export function enforceUserLimit(
   from: string | null,
   to: string | null,
   limit: UserLimit | null,
+  isCounted?: (id: string) => boolean,
 ): Reply | undefined {
   if (limit === null || to === null || from === to) return undefined;
   const sessions = limit.prefix ? sessionsForPrefix(context, to, limit.prefix) : sessionsOf(context, to);
@@ -52,7 +54,7 @@ export function enforceUserLimit(
   // Keep only IDs and revisions, because the records together can be large.
   const live: Age[] = [];
   for (const other of ids) {
-    if (!other.startsWith(limit.prefix ?? '')) continue;
+    if (!other.startsWith(limit.prefix ?? '') || isCounted?.(other) === false) continue;
     if (context.isAtomic === true) context.work.charge(ATOMIC_LOOKUP_SURCHARGE_BYTES);
     const record = other === id ? undefined : peekLive(context, other);
     if (record !== undefined) live.push({ id: other, createdRevision: record.createdRevision });
@@ -94,6 +96,13 @@ export function runRevokeSessions(context: Context, { user, prefix }: RequestOf<
   const matching = ids.filter((id) => id.startsWith(prefix));
   const { deleted } = removeByIds({ ...context, isAtomic: true }, matching);
   return done('revoke-sessions', { deleted, left: untracked });
+}
+
+export function runRevokeKeys(context: Context, command: RequestOf<'revoke-keys'>): Reply {
+  const { ids, untracked } = sessionsOf(context, command.user);
+  const matching = ids.filter((id) => id !== command.exceptId && isInScope(command, id));
+  const { deleted } = removeByIds({ ...context, isAtomic: true }, matching);
+  return done('revoke-keys', { deleted, left: untracked });
 }
 
 export function runDeleteUnchanged(context: Context, { sessions }: RequestOf<'delete-unchanged'>): Reply {

@@ -50,7 +50,7 @@ export class RecentChanges {
   }
 
   noteCauses(revision: number, causes: Effects['causes']): void {
-    for (const { id, cause } of causes) this.#causes.set(`${revision}:${hashId(id)}`, cause);
+    for (const { id, cause } of causes) if (cause !== 'dropped') this.#causes.set(`${revision}:${hashId(id)}`, cause);
     if (this.#causes.size < GENERATION_SIZE) return;
     this.#causesBefore = this.#causes;
     this.#causes = new Map();

@@ -41,8 +41,12 @@ function record(context: Context, command: Command, scope: Scope | null, reply: 
   if (!reply.ok) return;
   if (command.type === 'flush' && misses.addMany(null, { scope: command.scope, prefix: '', isLogin: false }))
     staged?.recheckAll();
+  // `revoke-keys` is confined to one database. Like a login, it spares the session that has survived it.
+  const isOfKeys = command.type === 'revoke-keys';
+  const within = scope ?? (isOfKeys ? { prefix: '', db: command.db } : null);
   for (const { user, prefix, isLogin } of (branch || [command]).flatMap(revocationsBy)) {
-    if (misses.addMany(user, { scope, prefix, isLogin })) staged?.recheckUser(user, work);
+    if (misses.addMany(user, { scope: within, prefix, isLogin: isLogin || (isOfKeys && command.exceptId !== null) }))
+      staged?.recheckUser(user, work);
   }
 }
 

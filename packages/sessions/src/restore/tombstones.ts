@@ -18,6 +18,8 @@ export interface Tombstone {
    * is recorded from version 8, so that a cutoff spares the tombstone.
    */
   readonly shortenedRevision?: number;
+  /** The session was deleted under a policy, which keeps its ID from being created again. From version 9. */
+  readonly isFinal?: boolean;
 }
 
 /** How long a tombstone is kept if the deleted session had no expiry, or if a backup may hold it without one. */
@@ -43,6 +45,7 @@ const RESOLUTION_MS = 1_000;
 /**
  * A tombstone is f64 `revision` and f64 `untilMs`. From state machine version 4, f64 `deletedAt` follows. Any
  * `shortenedRevision` precedes that, negated, so that the sign of the third number tells the tombstone's size.
+ * `revision` is negated if the deletion is final.
  */
 export const TOMBSTONE_BYTES = 16;
 const TIMED_BYTES = 24;
@@ -65,12 +68,16 @@ export function lastRevisionOf({ revision, shortenedRevision }: Tombstone): numb
 }
 
 export function tombstoneIn({ view, valueAt, end }: Pick<Row, 'view' | 'valueAt' | 'end'>): Tombstone {
-  const revision = view.getFloat64(valueAt);
+  const signedRevision = view.getFloat64(valueAt);
+  const revision = Math.abs(signedRevision);
   const untilMs = tombstoneExpiryOf(view, valueAt);
   const sizeBytes = end - valueAt;
   const deletedAt = sizeBytes > TOMBSTONE_BYTES ? view.getFloat64(end - TIME_BYTES) : Number.POSITIVE_INFINITY;
-  if (sizeBytes < SHORTENED_BYTES) return { revision, untilMs, deletedAt };
-  return { revision, untilMs, deletedAt, shortenedRevision: -view.getFloat64(valueAt + SHORTENED_AT) };
+  const tombstone =
+    sizeBytes < SHORTENED_BYTES
+      ? { revision, untilMs, deletedAt }
+      : { revision, untilMs, deletedAt, shortenedRevision: -view.getFloat64(valueAt + SHORTENED_AT) };
+  return signedRevision < 0 ? { ...tombstone, isFinal: true } : tombstone;
 }
 
 /** The size of the tombstone at an offset, provided that it is from state machine version 4 or later. */
@@ -89,7 +96,7 @@ export const tombstoneFormat: TableFormat = {
   discardsExpired: true,
 };
 
-/** Remembers deleted sessions, so that a restore does not bring them back. */
+/** Remembers deleted sessions, so that no restore brings them back, and under a policy, no write either. */
 export class Tombstones {
   readonly #table: Table;
   readonly #state: MachineState;
@@ -142,8 +149,19 @@ export class Tombstones {
     const deletedAt = record.createdAt > timeMs ? record.createdAt + 1 : timeMs;
     // A restore records a missed deletion late, possibly after a new session with this ID had its expiry shortened.
     if (earlier !== undefined && (earlier.shortenedRevision ?? 0) > revision)
-      this.set(record, { ...earlier, revision, untilMs, deletedAt }, version);
+      this.set(record, { ...earlier, revision, untilMs, deletedAt, isFinal: false }, version);
     else this.set(record, { revision, untilMs, deletedAt }, version);
+  }
+
+  /**
+   * Marks the tombstone that `removed` has just written. A policy declares the key to be a session, so even if it was
+   * written only once, its tombstone is kept as long as any other.
+   */
+  makeFinal(session: Pick<SessionRecord, 'id' | 'idHash'>, timeMs: number, stayDeletedMs: number): void {
+    const tombstone = this.get(session, timeMs);
+    if (tombstone === undefined) return;
+    const untilMs = Math.max(tombstone.untilMs, timeMs + Math.max(tombstoneRetention.value, stayDeletedMs));
+    this.set(session, { ...tombstone, untilMs, isFinal: true }, this.#state.version);
   }
 
   /** A tombstone for a session lost to disk damage. Its expiry is unknown, so the tombstone outlasts any backup. */
@@ -152,7 +170,7 @@ export class Tombstones {
   }
 
   set({ id, idHash }: Pick<SessionRecord, 'id' | 'idHash'>, tombstone: Tombstone, version: number): void {
-    encodedView.setFloat64(0, tombstone.revision);
+    encodedView.setFloat64(0, tombstone.isFinal ? -tombstone.revision : tombstone.revision);
     encodedView.setFloat64(UNTIL_AT, tombstone.untilMs);
     const { deletedAt, shortenedRevision } = tombstone;
     const timed = shortenedRevision === undefined ? encodedWithTime : encoded;

@@ -244,7 +244,7 @@ export class LossyReplay {
   /**
    * Adds the absent IDs that this command stores unconditionally to `#overwritten`, and returns them. It is needed only
    * if `lostHashes` is unknown, so that any absent ID may be a lost session. An unconditional `store` is still safe to
-   * replay then, because it replaces whatever was there.
+   * replay then, because it replaces whatever was there, except under a policy, where it may have kept the user.
    */
   #overwrite(command: Command): string[] {
     if (this.#salvage.lostHashes !== undefined) return [];
@@ -252,7 +252,7 @@ export class LossyReplay {
       .filter((write) => write.type === 'store')
       .filter(({ ifAbsent, ifRevision, keepTtl, lifetimeMs }) => !ifAbsent && !keepTtl && !ifRevision && !lifetimeMs)
       .map(({ id }) => id)
-      .filter((id) => this.machine.get(id) === undefined);
+      .filter((id) => this.machine.get(id) === undefined && this.machine.policies.policyOf(id) === undefined);
     for (const id of ids) this.#overwritten.add(id);
     this.#uncounted.sessions += ids.length;
     if (ids.length > 0) for (const { user } of usersOf(command)) this.#doubtfulUsers.add(user);
@@ -268,6 +268,8 @@ export class LossyReplay {
     const record = this.machine.get(id);
     if (record !== undefined) return this.isInDoubt(record) || this.lostRestore === 'replace';
     const isLost = mayBeLost(this.#salvage, id) && !this.#overwritten.has(id);
+    // Without its tombstone, a deleted session would be created again by a write that a policy originally dropped.
+    if (this.#salvage.tombstones > 0 && this.machine.policies.policyOf(id) !== undefined) return true;
     return isLost || this.doubtfulIds.has(id) || this.lostRestore !== undefined;
   }
 

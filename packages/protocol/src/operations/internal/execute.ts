@@ -12,11 +12,12 @@ import {
   type Part,
   request,
   response,
+  single,
   text,
   trailing,
 } from '../../bytes/parts.ts';
 import { knownKinds } from '../../collection.ts';
-import { sinceVersion } from '../../machine-versions.ts';
+import { decodesVersion, sinceVersion } from '../../machine-versions.ts';
 import { systemWrite } from '../definition.ts';
 import { type TxnOperation, txnOperation } from '../sessions/txn.ts';
 import { assignmentsOf, type UserChange } from '../shared/labels.ts';
@@ -45,7 +46,8 @@ export type ChangeCause = 'rename_from' | 'rename_to' | 'flush';
 
 export interface Effects {
   readonly operations: readonly Effect[];
-  readonly causes: readonly { readonly id: string; readonly cause: ChangeCause }[];
+  /** `dropped`: a policy kept the commands from creating the key, which it counts. Since state machine version 9. */
+  readonly causes: readonly { readonly id: string; readonly cause: ChangeCause | 'dropped' }[];
   /** Not encoded: the leader logs these commands after the effects. */
   readonly flushes?: readonly FlushCommand[] | undefined;
   /** Not encoded. If true, the leader applies no effects, and logs an entry that tells the proposer to retry. */
@@ -130,6 +132,12 @@ const effect: Part<Effect> = {
   },
 };
 
+const changeCauses = ['rename_from', 'rename_to', 'flush'] as const;
+const causesOrDrop = [...changeCauses, 'dropped'] as const;
+const cause = single((from, name) =>
+  from.choice(name, decodesVersion(sinceVersion.policies) ? causesOrDrop : changeCauses),
+);
+
 const keyRead = members<KeyRead>({ id: text, revision: integerOrNull, expiresAt: integerOrNull });
 
 function idsOfEffect(effect: Effect): readonly string[] {
@@ -157,7 +165,7 @@ export const effects = systemWrite({
     {
       revision: integerOrNull,
       operations: nested(each(effect)),
-      causes: nested(each(members({ id: text, cause: choice('rename_from', 'rename_to', 'flush') }))),
+      causes: nested(each(members({ id: text, cause }))),
       output: bytes,
       index: trailing(integer),
       dependencies: trailing(

@@ -36,8 +36,8 @@ const prefix: Part<string | undefined> = {
   read: (from, name) => (from.left > 0 && decodesVersion(sinceVersion.limitPrefix) ? from.text(name) : undefined),
 };
 
-export const labels: Part<Labels> = members({
-  user: textOrNull,
-  tags: texts,
-  userLimit: nestedOrNull(members<UserLimit>({ sessions: integer, whenFull: choice('reject', 'drop-oldest'), prefix })),
-});
+export const userLimitOrNull = nestedOrNull(
+  members<UserLimit>({ sessions: integer, whenFull: choice('reject', 'drop-oldest'), prefix }),
+);
+
+export const labels: Part<Labels> = members({ user: textOrNull, tags: texts, userLimit: userLimitOrNull });

@@ -1,0 +1,41 @@
+import { databaseOf, type Failure, type RequestOf } from '@holdfast/protocol';
+import { hashLabels } from '../hash.ts';
+import { plain } from '../records/session-record.ts';
+import type { Reply } from '../types.ts';
+import { type Context, done, getLive, refused } from './context.ts';
+import { enforceUserLimit } from './user-commands.ts';
+
+const noPolicy: Failure = {
+  code: 'VALIDATION',
+  problem: 'no policy covers this key, so its next SET would clear the user',
+  hint: "declare which keys are sessions first, as in: holdfast policy set 'sess:*'",
+};
+
+export function runSetUser(context: Context, { id, user, userLimit }: RequestOf<'set-user'>): Reply {
+  const { state, changes } = context;
+  if (user !== null && state.policies.policyOf(id) === undefined) return refused(noPolicy);
+  const record = getLive(context, id);
+  if (record === undefined) return done('set-user', { outcome: 'missing' });
+  if (record.user === user) return done('set-user', { outcome: 'set' });
+  const database = databaseOf(id);
+  const refusal = enforceUserLimit(
+    context,
+    id,
+    record.user,
+    user,
+    userLimit,
+    (other) => databaseOf(other) === database,
+  );
+  // OVERLOADED makes the node try again, with a list of the user's sessions.
+  if (refusal?.ok === false && refusal.failure.code === 'OVERLOADED') return refusal;
+  if (refusal !== undefined) {
+    changes.remove(record);
+    return done('set-user', { outcome: 'rejected' });
+  }
+  const after = plain(record);
+  after.user = user;
+  after.labelsHash = hashLabels(user, record.tags);
+  after.revision = state.revision + 1;
+  changes.put(record, after);
+  return done('set-user', { outcome: 'set' });
+}

@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { encodeValue, limits, prefixOf, type RequestOf, saveCommand, type UserLimit } from '@holdfast/protocol';
+import { audit, type Driven, scopedWrite } from './harness.ts';
+import { canCreate, effects, HOUR_MS, set, setPolicy, withPolicy } from './policy-harness.ts';
+import { backUp } from './restore-harness.ts';
+
+const inDb1 = `${prefixOf(1)}s:1`;
+
+function setUser(id: string, user: string | null = 'ann', userLimit: UserLimit | null = null): RequestOf<'set-user'> {
+  return { type: 'set-user', id, user, userLimit };
+}
+
+function revokeKeys(more: Partial<RequestOf<'revoke-keys'>> = {}): RequestOf<'revoke-keys'> {
+  return { type: 'revoke-keys', user: 'ann', db: 0, prefix: '', exceptId: null, ...more };
+}
+
+async function withLogins(...ids: string[]): Promise<Driven> {
+  const node = await withPolicy();
+  node.done(1, setPolicy('s:*', HOUR_MS, 1));
+  for (const id of ids) node.applyAll(1, [set(id, { ttlMs: HOUR_MS }), setUser(id)]);
+  return node;
+}
+
+const existing = ({ machine }: Driven, ...ids: string[]) => ids.filter((id) => machine.get(id) !== undefined);
+
+describe("a key's user", () => {
+  it('is set without a change to the data or the expiry, and can be cleared', async () => {
+    const node = await withLogins('s:1');
+    assert.deepEqual(node.done(9, setUser('s:1', 'bob')), { outcome: 'set' });
+    const { user, expiresAt, data } = node.machine.get('s:1') ?? assert.fail();
+    assert.deepEqual([user, expiresAt, [...data]], ['bob', 1 + HOUR_MS, [...encodeValue('value')]]);
+    node.done(9, setUser('s:1', null));
+    assert.equal(node.machine.get('s:1')?.user, null);
+    assert.deepEqual(node.done(9, setUser('s:2')), { outcome: 'missing' });
+    await audit(node.machine);
+  });
+
+  it('stays through SET and changes of the expiry', async () => {
+    const node = await withLogins('s:1');
+    node.applyAll(2, [set('s:1'), effects(set('s:1')), { type: 'refresh', id: 's:1', ttlMs: 9 }]);
+    assert.deepEqual(node.done(3, { type: 'delete-by-user', user: 'ann' }), { deleted: 1, left: 0 });
+  });
+
+  it('is still cleared by the writes of the Node.js stores', async () => {
+    const node = await withLogins('s:1', 's:2', 's:3');
+    const ifRevision = node.machine.get('s:2')?.revision ?? null;
+    node.done(2, set('s:1', { data: encodeValue({}) }));
+    node.done(2, set('s:2', { ifRevision }));
+    node.done(2, set('s:3', { data: encodeValue({}), user: 'ann' }));
+    node.done(2, saveCommand('s:3', node.machine.revision, {}, { labels: {} }));
+    assert.deepEqual(node.done(3, { type: 'delete-by-user', user: 'ann' }), { deleted: 0, left: 0 });
+  });
+
+  it('is refused without a policy, because SET then clears it', async () => {
+    const node = await withPolicy();
+    node.applyAll(1, [set('t:1', { user: 'ann' }), set('t:1')]);
+    assert.equal(node.machine.get('t:1')?.user, null);
+    assert.match(JSON.stringify(node.failed(1, setUser('t:1'))), /no policy covers.*holdfast policy set/);
+    node.done(1, setUser('t:1', null));
+  });
+
+  it('has a limit that deletes the oldest session of the same database', async () => {
+    const node = await withLogins(inDb1, 's:1', 's:2');
+    node.applyAll(2, [set('s:3'), setUser('s:3', 'ann', { sessions: 2, whenFull: 'drop-oldest' })]);
+    assert.deepEqual(existing(node, inDb1, 's:1', 's:2', 's:3'), [inDb1, 's:2', 's:3']);
+    assert.ok(!canCreate(node, 3, 's:1'));
+  });
+
+  it('has a limit that deletes the login which it rejects', async () => {
+    const node = await withLogins('s:1');
+    node.done(2, set('s:2'));
+    assert.deepEqual(node.done(2, setUser('s:2', 'ann', { sessions: 1, whenFull: 'reject' })), { outcome: 'rejected' });
+    assert.deepEqual([existing(node, 's:1', 's:2'), canCreate(node, 3, 's:2')], [['s:1'], false]);
+  });
+
+  it('leaves no login behind if the user has too many sessions to keep a limit', async () => {
+    const node = await withLogins(...Array.from({ length: limits.sessionsPerUserMax + 1 }, (_, i) => `s:old${i}`));
+    node.done(2, set('s:1'));
+    const limit = { sessions: 2, whenFull: 'drop-oldest' } as const;
+    assert.equal(node.failed(2, setUser('s:1', 'ann', { ...limit, prefix: 's:' })).code, 'OVERLOADED');
+    assert.deepEqual(existing(node, 's:1'), ['s:1'], 'the node retries with a list');
+    assert.deepEqual(node.done(2, setUser('s:1', 'ann', limit)), { outcome: 'rejected' });
+    assert.deepEqual(existing(node, 's:1'), []);
+  });
+});
+
+describe("revoking a user's keys", () => {
+  const ids = ['s:a1', 's:a2', 's:b1', inDb1];
+
+  it('spares other databases, prefixes and scopes, and the exception', async () => {
+    const cases = [
+      [revokeKeys(), [inDb1]],
+      [revokeKeys({ db: 1 }), ['s:a1', 's:a2', 's:b1']],
+      [revokeKeys({ prefix: 's:a', exceptId: 's:a2' }), ['s:a2', 's:b1', inDb1]],
+      [scopedWrite('s:b', revokeKeys()), ['s:a1', 's:a2', inDb1]],
+      [scopedWrite('s:b', revokeKeys({ db: 1 })), ids],
+    ] as const;
+    for (const [command, kept] of cases) {
+      const node = await withLogins(...ids);
+      assert.deepEqual(node.done(2, command), { deleted: ids.length - kept.length, left: 0 });
+      assert.deepEqual(existing(node, ...ids), kept);
+    }
+  });
+
+  it('during a restore covers the same sessions of the backup', async () => {
+    const chunks = await backUp(await withLogins(...ids));
+    const node = await withLogins('s:a2');
+    node.done(2, { type: 'restore-begin', restoreId: 'r', mode: 'replace', deletedAfter: null });
+    node.done(2, revokeKeys({ exceptId: 's:a2' }));
+    for (const [number, chunk] of chunks.entries())
+      node.done(2, { type: 'restore-chunk', restoreId: 'r', number, chunk });
+    node.done(2, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
+    assert.deepEqual(existing(node, ...ids), ['s:a2', inDb1]);
+  });
+});
