@@ -6,9 +6,10 @@ import { type BufferHolder, type ConnectionSlot, type Principal, Requester, Send
 import { timeouts } from '@holdfast/protocol';
 import type { Waiter } from '../blocking/waiter.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
+import { inClusterMode } from '../execution/problems.ts';
 import { subscriptionKinds } from '../messages/channels.ts';
 import { READ_AHEAD_BYTES, REQUEST_BYTES_MAX } from '../protocol/limits.ts';
-import { isError, type Push, ReplyError } from '../protocol/reply.ts';
+import { isError, type Push, type Reply, ReplyError } from '../protocol/reply.ts';
 import { type ProtocolVersion, ReplyWriter } from '../protocol/reply-writer.ts';
 import { ARGUMENT_OVERHEAD_BYTES, ProtocolError } from '../protocol/request-reader.ts';
 import type { ClientSession, ServerContext } from './client-session.ts';
@@ -274,9 +275,14 @@ export class RespConnection implements ClientSession, BufferHolder {
     this.#replies.drain((reply, version) => {
       const hasFailed = isError(reply);
       if (hasFailed) this.server.meter.errorReplies += 1;
-      writer.write(hasFailed ? this.#router.errorToSend(reply) : reply, version);
+      writer.write(hasFailed ? this.#errorToSend(reply) : reply, version);
       if (writer.length > UNSENT_BYTES_MAX) this.#write(writer);
     });
+  }
+
+  #errorToSend(error: Reply): Reply {
+    const guarded = this.#router.errorToSend(error);
+    return this.server.backend.clusterMode === undefined ? guarded : inClusterMode(guarded);
   }
 
   #write(writer: ReplyWriter): void {

@@ -36,6 +36,15 @@ export function isLoading(reply: Reply): reply is ReplyError {
   return reply instanceof ReplyError && reply.message.startsWith('LOADING ');
 }
 
+/**
+ * Turns LOADING into CLUSTERDOWN, which is how Redis Cluster reports an outage. phpredis's cluster client throws for no
+ * other error, so its applications would mistake LOADING for a missing key. Cluster clients retry CLUSTERDOWN as others
+ * retry LOADING, so the reply must have passed the `RepeatGuard`.
+ */
+export function inClusterMode(reply: Reply): Reply {
+  return isLoading(reply) ? new ReplyError(reply.message.replace('LOADING', 'CLUSTERDOWN')) : reply;
+}
+
 /** Turns LOADING into ERR, which libraries pass to the application instead of retrying. */
 export function withoutRetry({ message }: ReplyError): ReplyError {
   const problem = message.replace(/^LOADING |(;|, and) nothing was written$/g, '');

@@ -3,7 +3,7 @@ export type Resp = string | number | null | Error | undefined | readonly Resp[];
 
 /** Whether an error promises that nothing was written. */
 export function isRefusal({ message }: Error): boolean {
-  return /^(LOADING|OOM|NOSCRIPT|ERR not executed:) |nothing was written|wrote nothing/.test(message);
+  return /^(LOADING|CLUSTERDOWN|OOM|NOSCRIPT|ERR not executed:) |nothing was written|wrote nothing/.test(message);
 }
 
 export function isUnknownOutcome({ message }: Error): boolean {
