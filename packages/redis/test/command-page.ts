@@ -39,6 +39,18 @@ const collections = `## Collections
 - \`MOVE\` emits \`rename_from\` and \`rename_to\`. \`OBJECT\` supports \`ENCODING\`, which is approximate, and \`REFCOUNT\`.
 `;
 
+const dumps = `## DUMP and RESTORE
+
+Cluster clients rename a key across slots with \`DUMP\`, \`RESTORE\` and \`DEL\`, as Spring Session does at each login. Both
+commands work for every type, but the payload has Holdfast's own format: Redis cannot read it, and Holdfast
+[does not read Redis's](../using/from-redis.md). A damaged or foreign payload changes nothing.
+
+- The payload holds only the value. Unlike \`RENAME\`, the two commands do not carry over a session's user, tags or lifetime.
+- Both refuse a collection of more than 100,000 members, or a payload of about 16 MiB or more. A stream counts its
+  entries, groups and consumers, and each pending entry twice.
+- \`IDLETIME\` and \`FREQ\` are accepted and have no effect.
+`;
+
 const bitmaps = `## Bitmaps
 
 A bitmap is a string, so it holds at most 8 MiB, and the highest offset that can be set is 67,108,863. Every change
@@ -69,7 +81,7 @@ export function renderCommandPage(): string {
     });
     return `## ${title}\n\n${items.join('')}`;
   });
-  return [introduction, ...sections, collections, bitmaps, hyperLogLogs].join('\n');
+  return [introduction, ...sections, collections, dumps, bitmaps, hyperLogLogs].join('\n');
 }
 
 /** A command, and its subcommands that need a different permission. */

@@ -69,7 +69,7 @@ describe('the requests that the mix draws', () => {
     const files = ['collections/', 'streams/'].flatMap((path) =>
       readdirSync(new URL(path, directory)).map((file) => path + file),
     );
-    for (const file of [...files, 'strings.ts', 'expiry.ts', 'keys.ts']) {
+    for (const file of [...files, 'strings.ts', 'expiry.ts', 'keys.ts', 'dump.ts']) {
       // BYRANK is the default order of ZRANGE, and no option. HELP uses no key, and ID is part of a message.
       for (const [, option = ''] of readFileSync(new URL(file, directory), 'utf8').matchAll(/'([A-Z]{2,})'/g))
         assert.ok(

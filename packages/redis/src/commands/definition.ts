@@ -16,7 +16,10 @@ export interface ConnectionCommand extends Named {
   readonly access: AccessLevel;
   /** Subcommands that need another right. */
   readonly subcommandAccess?: ReadonlyMap<string, AccessLevel>;
-  /** Whether this call only asks for what is already so. It then needs no right from `subcommandAccess`. */
+  /**
+   * Whether this call would change nothing, as when CONFIG SET names a setting's current value. Such a call does not
+   * need the right that `subcommandAccess` lists for its subcommand.
+   */
   readonly isSatisfied?: (session: ClientSession, args: readonly Buffer[]) => boolean;
   /** Allowed before authentication. */
   readonly allowsUnauthenticated?: boolean;

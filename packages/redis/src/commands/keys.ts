@@ -7,6 +7,7 @@ import type { Call, KeyCommand } from './call.ts';
 import { readsKey, writesKey } from './call.ts';
 import { mapKeys, workOf } from './collections/work-limit.ts';
 import { databaseIn } from './connection.ts';
+import { dumpAndRestore } from './dump.ts';
 import { SYNTAX_ERROR } from './expiry-options.ts';
 import { helpFor } from './help.ts';
 import { deleteMany } from './many-keys.ts';
@@ -92,4 +93,5 @@ export const keys: readonly KeyCommand[] = [
   { ...two, name: 'copy', arity: -3, access: 'write', isLinear: true, run: copy },
   { ...writesKey, name: 'move', arity: 3, run: move },
   object,
+  ...dumpAndRestore,
 ];

@@ -135,6 +135,11 @@ export class Keyspace {
     return value instanceof PagedValue ? value.collection.sizeBytes : value && encodeValue(value).length;
   }
 
+  /** A key's value as it is stored, without decoding it. The caller must not change it. */
+  storedValue(id: string): Key['value'] {
+    return this.#get(id);
+  }
+
   undecodedBytes(id: string): number {
     const value = this.#get(id);
     return value instanceof EncodedValue && value.decoded === undefined ? value.data.length : 0;

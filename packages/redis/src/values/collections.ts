@@ -36,6 +36,8 @@ export interface HashValue extends Keyed<HashEntry> {
   get(field: Buffer): Buffer | undefined;
   /** Returns whether the field is new. */
   set(field: Buffer, value: Buffer): boolean;
+  /** Like `set`, for a MessagePack value of any type. */
+  setEncoded(field: Buffer, value: Uint8Array): boolean;
   /**
    * Stores the result of an increment, and returns it as `get` would. If a non-Redis client stored the field as a
    * number, it stays a number.

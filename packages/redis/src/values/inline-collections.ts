@@ -71,16 +71,16 @@ export class InlineHash extends Inline<Hash, HashEntry> implements HashValue {
   }
 
   set(field: Buffer, value: Buffer): boolean {
-    return this.#put(field, encodeText(value));
+    return this.setEncoded(field, encodeText(value));
   }
 
   setSum(field: Buffer, sum: Buffer): Buffer {
     const value = encodeSum(sum, this.stored.get(this.nameOf(field)));
-    this.#put(field, value);
+    this.setEncoded(field, value);
     return decodeText(value);
   }
 
-  #put(field: Buffer, value: Uint8Array): boolean {
+  setEncoded(field: Buffer, value: Uint8Array): boolean {
     const name = this.nameOf(field);
     const before = this.stored.get(name);
     this.stored.set(name, value);

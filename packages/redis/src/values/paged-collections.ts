@@ -98,8 +98,12 @@ export class PagedHash extends PagedByName<HashEntry> implements HashValue {
   }
 
   set(field: Buffer, value: Buffer): boolean {
+    return this.setEncoded(field, encodeText(value));
+  }
+
+  setEncoded(field: Buffer, value: Uint8Array): boolean {
     const { size } = this;
-    this.key.apply({ type: 'put', name: this.nameOf(field), value: encodeText(value), score: 0 });
+    this.key.apply({ type: 'put', name: this.nameOf(field), value, score: 0 });
     return this.size > size;
   }
 

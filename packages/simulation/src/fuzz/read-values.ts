@@ -13,9 +13,9 @@ import type { Resp } from '../redis/resp-client.ts';
 import type { FuzzReader } from './reader.ts';
 
 const PAGE_BYTES = 128;
-const STREAM_WRITES = `xadd s 1-1 a b|xadd s 2-1 \xff c d e|xadd s 3-1 a b|xadd s 4-1 a b|xgroup CREATE s g 0|xgroup CREATE s h $
+export const STREAM_WRITES = `xadd s 1-1 a b|xadd s 2-1 \xff c d e|xadd s 3-1 a b|xadd s 4-1 a b|xgroup CREATE s g 0|xgroup CREATE s h $
   xreadgroup GROUP g ann COUNT 2 STREAMS s >|xreadgroup GROUP g bob COUNT 1 STREAMS s >|xdel s 1-1`;
-const STREAM_COMMANDS = `xrange s - +|xrevrange s + -|xread STREAMS s +|xinfo STREAM s FULL|xinfo CONSUMERS s g|xpending s g
+export const STREAM_COMMANDS = `xrange s - +|xrevrange s + -|xread STREAMS s +|xinfo STREAM s FULL|xinfo CONSUMERS s g|xpending s g
   xpending s g - + 9 ann|xadd s * a b|xreadgroup GROUP g ann STREAMS s 0|xreadgroup GROUP g eve STREAMS s >|xack s g 3-1
   xclaim s g bob 0 2-1|xautoclaim s g ann 0 0 COUNT 2|xgroup DELCONSUMER s g ann|xgroup CREATE s i 0|xdel s 2-1
   xtrim s MAXLEN 1|xsetid s 9-9|xgroup DESTROY s g|xinfo GROUPS s`;

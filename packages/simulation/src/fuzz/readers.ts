@@ -1,6 +1,7 @@
 import { Keyring, MasterKey } from '@holdfast/storage';
 import type { Random } from '../world/random.ts';
 import { backupReader, logRangeReader } from './read-backup.ts';
+import { dumpReaders } from './read-dump.ts';
 import { engineReader } from './read-engine.ts';
 import { logReader } from './read-log.ts';
 import { snapshotReader } from './read-snapshot.ts';
@@ -24,5 +25,6 @@ export async function fuzzReaders(random: Random): Promise<readonly FuzzReader[]
     streamReader('stream rows'),
     hyperLogLogReader('sparse HyperLogLog', 40),
     hyperLogLogReader('dense HyperLogLog', 4_000),
+    ...dumpReaders(),
   ];
 }

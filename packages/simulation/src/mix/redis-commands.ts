@@ -1,7 +1,7 @@
 /** Generates random Redis commands on keys, covering their options. */
 import { decodeStreamRow, formatStreamId } from '@holdfast/protocol';
-import { commandGroups } from '@holdfast/redis/simulated';
-import { idOf, typeOf } from '@holdfast/redis/values';
+import { commandGroups, type DumpedValue, encodePayload } from '@holdfast/redis/simulated';
+import { encodeText, idOf, typeOf } from '@holdfast/redis/values';
 import type { Words } from '../model/redis-units.ts';
 import { bytesOf, type Inputs } from './inputs.ts';
 
@@ -103,6 +103,8 @@ const syntax: Readonly<Record<string, string>> = {
   sort_ro: 'k [BY lookup|ALPHA] [GET lookup]',
   copy: 'k k [DB db] [REPLACE]',
   move: 'k db',
+  dump: 'k',
+  restore: 'any (0 payload|ms payload|atms payload ABSTTL|0 v) [REPLACE] [IDLETIME n|FREQ n]',
   memory: 'USAGE k',
   object: '(ENCODING|REFCOUNT) k',
   expire: 'k s [NX|XX|GT|LT]',
@@ -152,6 +154,7 @@ const draws: Readonly<Record<string, (inputs: Inputs) => string | number | Words
     bytesOf(inputs.key((key) => Buffer.from(inputs.session(key)?.data.subarray(0, 9) ?? 'HYLL').includes('HYLL'))),
   g: ({ random }) => random.pick(['mail', 'mail', 'audit']),
   id: (inputs) => inputs.random.pick([`9-${inputs.random.below(5)}`, ...entryIds(inputs)]),
+  payload: (inputs) => encodePayload(drawDumped(inputs)).toString('latin1'),
   v: (inputs) => inputs.bytes(),
   m: (inputs) => bytesOf(inputs.name()),
   names: (inputs) => inputs.wideNames().slice(0, 16).map(bytesOf),
@@ -175,6 +178,18 @@ const draws: Readonly<Record<string, (inputs: Inputs) => string | number | Words
   pattern: ({ random }) => random.pick(['*', 'a/*', '*1']),
   lookup: ({ random }) => random.pick(['a/*', 'b/*', 'a/*->1']),
 };
+
+/** A value with at most one member, which every variation of the limits allows. */
+function drawDumped(inputs: Inputs): DumpedValue {
+  const kind = inputs.random.pick(['whole', 'hash', 'set', 'list', 'zset'] as const);
+  const data = encodeText(Buffer.from(inputs.bytes(), 'latin1'));
+  if (kind === 'whole') return { kind, data };
+  const name = Buffer.from(bytesOf(inputs.name()), 'latin1');
+  return {
+    kind,
+    members: [{ name, value: kind === 'hash' ? data : new Uint8Array(0), score: Number(kind === 'zset') }],
+  };
+}
 
 function entryIds(inputs: Inputs): string[] {
   const tree = inputs.session(inputs.key((key) => inputs.session(key)?.tree?.kind === 'stream'))?.tree;

@@ -4,6 +4,7 @@
  */
 import { type CollectionMember, limits, STREAM_ROW_OVERHEAD_BYTES } from '@holdfast/protocol';
 import {
+  EncodedValue,
   encodeSum,
   InlineHash,
   InlineSet,
@@ -72,6 +73,11 @@ export class PlainKeyspace {
     return this.has(id) ? 1 : undefined;
   }
 
+  /** The model checks only whether DUMP finds its key, because a payload depends on how the value is stored. */
+  storedValue(id: string): Buffer | undefined {
+    return this.has(id) ? Buffer.alloc(0) : undefined;
+  }
+
   undecodedBytes(): number {
     return 0;
   }
@@ -126,8 +132,8 @@ export class PlainKeyspace {
   }
 
   /** @param expiresAt undefined keeps the current expiry */
-  set(id: string, bytes: Buffer, expiresAt?: number | null): void {
-    const value = { type: 'string', content: encodeText(bytes) } as const;
+  set(id: string, given: Buffer | EncodedValue, expiresAt?: number | null): void {
+    const value = valueOfData(given instanceof EncodedValue ? given.data : encodeText(given));
     if (expiresAt === undefined) this.#changed(id, value, 1);
     else this.#put(id, { value, expiresAt, user: null, endsAt: null });
   }
@@ -201,6 +207,10 @@ function valueOfSession({ data, tree }: Session): Value {
   if (tree?.kind === 'stream') return { type: 'stream', content: [...tree.members] };
   if (tree?.kind === 'zset')
     return { type: 'zset', content: tree.members.map(({ name, score }) => ({ member: Buffer.from(name), score })) };
+  return valueOfData(data);
+}
+
+function valueOfData(data: Uint8Array): Value {
   const type = typeOf(data);
   return { type, content: type === 'string' ? data : decodeValue(data) } as Value;
 }

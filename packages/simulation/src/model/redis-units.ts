@@ -111,7 +111,7 @@ export class UnitRun {
       return this.#run(['srem', key, ...picked.map(String)]) === picked.length ? actual : expected;
     }
     if (unordered.test(name)) return isSameReply(leaves(actual).sort(), leaves(expected).sort()) ? actual : expected;
-    if (name === 'memory' || name === 'object') return typeof actual === typeof expected ? actual : expected;
+    if (/^(dump|memory|object)$/.test(name)) return typeof actual === typeof expected ? actual : expected;
     const idleColumns = this.#isTimeExact ? undefined : idleTimes[name === 'xinfo' ? key : name];
     if (idleColumns && isSameReply(without(idleColumns, actual), without(idleColumns, expected))) return actual;
     const isLater = !this.#isTimeExact && /^p?ttl$/.test(name) && Number(actual) >= 0;
