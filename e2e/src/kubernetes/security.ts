@@ -31,7 +31,7 @@ export async function assertSecured(user: Workspace): Promise<void> {
 }
 
 /** The files on the first volume that every user can reach and read. */
-export function publicFiles(user: Workspace): Promise<string> {
+function publicFiles(user: Workspace): Promise<string> {
   return user.run('kubectl exec holdfast-0 -- find /var/lib/holdfast ! -perm /007 -prune -o -type f -print');
 }
 

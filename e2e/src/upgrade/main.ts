@@ -1,12 +1,14 @@
 /**
- * A rolling upgrade, a rollback and a second upgrade, all under load. The part `v7` starts from the previous release's
- * state machine version. `v6` to `v3` start from clusters that it holds at earlier ones. All end with the switch, which
+ * A rolling upgrade, a rollback and a second upgrade, all under load. The part `v8` starts from the previous release's
+ * state machine version. `v7` to `v3` start from clusters that it holds at earlier ones. All end with the switch, which
  * `unheld` reaches without `--hold-upgrade`. The part `proxies` follows the manual.
  */
 import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { MACHINE_VERSION_MAX, sinceVersion } from '../../../packages/protocol/src/machine-versions.ts';
+import { PREVIOUS_VERSION } from '../../../packages/sessions/src/versions.ts';
 import { unpackArchive } from '../../../test-kit/src/archive.ts';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
@@ -20,21 +22,32 @@ import { upgradesWithProxies } from './with-proxies.ts';
 
 const HOLD = ['--hold-upgrade'];
 /** A release bootstraps a cluster only at its own version, so earlier versions begin with a directory of their release. */
-const fixtures = { 3: 'second-release', 4: 'third-release', 5: 'fourth-release', 6: 'sixth-release' } as const;
+const fixtures: Readonly<Record<number, string>> = {
+  3: 'second-release',
+  4: 'third-release',
+  5: 'fourth-release',
+  6: 'sixth-release',
+  7: 'seventh-release',
+};
 
-assert.ok(isPrevious, 'only version 0.7.0 can be upgraded node by node: use the stress test full-stop');
+assert.ok(isPrevious, 'only version 0.8.0 can be upgraded node by node: use the stress test full-stop');
+const versions = [PREVIOUS_VERSION, ...Object.keys(fixtures).map(Number).reverse()];
 const parts: Readonly<Record<string, () => Promise<void>>> = {
   bootstrap: bootstrapsBesideRelease,
   proxies: upgradesWithProxies,
   unheld: upgradesWithoutHold,
-  v7: () => upgradesFrom(7),
-  v6: () => upgradesFrom(6),
-  v5: () => upgradesFrom(5),
-  v4: () => upgradesFrom(4),
-  v3: () => upgradesFrom(3),
+  ...Object.fromEntries(versions.map((version) => [`v${version}`, () => upgradesFrom(version)])),
 };
 for (const name of process.argv[3]?.split(',') ?? Object.keys(parts))
   await (parts[name] ?? assert.fail(`the parts are ${Object.keys(parts).join(', ')}`))();
+
+/** Checks that the cluster serves the features of this state machine version, and refuses those of later ones. */
+async function checkVersion(cluster: LoadedCluster, processes: ClusterProcess, version: number): Promise<void> {
+  const listeners = processes.nodes.map((node) => cluster.redisAddress(node));
+  if (version >= sinceVersion.streams) await servesStreams(listeners);
+  else for (const address of listeners) await refusesStreams(address);
+  await (version >= sinceVersion.limitPrefix ? servesLimitPrefix : refusesLimitPrefix)(processes.addresses);
+}
 
 /** Initial members of both releases must compute the same first state. */
 async function bootstrapsBesideRelease(): Promise<void> {
@@ -73,18 +86,18 @@ async function upgradesWithoutHold(): Promise<void> {
     // Under a leader of each release.
     for (const leader of [node, ...processes.nodes.slice(-1)]) {
       await cluster.leadBy(leader);
-      await refusesLimitPrefix(processes.addresses);
+      await checkVersion(cluster, processes, PREVIOUS_VERSION);
     }
   }
   await untilSwitched(processes.nodes);
-  await servesLimitPrefix(processes.addresses);
+  await checkVersion(cluster, processes, MACHINE_VERSION_MAX);
   await cluster.settle();
-  print(`without a hold, a limit takes a prefix after the last restart: ${await cluster.verify()}`);
+  print(`without a hold, the cluster switches after the last restart: ${await cluster.verify()}`);
 }
 
-async function upgradesFrom(version: 3 | 4 | 5 | 6 | 7): Promise<void> {
+async function upgradesFrom(version: number): Promise<void> {
   await using processes = await ClusterProcess.start(0);
-  if (version !== 7) {
+  if (version !== PREVIOUS_VERSION) {
     const archive = new URL(`../../../packages/backup/test/fixtures/${fixtures[version]}.json.br`, import.meta.url);
     await unpackArchive(archive, processes.directory);
     await rename(join(processes.directory, 'plain'), join(processes.directory, 'n1'));
@@ -105,7 +118,7 @@ async function upgradesFrom(version: 3 | 4 | 5 | 6 | 7): Promise<void> {
       const { code, stderr } = await holdfast(['downgrade', '--data', node.dataDirectory]);
       assert.equal(code, 0, stderr);
       assert.match(stderr, new RegExp(`at state machine version ${version};`));
-      assert.equal(stderr.includes('--hold-upgrade'), version < 7);
+      assert.equal(stderr.includes('--hold-upgrade'), version < PREVIOUS_VERSION);
     }
     await cluster.start(node, flags, executable);
     // Both releases lead a mixed cluster, and compute the same state.
@@ -118,8 +131,7 @@ async function upgradesFrom(version: 3 | 4 | 5 | 6 | 7): Promise<void> {
   await cluster.catchUp(n3, HOLD, released);
   await verify('each release catches up from the log and from a snapshot of the other');
   await replace(n3, HOLD);
-  if (version < 7) await refusesStreams(cluster.redisAddress(n2));
-  await refusesLimitPrefix(processes.addresses);
+  await checkVersion(cluster, processes, version);
   await verify('upgrade');
 
   for (const node of [n1, n2, n3]) await replace(node, HOLD, released);
@@ -135,16 +147,18 @@ async function upgradesFrom(version: 3 | 4 | 5 | 6 | 7): Promise<void> {
   await cluster.start(n1, []);
   await untilSwitched(processes.nodes);
   assert.equal(await isHeld(), false);
-  await servesStreams(processes.nodes.map((node) => cluster.redisAddress(node)));
-  await servesLimitPrefix(processes.addresses);
+  await checkVersion(cluster, processes, MACHINE_VERSION_MAX);
   await cluster.settle();
   await verify('switch');
 
   await n1.stop();
   const { code, stderr } = await holdfast(['downgrade', '--data', n1.dataDirectory]);
   assert.notEqual(code, 0);
-  assert.match(stderr, /version 8/);
-  await assert.rejects(cluster.start(n1, [], released), /ended with exit.*version 8/s);
+  assert.match(stderr, new RegExp(`version ${MACHINE_VERSION_MAX}`));
+  await assert.rejects(
+    cluster.start(n1, [], released),
+    new RegExp(`ended with exit.*version ${MACHINE_VERSION_MAX}`, 's'),
+  );
   await cluster.start(n1, []);
   await cluster.run('check');
   await verify('a rollback after the switch is refused and harms nothing');

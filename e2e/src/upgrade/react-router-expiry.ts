@@ -11,8 +11,6 @@ export async function sharesExpiry(previous: WebRelease, current: WebRelease): P
   for (const format of ['fields', 'json'] as const) {
     const old = await previous.reactRouterStorage({ prefix, format });
     const own = await current.reactRouterStorage({ prefix, format });
-    // The previous release keeps a TTL that changes by less than 1%, so its commits cannot switch between the idle
-    // timeout and a `maxAge` of the same length.
     const commits = [
       [old, 3_600],
       [own, undefined],
@@ -21,6 +19,8 @@ export async function sharesExpiry(previous: WebRelease, current: WebRelease): P
       [own, 3_600],
       [old, undefined],
       [own, DAY_SECONDS],
+      [old, undefined],
+      [old, DAY_SECONDS],
       [own, undefined],
     ] as const;
     let cookie: string | undefined;

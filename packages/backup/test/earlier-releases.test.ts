@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { EmbeddedNode } from '@holdfast/node';
 import { downgradeNode } from '@holdfast/node/offline';
+import { MACHINE_VERSION_MAX } from '@holdfast/protocol';
 import { unpackArchive } from '../../../test-kit/src/archive.ts';
 import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
 import { restoreBackup } from '../src/index.ts';
@@ -11,7 +12,7 @@ import { restoreBackup } from '../src/index.ts';
 /**
  * Each archive holds two clusters of one node, written by that release itself. `plain` is as a killed node left it,
  * `sealed` as a stopped one did. Of each there is a full backup of revision 4, and an incremental one. The second release
- * added a Redis list, the third a quota, and the seventh a stream.
+ * added a Redis list, the third a quota, the seventh a stream, and the eighth a login with a limit within a prefix.
  */
 const releases = [
   { name: 'first', heldVersion: 3 },
@@ -20,6 +21,7 @@ const releases = [
   { name: 'fourth', heldVersion: 5 },
   { name: 'sixth', heldVersion: 6 },
   { name: 'seventh', heldVersion: 7 },
+  { name: 'eighth', heldVersion: 8 },
 ] as const;
 
 for (const { name, heldVersion } of releases) {
@@ -45,6 +47,7 @@ for (const { name, heldVersion } of releases) {
       const list = Array.from({ length: 1_000 }, (_, i) => `item ${i}`);
       if (name !== 'first') assert.deepEqual(await dataOf(node, 'list'), [list]);
       if (heldVersion >= 7) assert.match(JSON.stringify(await dataOf(node, 'stream')), /1-0.*event.*added/);
+      if (heldVersion >= 8) assert.deepEqual(await dataOf(node, 'shop:1', 'blog:1', 'shop:2'), [undefined, 1, 1]);
     }
 
     for (const kind of ['plain', 'sealed'] as const) {
@@ -56,7 +59,8 @@ for (const { name, heldVersion } of releases) {
         assert.equal((await downgrade()).machineVersion, heldVersion);
         await checkLast(await start(kind, keys));
         await stopAll();
-        await assert.rejects(downgrade(), /switched to state machine version 8, which the previous release cannot run/);
+        const refusal = `switched to state machine version ${MACHINE_VERSION_MAX}, which the previous release cannot run`;
+        await assert.rejects(downgrade(), new RegExp(refusal));
 
         const node = await start(kind, keys);
         await checkLast(node);

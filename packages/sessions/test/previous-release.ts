@@ -8,8 +8,8 @@ import type { withThresholds } from '@holdfast/base';
 import { build } from 'esbuild';
 import type { SessionMachine } from '../src/index.ts';
 
-/** Release 0.7.0. */
-export const previousCommit = 'a4f3f40b6d8397bb2101992bb6028b6127487a77';
+/** Release 0.8.0. */
+export const previousCommit = 'cee881d931a7f1cfeb8530129e1df9670e81aab0';
 const packages = ['base', 'protocol', 'raft', 'sessions', 'storage', 'tables'];
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 

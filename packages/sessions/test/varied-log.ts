@@ -38,6 +38,7 @@ export async function variedLog(seed: number, versions: readonly number[]): Prom
     writer.redis();
     if (version >= sinceVersion.streams) writer.stream();
     await writer.quotas();
+    if (version >= sinceVersion.tombstoneCutoff) writer.cutoff();
     await writer.restore('merge');
     await writer.restore('replace');
     writer.malformed();
@@ -127,6 +128,14 @@ class LogWriter {
     const trim = entries.slice(0, 40).map(({ name }): MemberChange => ({ type: 'delete', name }));
     assert.ok(this.#run(effects(edit('stream', 'stream', null, rows)))?.ok);
     assert.ok(this.#run(effects(edit('stream', 'stream', 'stream', trim)))?.ok);
+  }
+
+  /** Drops the tombstones of all deletions but the last. */
+  cutoff(): void {
+    this.#run(store('cut:old'), store('cut:new'), { type: 'delete', ids: ['cut:old'] });
+    const cutoff = { type: 'drop-tombstones', revision: this.#node.machine.revision, timeMs: this.#timeMs } as const;
+    this.#run({ type: 'delete', ids: ['cut:new'] });
+    assert.ok(this.#run(cutoff)?.ok);
   }
 
   async quotas(): Promise<void> {
