@@ -65,6 +65,11 @@ describe('scripts through a proxy', () => {
     assert.equal(await direct.get('n'), '1');
   });
 
+  it("may have the first line that Upstash's libraries write", async () => {
+    for (const options of ['flags=allow-key-locking', 'script_name=limit', 'script_name=limit flags=allow-key-locking'])
+      assert.equal(await redis.eval(`#!lua ${options}\nreturn redis.call('set', KEYS[1], 1)`, 1, 'n'), 'OK');
+  });
+
   it('fail alone if nobody has them', async () => {
     const replies = await redis.pipeline().incr('n').evalsha('0'.repeat(40), 0).evalsha(sha, 1, 'n', 'incr').exec();
     assert.deepEqual(
