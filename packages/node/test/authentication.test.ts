@@ -87,13 +87,13 @@ describe('authentication on every listener', () => {
     }
   });
 
-  it('accepts a token over Redis and Sentinel, with or without a user name, in a pipeline', async () => {
+  it('accepts a token over Redis and Sentinel, with any user name or none, in a pipeline', async () => {
     const token = await create('web');
     for (const port of [strict.port, sentinelPort]) {
-      for (const user of ['', 'default', 'web'])
+      for (const user of ['', 'default', 'web', 'other'])
         assert.match(await redis(port, `AUTH ${user} ${token}`, 'PING'), /^\+OK\s+\+PONG/);
-      assert.match(await redis(port, `HELLO 3 AUTH web ${token}`, 'PING'), /^%.*\+PONG/s);
-      assert.match(await redis(port, `AUTH other ${token}`, 'PING'), /^-WRONGPASS.*\s+-NOAUTH/);
+      assert.match(await redis(port, `HELLO 3 AUTH other ${token}`, 'PING'), /^%.*\+PONG/s);
+      assert.match(await redis(port, `AUTH web ${formatToken('web', bytes(32))}`, 'PING'), /^-WRONGPASS.*\s+-NOAUTH/);
     }
   });
 

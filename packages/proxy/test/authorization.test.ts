@@ -107,13 +107,27 @@ describe('the rights of a caller at a proxy', () => {
     await assert.rejects(withToken.connect().get('own:1'), /NOAUTH/);
   });
 
-  it('are none after a wrong password or user', async () => {
+  it('are none after a wrong password', async () => {
     const password = await cluster.createToken('named');
     const redis = proxy.connect();
-    for (const wrong of [[''], ['wrong'], [formatToken('named', new Uint8Array(32))], ['other', password]])
+    for (const wrong of [[''], ['wrong'], [formatToken('named', new Uint8Array(32))], ['named', 'wrong']])
       await assert.rejects(redis.call('auth', ...wrong), /WRONGPASS/);
     await assert.rejects(redis.get('near'), /NOAUTH/);
     assert.equal(await redis.call('auth', 'named', password), 'OK');
+  });
+
+  it("are the password's, whatever the user name, so that a token is replaced by changing the password", async () => {
+    const old = await cluster.createToken('shop', { role: 'app' });
+    const password = await cluster.createToken('shop-b', { role: 'app', prefix: 'shop:' });
+    const [before, after] = [old, password].map((each) => proxy.connect({ username: 'shop', password: each }));
+    assert.ok(before && after);
+    assert.equal(await before.set('outside', 1), 'OK');
+    await assert.rejects(after.get('outside'), /NOPERM/);
+    await Promise.all([cluster.root.execute({ type: 'revoke-token', name: 'shop' }), once(before, 'close')]);
+    assert.equal(await after.set('shop:1', 1), 'OK');
+    await assert.rejects(proxy.connect().call('auth', 'shop-b', old), /WRONGPASS/);
+    assert.equal(await after.call('auth', 'root', password), 'OK');
+    await assert.rejects(after.get('outside'), /NOPERM/);
   });
 
   it('are refused at once for a wrong password while a node is down', async () => {

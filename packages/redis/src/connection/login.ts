@@ -65,7 +65,8 @@ export class Login {
 
   /**
    * As in Redis, a failure keeps an earlier authentication.
-   * @param user `default`, or the token's name
+   * @param user ignored for a token, which holds its own name, so that an application can change the password alone.
+   *   The root secret needs `default` or `root`.
    * @param waitMs how long to retry while the node is not ready
    * @throws {ReplyError} for a wrong password
    * @throws {RequestError} when the node cannot verify a token now
@@ -74,8 +75,8 @@ export class Login {
     const credential = passwordCredential(password);
     this.#hasPresentedToken ||= credential.tokenName !== null;
     if (!this.hasPassword) this.reset();
-    const isOwnName = user === DEFAULT_USER || user === (credential.tokenName ?? 'root');
-    const grant = await this.#verify(isOwnName ? credential : invalidCredential, waitMs);
+    const fitsUser = credential.tokenName !== null || user === DEFAULT_USER || user === 'root';
+    const grant = await this.#verify(fitsUser ? credential : invalidCredential, waitMs);
     if (grant.verifier === undefined) throw user === DEFAULT_USER ? noPassword() : wrongPassword();
     if (!this.#isClosed) this.#use(grant);
   }
