@@ -10,7 +10,9 @@ import { Program } from '../../../e2e/src/program.ts';
 import { runArrivals } from '../realistic/arrivals.ts';
 
 const CALLERS = 16;
+const SHARED_CONNECTIONS = 4;
 const KEYS = 1_000;
+const USERS = 10_000;
 const libraries = ['bullmq@6.9.0', 'ioredis@5.11.1', 'rate-limiter-flexible@11.7.1'];
 const directory = join(cache, '..', 'bench', libraries.join('+'));
 export const load = createRequire(join(directory, 'index.js'));
@@ -21,6 +23,9 @@ export interface Workload extends AsyncDisposable {
 }
 
 const increment = "return redis.call('incr', KEYS[1])";
+const countInWindow =
+  "local count = redis.call('incr', KEYS[1]) if count == 1 then redis.call('pexpire', KEYS[1], ARGV[1]) end return count";
+const session = 'v'.repeat(512);
 const unusedLine = (n: number): string =>
   `  if ARGV[1] == 'case ${n}' then redis.call('hset', KEYS[1], ARGV[2], ARGV[3]) end\n`;
 const longIncrement = `if ARGV[1] then\n${Array.from({ length: 480 }, (_, n) => unusedLine(n)).join('')}end\n${increment}`;
@@ -29,6 +34,7 @@ export const workloads = {
   short: (address: string) => script(address, increment),
   '40kb': (address: string) => script(address, longIncrement),
   limiter,
+  requests,
   bullmq,
 };
 
@@ -47,13 +53,17 @@ async function closedLoop(request: () => Promise<unknown>, seconds: number, inFl
   return operations;
 }
 
-/** Each caller has its own connection. */
-async function callers(address: string, prepare: (redis: Redis) => Promise<() => Promise<unknown>>): Promise<Workload> {
-  const connections = Array.from({ length: CALLERS }, () => new Redis(address));
+/** By default, each caller has its own connection. */
+async function callers(
+  address: string,
+  prepare: (redis: Redis) => Promise<() => Promise<unknown>>,
+  { count, callersEach } = { count: CALLERS, callersEach: 1 },
+): Promise<Workload> {
+  const connections = Array.from({ length: count }, () => new Redis(address));
   const requests = await Promise.all(connections.map(prepare));
   return {
     async run(seconds) {
-      const counts = await Promise.all(requests.map((request) => closedLoop(request, seconds, 1)));
+      const counts = await Promise.all(requests.map((request) => closedLoop(request, seconds, callersEach)));
       return counts.reduce((sum, count) => sum + count);
     },
     async [Symbol.asyncDispose]() {
@@ -75,6 +85,20 @@ function limiter(address: string): Promise<Workload> {
     const limits = new RateLimiterRedis({ storeClient, points: 1e9, duration: 600 });
     return () => limits.consume(`user:${randomKey()}`);
   });
+}
+
+/** An operation is one web request, which passes a rate limiter, and then reads and saves its session. */
+function requests(address: string): Promise<Workload> {
+  const prepare = async (redis: Redis) => {
+    const sha = String(await redis.script('LOAD', countInWindow));
+    return async () => {
+      const user = Math.floor(Math.random() * USERS);
+      await redis.evalsha(sha, 1, `limit:${user}`, 60_000);
+      await redis.get(`session:${user}`);
+      await redis.set(`session:${user}`, session, 'EX', 600);
+    };
+  };
+  return callers(address, prepare, { count: SHARED_CONNECTIONS, callersEach: CALLERS });
 }
 
 /** An operation is one job: it is added, processed, and later removed from the last 100 completed ones. */
