@@ -23,6 +23,8 @@ const CATCH_UP_MS = 100;
 /** Before this state machine version, a node may be too old to answer a poll without waiting. */
 const CATCH_UP_VERSION = 8;
 
+type Awaiting = Parameters<Required<ChangeSource>['catchUp']>[1];
+
 /** The changes that one token may see. */
 interface Stream {
   readonly upstream: Upstream;
@@ -35,7 +37,7 @@ interface Stream {
   deadline: Timer | undefined;
   usedAtMs: number;
   /** Shared by the calls of `catchUp` in this turn of the event loop. */
-  catchingUp: Promise<void> | undefined;
+  readonly catchingUp: Map<Awaiting, Promise<boolean>>;
   /** Called after each poll. */
   readonly onPolled: Set<() => void>;
 }
@@ -98,7 +100,7 @@ export class RemoteChanges implements ChangeSource {
       isBehind: true,
       deadline: undefined,
       usedAtMs: 0,
-      catchingUp: undefined,
+      catchingUp: new Map(),
       onPolled: new Set(),
     };
     stream.usedAtMs = this.#context.clock.monotonicMs();
@@ -106,39 +108,47 @@ export class RemoteChanges implements ChangeSource {
     await this.#start(stream);
   }
 
-  async catchUp({ principal }: Requester): Promise<void> {
+  async catchUp({ principal }: Requester, awaited: Awaiting): Promise<boolean> {
     const upstream = this.#upstreams.of(principal);
     const stream = upstream && this.#streams.get(upstream);
-    if (stream === undefined || stream.isBehind) return;
-    if ((stream.upstream.status?.machineVersion ?? 0) < CATCH_UP_VERSION) return;
-    stream.catchingUp ??= new Promise((resolve) => {
-      this.#context.platform.soon(() => {
-        stream.catchingUp = undefined;
-        this.#whenCurrent(stream, resolve);
+    if (stream === undefined || stream.isBehind) return false;
+    if ((stream.upstream.status?.machineVersion ?? 0) < CATCH_UP_VERSION) return false;
+    const result =
+      stream.catchingUp.get(awaited) ??
+      new Promise<boolean>((resolve) => {
+        this.#context.platform.soon(() => {
+          stream.catchingUp.delete(awaited);
+          this.#whenCurrent(stream, awaited, resolve);
+        });
       });
-    });
-    await stream.catchingUp;
+    stream.catchingUp.set(awaited, result);
+    return result;
   }
 
-  /** Asks for the changes beyond the cursor, and calls `done` once the stream has passed their expiries, or after `CATCH_UP_MS`. */
-  #whenCurrent(stream: Stream, done: () => void): void {
+  /** Asks for the changes beyond the cursor, and calls `done` once the stream has passed the awaited ones, or after `CATCH_UP_MS`. */
+  #whenCurrent(stream: Stream, awaited: Awaiting, done: (isCurrent: boolean) => void): void {
     const { upstream, onPolled, cursor: from = null } = stream;
     let nextRevision = Number.POSITIVE_INFINITY;
-    const end = (): void => {
+    let isComplete = false;
+    const end = (hasPassed = false): void => {
       timer.cancel();
-      if (onPolled.delete(check)) done();
+      if (onPolled.delete(check)) done(hasPassed && isComplete);
     };
     const check = (): void => {
-      if ((stream.cursor?.revision ?? 0) >= nextRevision) end();
+      if ((stream.cursor?.revision ?? 0) >= nextRevision) end(true);
     };
-    const timer = this.#context.clock.after(CATCH_UP_MS, end);
+    const timer = this.#context.clock.after(CATCH_UP_MS, () => end());
     onPolled.add(check);
     const query = { type: 'redis-changes', from, waitMs: 0, removesExpired: false } as const;
-    upstream.request(query, { timeoutMs: upstream.timeoutMs }).then(({ next, isCurrent, changes }) => {
-      const lastExpiry = changes.findLast(({ type }) => type === 'expire');
-      nextRevision = 1 + (isCurrent ? (lastExpiry?.revision ?? 0) : next.revision);
-      check();
-    }, end);
+    upstream.request(query, { timeoutMs: upstream.timeoutMs }).then(
+      ({ next, isCurrent, changes }) => {
+        const last = changes.findLast(({ type }) => awaited === 'all' || type === 'expire');
+        nextRevision = 1 + (isCurrent ? (last?.revision ?? 0) : next.revision);
+        isComplete = isCurrent;
+        check();
+      },
+      () => end(),
+    );
   }
 
   #start(stream: Stream): Promise<void> {

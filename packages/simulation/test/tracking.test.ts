@@ -143,6 +143,18 @@ describe('client-side caching', function () {
       assert.deepEqual(reader.received.slice(-2), [1, ['invalidate', ['a']]]);
     });
 
+    it("sends a connection's own invalidation with its reply, although other invalidations wait", async () => {
+      await withThresholds({ 'redis.entryInvalidations': 1 }, async () => {
+        await track('', 'MGET a b c');
+        const reader = await track('', 'GET c');
+        const seen = reader.send('MSET a 1 b 1 c 1').then(async () => {
+          await Promise.resolve();
+          return reader.takeInvalidated();
+        });
+        assert.deepEqual(await cluster.complete(seen), ['c']);
+      });
+    });
+
     it('invalidates while the connection is blocked, and after the reply to its own pop', async () => {
       const reader = await track('', 'GET a', 'LLEN to');
       const moved = reader.send('BLMOVE from to LEFT LEFT 0');

@@ -28,8 +28,6 @@ const OWN_FRAME_SHARE = 0.9;
 /** A proxy's streams of key changes, one per token. */
 interface ChangeStreams extends Required<ChangeSource> {
   readonly hasKeySubscribers: boolean;
-  /** Waits, for a bounded time, until the token's subscribers have been notified of all expiries so far. Never rejects. */
-  catchUp(requester: Requester): Promise<void>;
 }
 
 /** A proxy's pub/sub streams, one per token. */
@@ -68,7 +66,7 @@ export class RemoteAccess implements ClusterAccess {
     if (!this.changes.hasKeySubscribers) return run;
     const done: Run['done'] = (outcomes) => {
       if (!outcomes.some(({ reply }, at) => isRead(run.units[at] as Unit) && mayBeMiss(reply))) run.done(outcomes);
-      else void this.changes.catchUp(run.requester).then(() => run.done(outcomes));
+      else void this.changes.catchUp(run.requester, 'expiries').then(() => run.done(outcomes));
     };
     return { ...run, done };
   }

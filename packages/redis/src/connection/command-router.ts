@@ -404,6 +404,8 @@ export class CommandRouter {
   #open(command: MeteredCommand, isAlone = false): (reply: Reply) => void {
     const slot = this.#replies.open(this.#session.version, command.queuedBytes + command.receivedBytes);
     const writes = this.#repeats.opened();
+    const { tracker } = this.#session;
+    const requester = tracker && command.calls && this.#session.requester;
     this.#pendingReplies += 1;
     return (reply) => {
       this.#pendingReplies -= 1;
@@ -415,6 +417,8 @@ export class CommandRouter {
         this.#session.sender.onProgress(this.#ports.requests.clock.monotonicMs());
       // HELLO replies in the version that it selects.
       if (isAlone) slot.version = this.#session.version;
+      if (requester !== undefined)
+        slot.condition = tracker?.ownWrites.conditionFor(requester, command.stats?.name ?? '', command.calls ?? []);
       this.#replies.settle(slot, reply, this.#meter.replied(reply, command));
       if (!(reply instanceof OutcomeUnknown || reply instanceof LateWrite)) return;
       this.discard();

@@ -10,6 +10,8 @@ export interface Slot {
   readonly requestBytes: number;
   replyBytes: number;
   onSent: (() => void) | undefined;
+  /** Tested once the earlier replies have been sent. Whoever makes it true must schedule a flush. */
+  condition: (() => boolean) | undefined;
 }
 
 /** Keeps the replies of one connection in the order of their requests. */
@@ -34,7 +36,14 @@ export class ReplyQueue {
 
   /** Reserves the position of a reply that comes later. */
   open(version: ProtocolVersion, requestBytes: number): Slot {
-    const slot: Slot = { reply: undefined, version, requestBytes, replyBytes: 0, onSent: undefined };
+    const slot: Slot = {
+      reply: undefined,
+      version,
+      requestBytes,
+      replyBytes: 0,
+      onSent: undefined,
+      condition: undefined,
+    };
     this.requestBytes += requestBytes;
     this.#slots.push(slot);
     return slot;
@@ -56,7 +65,7 @@ export class ReplyQueue {
   /** Queues a push message ahead of the replies that are not ready. */
   addAhead(message: Reply, version: ProtocolVersion, sizeBytes: number): void {
     const slot = this.open(version, 0);
-    const at = this.#slots.findIndex(({ reply }) => reply === undefined);
+    const at = this.#slots.findIndex(({ reply, condition }) => reply === undefined || condition !== undefined);
     this.#slots.pop();
     this.#slots.splice(at, 0, slot);
     this.settle(slot, message, sizeBytes);
@@ -68,11 +77,11 @@ export class ReplyQueue {
     if (slot !== undefined) slot.onSent = onSent;
   }
 
-  /** Sends and removes replies, up to the first missing one. */
+  /** Sends and removes replies, up to the first that is not ready. */
   drain(send: (reply: Reply, version: ProtocolVersion) => void): void {
     let count = 0;
-    for (const { reply, version, requestBytes, replyBytes, onSent } of this.#slots) {
-      if (reply === undefined) break;
+    for (const { reply, version, requestBytes, replyBytes, onSent, condition } of this.#slots) {
+      if (reply === undefined || condition?.() === false) break;
       this.requestBytes -= requestBytes;
       this.replyBytes -= replyBytes;
       send(reply, version);

@@ -37,6 +37,11 @@ export interface ChangeSource extends Pick<ChangeFeed, 'revision' | 'isBehind' |
    * needs it, because it polls for changes with its callers' tokens.
    */
   follow?(requester: Requester): Promise<void>;
+  /**
+   * Waits, for a bounded time, until these of the changes so far have been reported for the caller's token, and resolves
+   * to whether they were. Never rejects. Only a proxy needs it: a node reports a change before it replies to the write.
+   */
+  catchUp?(requester: Requester, awaited: 'all' | 'expiries'): Promise<boolean>;
 }
 
 /** Within `changeLagMs` of a commit, listeners get the change or an `onGap` call. The feed is idle without listeners. */

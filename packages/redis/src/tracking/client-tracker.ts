@@ -13,7 +13,9 @@ import type { ReadSet } from '../execution/unit.ts';
 import type { Subscriber } from '../messages/channels.ts';
 import { Push, type Reply } from '../protocol/reply.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
+import { databaseOf, keyOf } from '../values/ids.ts';
 import { type Invalidation, Invalidations } from './invalidations.ts';
+import { type CatchUp, OwnWrites } from './own-writes.ts';
 import type { TrackingTable } from './tracking-table.ts';
 
 /** NOLOOP omits the invalidations for this many of the connection's latest writes. Sending older ones is harmless. */
@@ -57,10 +59,12 @@ export interface TrackerPorts {
    * lagging.
    */
   readonly isStale: (id: string, revision: number) => boolean;
+  readonly catchUp: CatchUp;
 }
 
 export class ClientTracker {
   readonly session: TrackedClient;
+  readonly ownWrites: OwnWrites;
   options: TrackingOptions;
   /** The BCAST prefixes, as Latin-1 strings. */
   readonly prefixes: string[] = [];
@@ -85,6 +89,7 @@ export class ClientTracker {
     this.session = session;
     this.options = options;
     this.#ports = ports;
+    this.ownWrites = new OwnWrites(this, ports.catchUp);
   }
 
   /** The tracker's memory, excluding its tracked keys, which `TrackingTable` counts. */
@@ -101,6 +106,12 @@ export class ClientTracker {
   /** Whether the client's cache may hold keys that have not been invalidated. */
   get mayHaveCached(): boolean {
     return this.options.mode === 'bcast' || this.#ports.table.hasKeysOf(this);
+  }
+
+  mayHaveCachedKey(id: string): boolean {
+    if (this.options.mode !== 'bcast') return this.#ports.table.has(id, this);
+    const key = keyOf(databaseOf(id), id)?.toString('latin1');
+    return key !== undefined && this.prefixes.some((prefix) => key.startsWith(prefix));
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { Call } from '../commands/call.ts';
 import type { ClientSession } from '../connection/client-session.ts';
+import { namesScript } from '../execution/slow-units.ts';
 import type { Outcome, Unit } from '../execution/unit.ts';
 import type { ClientTracker } from './client-tracker.ts';
 
@@ -18,7 +19,7 @@ export class TrackedUnit {
    */
   constructor(session: ClientSession, calls: readonly Call[], hasClientCommand: boolean) {
     const { tracker } = session;
-    const mayRead = calls.some(({ isRead, command }) => isRead || command.name === 'eval');
+    const mayRead = calls.some((call) => call.isRead || namesScript(call));
     this.#session = session;
     this.#tracksReads = mayRead && (hasClientCommand || tracker?.tracksReads === true);
     this.#writer = calls.every(({ isRead }) => isRead) ? undefined : tracker;

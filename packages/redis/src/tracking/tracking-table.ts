@@ -50,6 +50,10 @@ export class TrackingTable<Reader> implements Cache {
     return (this.#ids.get(reader)?.size ?? 0) > 0;
   }
 
+  has(id: string, reader: Reader): boolean {
+    return this.#ids.get(reader)?.has(id) === true;
+  }
+
   add(id: string, reader: Reader): void {
     const ids = this.#ids.get(reader) ?? new Set<string>();
     if (ids.has(id)) return;

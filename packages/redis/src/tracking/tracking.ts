@@ -6,6 +6,7 @@ import type { ChangeListener, ChangeSource, Gap } from '../messages/change-feed.
 import type { Push } from '../protocol/reply.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
 import { ClientTracker, invalidationsFor, type TrackedClient, type TrackingOptions } from './client-tracker.ts';
+import type { CatchUp } from './own-writes.ts';
 import { PrefixIndex } from './prefix-index.ts';
 import { RecentRevisions } from './recent-revisions.ts';
 import { TrackingTable } from './tracking-table.ts';
@@ -49,8 +50,8 @@ export class Tracking implements ChangeListener {
       const leaveBudget = resources.memory.addCache(this.table, this.#tableBytes);
       this.#active = { recent: new RecentRevisions(this.#feed.revision), leaveBudget };
     }
-    const tracker =
-      session.tracker ?? new ClientTracker(session, options, { clock, table: this.table, isStale: this.#isStale });
+    const ports = { clock, table: this.table, isStale: this.#isStale, catchUp: this.#catchUp };
+    const tracker = session.tracker ?? new ClientTracker(session, options, ports);
     session.tracker = tracker;
     this.trackers.add(tracker);
     tracker.options = options;
@@ -167,6 +168,10 @@ export class Tracking implements ChangeListener {
     });
     return matches;
   }
+
+  readonly #catchUp: CatchUp = (requester) =>
+    this.#feed.catchUp?.(requester, 'all').then((isCurrent) => isCurrent && this.#backlog.length === 0) ??
+    this.#backlog.length === 0;
 
   readonly #isStale = (id: string, revision: number): boolean =>
     this.#feed.isBehind || this.#active?.recent.mayHaveChangedAfter(id, revision) !== false;

@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { Wire } from '../../../test-kit/src/wire.ts';
+import { type TestProxy, until, useCluster } from './test-cluster.ts';
+
+const invalidationOf = (key: string): string => `>2\r\n$10\r\ninvalidate\r\n*1\r\n$${key.length}\r\n${key}\r\n`;
+const invalidationOfAll = '>2\r\n$10\r\ninvalidate\r\n_\r\n';
+
+/** What has arrived by the time of a reply, including the rest of its segment. */
+async function upTo(reply: string, wire: Wire, request: string): Promise<string> {
+  let received = await wire.send(`${request}\r\n`, '\n');
+  while (!received.includes(reply)) received += await wire.send('', '\n');
+  return received;
+}
+
+describe('client-side caching through a proxy', () => {
+  const cluster = useCluster(2);
+  let proxy: TestProxy;
+  const wires: Wire[] = [];
+  before(async () => {
+    proxy = await cluster.addProxy();
+  });
+  afterEach(() => {
+    proxy.network.intercept = undefined;
+    for (const wire of wires.splice(0)) wire.close();
+  });
+
+  async function track(port: number, options = ''): Promise<Wire> {
+    const wire = new Wire(port);
+    wires.push(wire);
+    await wire.send(`hello 3\r\nclient tracking on ${options}\r\n`, '+OK\r\n');
+    return wire;
+  }
+
+  it('tracks what a script reads, although only another proxy has loaded it', async () => {
+    const redis = proxy.connect();
+    const sha = await redis.script('LOAD', "return redis.call('GET', KEYS[1])");
+    // A restarted proxy has no scripts either.
+    const wire = await track((await cluster.addProxy()).port);
+    const call = `evalsha ${sha} 1 lock\r\n`;
+    for (const request of [call, `evalsha_ro ${sha} 1 lock\r\n`, `multi\r\n${call}exec\r\n`]) {
+      await redis.set('lock', 'held');
+      await wire.send(request, 'held\r\n');
+      await redis.del('lock');
+      await wire.send('', invalidationOf('lock'));
+    }
+  });
+
+  /** Delays the frames of the proxy that lack `own-`, such as its polls for changes. */
+  function delayPolls(delayMs: number): void {
+    proxy.network.intercept = (frame, deliver) => (frame.includes('own-') ? deliver() : setTimeout(deliver, delayMs));
+  }
+
+  const writes = [
+    ['del KEY', ':1\r\n'],
+    ['set KEY b', '+OK\r\n'],
+    ['blpop KEY 0', 'element\r\n'],
+    ['llen KEY\r\nrpush KEY b', ':2\r\n'],
+    ['multi\r\nlpop KEY\r\nexec', 'element\r\n'],
+    [`eval "return redis.call('del', ARGV[1])" 0 KEY`, ':1\r\n'],
+    ['flushdb', '+OK\r\n'],
+  ] as const;
+  for (const [at, [write, reply]] of writes.entries()) {
+    it(`sends a client's own invalidation with the reply to ${JSON.stringify(write)}, as a node does`, async () => {
+      const direct = cluster.direct();
+      for (const port of [proxy.port, cluster.servers[1]?.port ?? 0]) {
+        for (const mode of ['default', 'bcast']) {
+          const key = `own-${at}-${port}-${mode}`;
+          const watcher = await track(port, `bcast prefix ${key}`);
+          await direct.rpush(key, 'element');
+          await upTo(invalidationOf(key), watcher, '');
+          const wire = await track(port, mode === 'bcast' ? `bcast prefix ${key}` : '');
+          if (!write.startsWith('llen')) await upTo(':1\r\n', wire, `llen ${key}`);
+          // This change ends the poll that is waiting, so that the write's change needs a later one.
+          delayPolls(10);
+          await direct.set('other', 1);
+          const received = await upTo(reply, wire, write.replaceAll('KEY', key));
+          const isInvalidated = received.includes(invalidationOf(key)) || received.includes(invalidationOfAll);
+          assert.ok(isInvalidated, `${mode} on port ${port}: ${JSON.stringify(received)}`);
+          proxy.network.intercept = undefined;
+        }
+      }
+    });
+  }
+
+  it('invalidates nothing for a write that changes nothing, on which a lock would retry for ever', async () => {
+    const watcher = await track(proxy.port, 'bcast');
+    await cluster.direct().set('held', 1);
+    await upTo(invalidationOf('held'), watcher, '');
+    const wire = await track(proxy.port);
+    const attempt = `eval "redis.call('set', KEYS[1], 2, 'nx') return redis.call('get', KEYS[1])" 1 held`;
+    await upTo('1\r\n1\r\n', wire, attempt);
+    // A busy host can make the changes late, so one quiet attempt is enough.
+    await until('an attempt is quiet', async () => (await upTo('1\r\n1\r\n', wire, attempt)) === '$1\r\n1\r\n');
+  });
+
+  it('invalidates the keys that a write names if the changes do not arrive in time', async () => {
+    const wire = await track(proxy.port);
+    await upTo('*2\r\n_\r\n_\r\n', wire, 'mget own-late own-untouched');
+    const held: (() => void)[] = [];
+    proxy.network.intercept = (frame, deliver) => (frame.includes('own-') ? deliver() : held.push(deliver));
+    await cluster.direct().set('other', 1);
+    const received = await upTo('+OK\r\n', wire, 'set own-late 1');
+    for (const deliver of held) deliver();
+    assert.equal(received, `+OK\r\n${invalidationOf('own-late')}`);
+  });
+});
