@@ -1,7 +1,7 @@
 /** The pipeline from one shard of the source to the cluster: sequential reads feed concurrent writes. */
 
 import { isUtf8 } from 'node:buffer';
-import { isRequestError, problemOf } from '@holdfast/protocol';
+import { isRequestError, isStaysDeleted, problemOf } from '@holdfast/protocol';
 import { databaseOf, keyOf } from '@holdfast/redis/values';
 import { batches } from './batches.ts';
 import { ignoring, readSession } from './cluster-client.ts';
@@ -145,6 +145,13 @@ export class KeyCopier {
     try {
       return await this.#writer.write(id, found, isFirstCopy);
     } catch (error) {
+      if (isRequestError(error) && isStaysDeleted(error.failure)) {
+        this.#context.warn(
+          'keys that were deleted in Holdfast stay deleted under a policy, and are counted as kept: ' +
+            'to import them too, remove the policy, import again, and then set it',
+        );
+        return 'kept';
+      }
       const isUnsupported = isRequestError(error) && error.code === 'NOT_SUPPORTED';
       const data = isUnsupported && found.data instanceof SourceCollection ? found.data.toValue() : undefined;
       if (data === undefined) throw error;

@@ -1,8 +1,6 @@
 /** Writes keys to the cluster. It replaces or deletes only unmodified sessions that came from the same source. */
 import {
   housekeepingDeletion,
-  isRequestError,
-  isStaysDeleted,
   limits,
   type RequestOf,
   type Session,
@@ -72,15 +70,7 @@ export class SessionWriter {
     return result ?? (hasExpired && mayCreate ? this.#create(id, key) : 'kept');
   }
 
-  /** A session that an application has deleted from the cluster under a policy stays deleted. */
-  #create(id: string, key: SourceKey): Promise<WriteResult> {
-    return this.#createIfAbsent(id, key).catch((error) => {
-      if (isRequestError(error) && isStaysDeleted(error.failure)) return 'kept';
-      throw error;
-    });
-  }
-
-  async #createIfAbsent(id: string, key: SourceKey): Promise<WriteResult> {
+  async #create(id: string, key: SourceKey): Promise<WriteResult> {
     if (this.#isLiveCollection(key)) return (await this.#upload(id, null, key)) ? 'created' : 'kept';
     const store = this.#storeCommand(id, key);
     if (store === undefined) return 'absent';
