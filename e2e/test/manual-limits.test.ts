@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { legacyLimits, limits } from '../../packages/protocol/src/index.ts';
+import {
+  legacyLimits,
+  limits,
+  PATTERN_BYTES_MAX,
+  PATTERN_ELEMENTS_MAX,
+  POLICIES_MAX,
+  STAY_DELETED_MS_MAX,
+} from '../../packages/protocol/src/index.ts';
 import {
   CHANGED_MEMBERS_MAX,
   KEY_BYTES_MAX,
@@ -86,6 +93,8 @@ function limitsInCode(): Record<string, string> {
     'Token prefix': size(constant(tokens, 'PREFIX_BYTES_MAX')),
     'Token validity': years(constant(tokens, 'VALID_MS_MAX')),
     Quotas: count(constant('protocol/operations/cluster/quotas', 'QUOTAS_MAX')),
+    Policies: `${POLICIES_MAX}, for up to ${STAY_DELETED_MS_MAX / 86_400_000} days`,
+    'Pattern of a policy': `${size(PATTERN_BYTES_MAX)}, which compares ${size(PATTERN_ELEMENTS_MAX)}`,
     'ID or key': size(legacyLimits.idBytesMax),
     Value: size(legacyLimits.valueBytesMax),
     'Atomic write': `${size(legacyLimits.commandBytesMax)}, ${limits.txnOperationsMax} keys`,
