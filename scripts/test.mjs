@@ -34,7 +34,7 @@ const SMOKE_LANES = 2;
 const integration = [
   'packages/replica/test/@(backups|engine-damage|full-disk|hung-disk|known-changes|measured|recovery|replacement).test.ts',
   'packages/replica/test/@(replica-*|restore-requests|rollback|rolling-upgrade|storage-boot|transfer).test.ts',
-  'packages/replica/test/@(conversion|salvage|salvage-seeds|salvage-user-index).test.ts',
+  'packages/replica/test/@(conversion|salvage|salvage-policies|salvage-seeds|salvage-user-index).test.ts',
   'packages/storage/test/@(batch-resumption|directory-lock|disk-database|engine|engine-encrypted|log-crash|replacement).test.ts',
   'packages/sessions/test/@(client-spill|determinism|engines|known-ids|previous-release).test.ts',
   'packages/raft/test/save-load.test.ts',
