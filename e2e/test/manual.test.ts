@@ -53,7 +53,8 @@ describe('the pages of this repository', () => {
     for (const [page, text] of pages) {
       for (const line of commandLines(text)) {
         const [command = '', verb = ''] = line.split(/\s+/);
-        const path = /^(backup|key|policy|quota|token)$/.test(command) && /^[a-z]/.test(verb) ? `${command} ${verb}` : command;
+        const path =
+          /^(backup|key|policy|quota|token)$/.test(command) && /^[a-z]/.test(verb) ? `${command} ${verb}` : command;
         const help = await helpOf(path);
         assert.match(help, new RegExp(`^Usage: holdfast ${path} `), `${page}: holdfast ${line}`);
         for (const [option] of line.matchAll(/(?<=\s)--[a-z-]+/g)) {
