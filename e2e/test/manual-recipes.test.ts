@@ -11,6 +11,8 @@ describe('the recipes', () => {
         const code = recipe(stack.blocks, route);
         assert.match(code, /TOKEN/);
         assert.equal(code.includes('26379'), route === 'sentinel', code);
+        if (route === 'cluster')
+          assert.match(code + recipe(stack.file === '.env' ? ['laravel-database'] : [], route), /cluster/i);
       }
     }
   });
@@ -20,9 +22,9 @@ describe('the recipes', () => {
     // Symfony and Laravel write these blocks to further files.
     assert.deepEqual(
       blockNames,
-      new Set([...used, 'symfony-front', 'symfony-handler', 'laravel-boot', 'laravel-register']),
+      new Set([...used, 'symfony-front', 'symfony-handler', 'laravel-boot', 'laravel-register', 'laravel-database']),
     );
-    for (const page of ['redis-applications', 'redis-other-routes']) {
+    for (const page of ['redis-applications', 'redis-other-routes', 'redis-cluster-mode']) {
       assert.deepEqual(
         readFromClone(`docs/using/${page}.md`).match(/^```(?!sh$)\w+$/gm),
         null,

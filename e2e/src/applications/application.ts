@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { Program } from '../program.ts';
 import { cache, PATH } from './install.ts';
-import { type Replacements, type Route, recipe, replaced } from './recipes.ts';
+import { movedTo, type Replacements, type Route, recipe, replaced } from './recipes.ts';
 import { CookieJar, plainSite, type Site } from './site.ts';
 import { lifetimeS, type Stack } from './stacks.ts';
 
@@ -13,6 +13,8 @@ interface Setting {
   readonly replacements: Replacements;
   /** Of a session. */
   readonly lifetimeS?: number;
+  /** The address of the application's proxy, if it is not the recipe's. */
+  readonly proxyHost?: string;
 }
 
 /** A stack in a process of its own, configured by its recipe. */
@@ -22,13 +24,28 @@ export class Application extends Program {
 
   static async start(stack: Stack, route: Route, setting: Setting, port?: number, heldUrl = ''): Promise<Application> {
     const directory = await mkdtemp(join(setting.directory, 'application-'));
-    const code = replaced(recipe(stack.blocks, route), { ...stack.replacements, ...setting.replacements });
+    const { proxyHost = '127.0.0.1' } = setting;
+    const moves = proxyHost === '127.0.0.1' ? {} : movedTo(proxyHost);
+    const code = replaced(recipe(stack.blocks, route), { ...moves, ...stack.replacements, ...setting.replacements });
     await writeFile(join(directory, stack.file), stack.file.endsWith('.php') ? `<?php\n${code}` : code);
     await symlink(join(cache, 'node_modules'), join(directory, 'node_modules'));
     await stack.prepare?.(directory, route);
     const application = new Application(stack, directory, port ?? (await freePort()), heldUrl, setting.lifetimeS);
     await application.until(() => application.site.read(new CookieJar()).catch(() => undefined), 300_000, 500);
     return application;
+  }
+
+  /** Starts one instance for each of the deployment's proxies, as if each pair had a host of its own. */
+  static startAll(
+    stack: Stack,
+    route: Route,
+    { frontHosts, ...setting }: Setting & { readonly frontHosts: readonly string[] },
+    ports: readonly number[] = [],
+    heldUrl = '',
+  ): Promise<Application[]> {
+    const start = (proxyHost: string, at: number) =>
+      Application.start(stack, route, { ...setting, proxyHost }, ports[at], heldUrl);
+    return Promise.all(frontHosts.slice(0, stack.isSingleInstance ? 1 : undefined).map(start));
   }
 
   private constructor(stack: Stack, cwd: string, port: number, heldUrl: string, sessionS = lifetimeS) {

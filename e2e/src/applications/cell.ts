@@ -6,9 +6,9 @@ import { seconds } from '../stress-tests/output.ts';
 import { Application } from './application.ts';
 import { Counter } from './counter.ts';
 import type { Deployment } from './deployment.ts';
-import type { Route } from './recipes.ts';
+import { isProxied, type Route } from './recipes.ts';
 import { SessionEvents } from './session-events.ts';
-import { CookieJar } from './site.ts';
+import { balanced, CookieJar, type Site } from './site.ts';
 import { lifetimeS, type Stack } from './stacks.ts';
 import { Findings, Visitor } from './visitor.ts';
 
@@ -24,14 +24,15 @@ export class Cell {
   readonly route: Route;
   /** Of the current event. */
   findings = new Findings();
-  application!: Application;
+  /** One for each proxy. */
+  applications: readonly Application[] = [];
   /** Some requests hold the lock this long. */
   longHoldMs = heldMs;
   #holders = 0;
   /** The lock is held until a second request gets it. */
   #isPinned = false;
-  /** It stays when the application is replaced. */
-  #port: number | undefined;
+  /** They stay when the applications are replaced. */
+  readonly #ports: number[] = [];
 
   constructor(name: string, stack: Stack, route: Route) {
     this.name = name;
@@ -39,14 +40,23 @@ export class Cell {
     this.route = route;
   }
 
+  /** A random instance. */
+  get application(): Application {
+    return this.applications[Math.floor(Math.random() * this.applications.length)] as Application;
+  }
+
+  get site(): Site {
+    return balanced(this.applications.map(({ site }) => site));
+  }
+
   /** On the other routes, libraries resend a command after a reconnect, and so can increment twice. */
   get hasCounter(): boolean {
-    return this.route === 'proxy' && this.stack.hasCounter === true;
+    return isProxied(this.route) && this.stack.hasCounter === true;
   }
 
   /** On the other routes, Spring misses the events that occur while it reconnects. */
   get hasEvents(): boolean {
-    return this.route === 'proxy' && this.stack.hasEvents === true;
+    return isProxied(this.route) && this.stack.hasEvents === true;
   }
 
   /** The most requests that its users have in progress. */
@@ -63,29 +73,29 @@ export class Cell {
 
   /** Starts the application, or replaces one that has stopped serving. */
   async start(deployment: Deployment): Promise<void> {
-    await this.application?.kill();
-    this.#port ??= await freePort();
+    await this.stop();
+    while (this.#ports.length < deployment.frontHosts.length) this.#ports.push(await freePort());
     const port = await freePort();
     const held = createServer((_, response) => void this.#hold().then(() => response.end()));
     await once(held.listen(port, '127.0.0.1').unref(), 'listening');
-    this.application = await Application.start(
-      this.stack,
-      this.route,
-      deployment,
-      this.#port,
-      `http://127.0.0.1:${port}`,
-    );
+    const heldUrl = `http://127.0.0.1:${port}`;
+    this.applications = await Application.startAll(this.stack, this.route, deployment, this.#ports, heldUrl);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.applications.map((application) => application.kill()));
   }
 
   async logIn(): Promise<Visitor> {
-    const visitor = new Visitor(this.application.site, this.findings, lifetimeS * 1_000);
+    const visitor = new Visitor(this.site, this.findings, lifetimeS * 1_000);
     await visitor.logIn();
     return visitor;
   }
 
   newCounter(): Counter {
-    const url = `${this.application.origin}/count/${crypto.randomUUID()}`;
-    return new Counter(async () => Number.parseInt((await new CookieJar().fetch(url)).body, 10), this.findings);
+    const path = `/count/${crypto.randomUUID()}`;
+    const increment = () => new CookieJar().fetch(this.application.origin + path);
+    return new Counter(async () => Number.parseInt((await increment()).body, 10), this.findings);
   }
 
   /** Logs in `factor` times the usual users. The function that it returns has them browse until the signal. */
@@ -123,7 +133,7 @@ export class Cell {
   async #lockRequest(): Promise<() => Promise<unknown>> {
     // PHP locks a session, so the contenders share one.
     const jar = new CookieJar();
-    if (this.stack.hasLock) await this.findings.repeat(() => this.application.site.logIn(jar, 'contender'));
+    if (this.stack.hasLock) await this.findings.repeat(() => this.site.logIn(jar, 'contender'));
     return () => jar.fetch(`${this.application.origin}/lock`);
   }
 

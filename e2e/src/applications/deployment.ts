@@ -9,19 +9,22 @@ import type { Host, Hosts } from './hosts.ts';
 import { PATH } from './install.ts';
 import { type Replacements, readFromClone, replaced } from './recipes.ts';
 
-/** A store that requires a password, on three hosts with Sentinel ports, behind one address on loopback. */
+/** A store that requires a password, on three hosts with Sentinel ports, behind port 6379 on loopback. */
 export abstract class Deployment implements AsyncDisposable {
   readonly hosts: readonly Host[];
   readonly directory: string;
+  /** Where that port is served. Each address stands for an application host. */
+  readonly frontHosts: readonly string[];
   /** For the placeholders of the recipes. */
   readonly replacements: Record<string, string> = {};
   protected readonly password = randomBytes(32).toString('hex');
   readonly #servers = new Map<Host, Program[]>();
-  /** HAProxy or the proxy. */
+  /** HAProxy, or a proxy behind a held socket. */
   protected front: Program | undefined;
 
-  constructor({ all, directory }: Hosts) {
+  constructor({ all, directory }: Hosts, fronts = 1) {
     this.hosts = all;
+    this.frontHosts = Array.from({ length: fronts }, (_, at) => `127.0.0.${at + 1}`);
     this.directory = mkdtempSync(join(directory, 'store-'));
     for (const { name, address } of all) {
       for (const end of [':', "'", '"']) this.replacements[name + end] = address + end;

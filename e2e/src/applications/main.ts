@@ -1,4 +1,4 @@
-// npm run prove -- applications [--only Django,Spring] [--routes proxy] [--events kill,freeze] [--store valkey] [--size short]
+// npm run prove -- applications [--only Django,Spring] [--routes proxy,cluster] [--proxies 2] [--events kill,freeze] [--store valkey] [--size short]
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -11,12 +11,14 @@ import { type EventName, events, sizes } from './events.ts';
 import { HoldfastDeployment } from './holdfast-deployment.ts';
 import { type Hosts, onHosts } from './hosts.ts';
 import { startIdentityProvider } from './identity-provider.ts';
+import { importCheckNamesRefusals } from './import-check.ts';
 import { recipeNeeds } from './install.ts';
 import { lockOutlastsLeader, springGetsEvents } from './on-follower.ts';
 import { ProxyDeployment } from './proxy-deployment.ts';
 import { type Route, routes } from './recipes.ts';
 import { SessionEvents } from './session-events.ts';
 import { lifetimeS, routesOf, type Stack, stacks } from './stacks.ts';
+import { ValkeyClusterDeployment } from './valkey-cluster-deployment.ts';
 import { ValkeyDeployment } from './valkey-deployment.ts';
 import { excessiveFaults, type Fault, isDocumented, isLimitation, mayFailRequests } from './verdict.ts';
 import { Findings, type Visitor } from './visitor.ts';
@@ -33,27 +35,37 @@ const interruptionsMax = sizes.full.rounds;
 const exited = 'application exited';
 
 const text = { type: 'string' } as const;
-const { values } = parseArgs({ options: { only: text, routes: text, events: text, store: text, size: text } });
+const { values } = parseArgs({
+  options: { only: text, routes: text, proxies: text, events: text, store: text, size: text },
+});
 const isValkey = chosen(values.store, ['holdfast', 'valkey'])[0] === 'valkey';
 const size = sizes[chosen(values.size, ['full', 'short'] as const)[0] ?? 'full'];
-/** The proxy and HAProxy both listen on the recipes' address, so each gets a cluster of its own, in turn. */
+const proxies = values.proxies === undefined ? undefined : Number(chosen(values.proxies, ['1', '2'])[0]);
+/** All fronts listen on the recipes' address, so each gets a cluster of its own, in turn. */
 const fronts = {
   proxy: {
-    Store: ProxyDeployment,
+    deploy: (hosts: Hosts) => new ProxyDeployment(hosts, { isCluster: false, proxies: proxies ?? 1 }),
     standard: 'expiry,calm,drain,restart,clocks,kill,freeze,partition,quorum,proxy-restart,lost-writes,planted',
+  },
+  cluster: {
+    deploy: (hosts: Hosts) =>
+      isValkey
+        ? new ValkeyClusterDeployment(hosts, proxies ?? 2)
+        : new ProxyDeployment(hosts, { isCluster: true, proxies: proxies ?? 2 }),
+    standard: isValkey ? 'calm,import-check' : 'calm,kill,quorum,proxy-restart,lost-writes,planted',
   },
   // A partition is part of the comparison with Valkey.
   haproxy: {
-    Store: isValkey ? ValkeyDeployment : HoldfastDeployment,
+    deploy: (hosts: Hosts) => (isValkey ? new ValkeyDeployment(hosts) : new HoldfastDeployment(hosts)),
     standard: isValkey
       ? 'expiry,drain,kill,quorum,freeze'
       : 'expiry,drain,clocks,kill,quorum,freeze,planted,spring,lock',
   },
 };
-const allSteps = [...Object.keys(events), 'expiry', 'lost-writes', 'planted', 'spring', 'lock'];
+const allSteps = [...Object.keys(events), 'expiry', 'lost-writes', 'planted', 'spring', 'lock', 'import-check'];
 const chosenSteps = values.events === undefined ? undefined : chosen(values.events, allSteps);
 const chosenRoutes = chosen(values.routes, Object.keys(routes) as Route[]).filter(
-  (route) => !isValkey || routes[route].front === 'haproxy',
+  (route) => !isValkey || route !== 'proxy',
 );
 const matrix = chosen(values.only, Object.keys(stacks) as (keyof typeof stacks)[]).flatMap((name) => {
   const stack: Stack = stacks[name];
@@ -67,8 +79,9 @@ let failed = new Map<Cell, Fault[]>();
 async function open(deployment: Deployment, some: readonly Cell[]): Promise<void> {
   [cells, failed] = [some, new Map(some.map((cell) => [cell, []]))];
   await deployment.open();
-  for (let at = 0; at < cells.length; at += startedAtOnce) {
-    await Promise.all(cells.slice(at, at + startedAtOnce).map((cell) => cell.start(deployment)));
+  const step = Math.ceil(startedAtOnce / deployment.frontHosts.length);
+  for (let at = 0; at < cells.length; at += step) {
+    await Promise.all(cells.slice(at, at + step).map((cell) => cell.start(deployment)));
   }
 }
 
@@ -96,11 +109,13 @@ async function undergo(name: EventName, deployment: Deployment): Promise<void> {
   for (const cell of cells) {
     const { findings } = cell;
     if (!mayFailRequests(cell, name) && findings.failures.length > 0) findings.faults.push('requests fail');
-    if (cell.application.hasEnded) findings.faults.push(exited);
+    if (cell.applications.some(({ hasEnded }) => hasEnded)) findings.faults.push(exited);
     if (findings.logouts === 0) findings.faults.push('no logout');
     findings.faults.push(...excessiveFaults(cell, interruptionsMax));
   }
   report(name);
+  if (name === 'calm' && deployment instanceof ProxyDeployment && cells.some((cell) => !cell.stack.isSingleInstance))
+    assert.deepEqual(await deployment.unusedProxies(), [], 'no application uses these proxies');
   if (waits !== undefined) print(`  ${await waits}`);
   for (const cell of cells.filter(({ findings }) => findings.faults.includes('never recovers')))
     await cell.start(deployment);
@@ -112,7 +127,8 @@ function report(title: string): void {
     const { faults } = cell.findings;
     print(`  ${cell.summary}`);
     for (const fault of new Set(faults)) failed.get(cell)?.push({ step: title, fault });
-    if (cell.application.hasEnded || faults.includes('never recovers')) print(cell.application.output.slice(-2_000));
+    for (const { hasEnded, output } of cell.applications)
+      if (hasEnded || faults.includes('never recovers')) print(output.slice(-2_000));
   }
 }
 
@@ -149,7 +165,7 @@ async function loseWrites(dropper: WriteDropper): Promise<void> {
     return dropper.droppedWrites;
   };
   for (const cell of cells) cell.findings = new Findings();
-  const logins = await drop('writes', (visitor) => visitor.logIn());
+  const logins = await drop('writes', (visitor) => visitor.logIn('stranger'));
   const logouts = await drop('writes', (visitor) => visitor.logOut().then(() => visitor.logIn()));
   assert.ok(Math.min(logins, logouts) >= cells.length, 'the relay dropped too few writes');
   // Some applications write nothing at a change, or delete nothing at a login.
@@ -204,12 +220,14 @@ async function runMatrix(deployment: Deployment, some: readonly Cell[], steps: r
   if (deployment instanceof ProxyDeployment && steps.includes('lost-writes'))
     await deployment.withWriteDropper(loseWrites);
   let holds = true;
+  if (deployment instanceof ValkeyClusterDeployment && steps.includes('import-check'))
+    holds = await importCheckNamesRefusals(deployment);
   if (deployment instanceof HoldfastDeployment) {
     if (steps.includes('planted')) holds = await detectsPlantedFaults(deployment);
     if (steps.includes('spring')) holds = (await springGetsEvents(deployment)) && holds;
     if (steps.includes('lock')) holds = (await lockOutlastsLeader(deployment)) && holds;
   }
-  await Promise.all(some.map(({ application }) => application.kill()));
+  await Promise.all(some.map((cell) => cell.stop()));
   return holds;
 }
 
@@ -243,11 +261,11 @@ async function judge(hosts: Hosts): Promise<boolean> {
 await onHosts(recipeNeeds, async (hosts) => {
   using _ = await startIdentityProvider();
   const results: boolean[] = [];
-  for (const [front, { Store, standard }] of Object.entries(fronts)) {
+  for (const [front, { deploy, standard }] of Object.entries(fronts)) {
     const some = matrix.filter(({ route }) => routes[route].front === front);
     if (some.length === 0) continue;
     {
-      await using deployment = new Store(hosts);
+      await using deployment = deploy(hosts);
       results.push(await runMatrix(deployment, some, chosenSteps ?? chosen(standard, allSteps)));
     }
     results.push(await judge(hosts));

@@ -2,6 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { clientId, issuer } from './identity-provider.ts';
 import type { Site } from './site.ts';
 
+/** Shared by all instances. */
+const cookieSecret = randomBytes(16).toString('hex');
+
 /** oauth2-proxy in front of a static page. */
 export function oauth2ProxyCommand(address: string, lifetimeS: number): string[] {
   const options = {
@@ -14,7 +17,7 @@ export function oauth2ProxyCommand(address: string, lifetimeS: number): string[]
     'client-id': clientId,
     'client-secret': 'unchecked',
     'email-domain': '*',
-    'cookie-secret': randomBytes(16).toString('hex'),
+    'cookie-secret': cookieSecret,
     'cookie-secure': false,
     'cookie-expire': `${lifetimeS}s`,
     'request-logging': false,

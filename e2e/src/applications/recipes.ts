@@ -5,12 +5,16 @@ import { readFileSync } from 'node:fs';
 /** For each route, what listens on 127.0.0.1:6379, and the label of the workarounds that the application uses. */
 export const routes = {
   proxy: { front: 'proxy' },
+  /** The proxy in cluster mode, with the libraries' cluster clients. */
+  cluster: { front: 'cluster' },
   haproxy: { front: 'haproxy', label: 'HAProxy' },
   sentinel: { front: 'haproxy', label: 'Sentinel' },
   /** HAProxy without workarounds. The runner reports this route for comparison, and does not judge it. */
   defaults: { front: 'haproxy' },
 } as const;
 export type Route = keyof typeof routes;
+
+export const isProxied = (route: Route): boolean => routes[route].front !== 'haproxy';
 
 /** Placeholders such as `n1` and `TOKEN`, with their values. */
 export type Replacements = Readonly<Record<string, string>>;
@@ -29,6 +33,16 @@ export function replaced(text: string, replacements: Replacements): string {
   return Object.entries(replacements).reduce((result, [from, to]) => result.replaceAll(from, to), text);
 }
 
+/** Points a recipe at the proxy on another loopback address, also if it relies on its library's default host. */
+export function movedTo(host: string): Replacements {
+  return {
+    '127.0.0.1': host,
+    'createClient({ ': `createClient({ socket: { host: '${host}' }, `,
+    'new Redis({ ': `new Redis({ host: '${host}', `,
+    'spring.data.redis.password': `spring.data.redis.host=${host}\nspring.data.redis.password`,
+  };
+}
+
 /** A tested block has its name after the language in its opening line. */
 function blocksOf(path: string): Block[] {
   const page = readFromClone(path);
@@ -40,16 +54,20 @@ function blocksOf(path: string): Block[] {
 
 const plain = blocksOf('docs/using/redis-applications.md');
 const workarounds = blocksOf('docs/using/redis-other-routes.md');
+const clusterMode = blocksOf('docs/using/redis-cluster-mode.md');
 
-export const blockNames: ReadonlySet<string> = new Set([...plain, ...workarounds].map(({ name }) => name));
+export const blockNames: ReadonlySet<string> = new Set(
+  [...plain, ...workarounds, ...clusterMode].map(({ name }) => name),
+);
 
-/** The code blocks with these names, joined. The route's workarounds replace the plain blocks of the same name. */
+/** The code blocks with these names, joined. The route's own blocks replace the plain blocks of the same name. */
 export function recipe(names: readonly string[], route: Route): string {
   const { label }: { readonly front: string; readonly label?: string } = routes[route];
+  const own = route === 'cluster' ? clusterMode : workarounds.filter((block) => label && block.label.includes(label));
   const blocks = names.flatMap((name) => {
     const isNamed = (block: Block): boolean => block.name === name;
     assert.ok(blockNames.has(name), `no page has a block named ${name}`);
-    const replacing = workarounds.filter((block) => isNamed(block) && label && block.label.includes(label));
+    const replacing = own.filter(isNamed);
     return replacing.length > 0 ? replacing : plain.filter(isNamed);
   });
   return blocks.map(({ code }) => code).join('\n');

@@ -1,5 +1,8 @@
 /** A running application, as a browser sees it. Every method throws if its request fails. */
 export interface Site {
+  /** Gives a guest a session, with the value `guestValue`. Absent if `logIn` includes whatever precedes a login. */
+  arrive?(jar: CookieJar): Promise<unknown>;
+  /** Changes the ID of an earlier session. */
   logIn(jar: CookieJar, user: string): Promise<unknown>;
   /** Absent if the application keeps nothing but the login. */
   change?(jar: CookieJar, value: string): Promise<unknown>;
@@ -48,9 +51,24 @@ export class CookieJar {
   }
 }
 
+export const guestValue = 'guest';
+
+/** A load balancer without sticky sessions: each request goes to a random instance. */
+export function balanced(sites: readonly Site[]): Site {
+  const any = (): Site => sites[Math.floor(Math.random() * sites.length)] as Site;
+  return {
+    ...(any().arrive && { arrive: async (jar) => any().arrive?.(jar) }),
+    logIn: (jar, user) => any().logIn(jar, user),
+    ...(any().change && { change: async (jar, value) => any().change?.(jar, value) }),
+    read: (jar) => any().read(jar),
+    logOut: (jar) => any().logOut(jar),
+  };
+}
+
 /** The routes of the applications in `programs`. */
 export function plainSite(origin: string): Site {
   return {
+    arrive: (jar) => jar.fetch(`${origin}/keep/${guestValue}`),
     logIn: (jar, user) => jar.fetch(`${origin}/login/${user}`),
     change: (jar, value) => jar.fetch(`${origin}/keep/${value}`),
     read: async (jar) => JSON.parse((await jar.fetch(origin)).body),

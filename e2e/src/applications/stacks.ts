@@ -25,13 +25,17 @@ export interface Stack {
   readonly blocks: readonly string[];
   readonly file: string;
   readonly replacements?: Replacements;
-  /** Its routes beside `proxy`, unless they are `haproxy`, `sentinel` and `defaults`. */
+  /** Its routes without the proxy, unless they are `haproxy`, `sentinel` and `defaults`. */
   readonly routes?: readonly Route[];
+  /** It cannot use a cluster client, so it lacks the route `cluster`. */
+  readonly isStandaloneOnly?: boolean;
+  /** It has a database of its own, which a second instance would not share. */
+  readonly isSingleInstance?: boolean;
   readonly prepare?: (directory: string, route: Route) => Promise<void>;
   /** Runs beside `file`, with `PORT`, `LIFETIME_S` and `HELD_URL` in its environment. */
   readonly command: (port: number) => readonly string[];
   readonly site?: (origin: string) => Site;
-  /** It serves `/lock`, which requests `HELD_URL` while it holds a lock. */
+  /** It serves `/lock`, which requests `HELD_URL` while it holds a lock that its instances share. */
   readonly hasLock?: boolean;
   /** It serves `/count/NAME`, which increments a counter and returns the new value. */
   readonly hasCounter?: boolean;
@@ -49,9 +53,10 @@ export interface Stack {
 }
 
 /** `defaults` is left out if it would repeat `haproxy`. */
-export function routesOf({ blocks, routes = ['haproxy', 'sentinel', 'defaults'] }: Stack): Route[] {
+export function routesOf({ blocks, isStandaloneOnly, routes = ['haproxy', 'sentinel', 'defaults'] }: Stack): Route[] {
   const isPlain = routes.includes('haproxy') && recipe(blocks, 'haproxy') === recipe(blocks, 'defaults');
-  return ['proxy', ...routes.filter((route) => route !== 'defaults' || !isPlain)];
+  const proxied: Route[] = isStandaloneOnly ? ['proxy'] : ['proxy', 'cluster'];
+  return [...proxied, ...routes.filter((route) => route !== 'defaults' || !isPlain)];
 }
 
 const spring = (...blocks: string[]): Stack => ({
@@ -130,7 +135,7 @@ export const stacks = {
     onClose: ['requests fail'],
     limitation: { route: 'haproxy', event: 'drain', fault: 'requests fail' },
   },
-  Django: { ...python('django', 'django', 'django-cache'), onClose: ['requests fail'] },
+  Django: { ...python('django', 'django', 'django-cache'), isStandaloneOnly: true, onClose: ['requests fail'] },
   'Flask-Session': { ...python('flask', 'flask-client', 'flask'), hasLock: true },
   SCS: {
     blocks: ['scs', 'go-redis'],
@@ -162,6 +167,7 @@ export const stacks = {
     ...php('phpredis', 'phpredis-locks'),
     // With this expiry, a lock that a drain left behind would outlast the wait for it.
     replacements: { "expire', 10": "expire', 30" },
+    isStandaloneOnly: true,
     hasLock: true,
   },
   'phpredis with the default lock wait': {
@@ -169,6 +175,7 @@ export const stacks = {
     replacements: { "ini_set('redis.session.lock_": '// ', set_error_handler: '// ' },
     inOutage: ['logged out', 'change lost', 'logout undone', 'lock held twice'],
     routes: [],
+    isStandaloneOnly: true,
     hasLock: true,
     limitation: { route: 'proxy', event: 'calm', fault: 'lock held twice' },
   },
@@ -191,6 +198,8 @@ export const stacks = {
       for (const name of ['register', 'boot'])
         await writeFile(join(directory, `${name}.php`), `<?php\n${recipe([`laravel-${name}`], route)}`);
       await cp(join(programs, 'laravel/config'), join(directory, 'config'), { recursive: true });
+      const redis = recipe(['laravel-database'], route);
+      if (redis !== '') await writeFile(join(directory, 'config/database.php'), `<?php\nreturn [${redis}];`);
       await mkdir(join(directory, 'bootstrap/cache'), { recursive: true });
     },
     command: phpServer('laravel/index.php'),
@@ -202,6 +211,8 @@ export const stacks = {
     file: 'recipe.php',
     replacements: { $wgSessionCacheType: `$wgObjectCacheSessionExpiry = ${lifetimeS};\n$wgSessionCacheType` },
     routes: ['haproxy', 'defaults'],
+    isStandaloneOnly: true,
+    isSingleInstance: true,
     prepare: installMediaWiki,
     command: (port) => [
       'sh',

@@ -1,6 +1,6 @@
 /** Which findings fail a cell of the matrix. */
 import { type EventName, outages } from './events.ts';
-import { type Route, routes } from './recipes.ts';
+import { isProxied, type Route } from './recipes.ts';
 import type { Stack } from './stacks.ts';
 import type { Findings } from './visitor.ts';
 
@@ -20,7 +20,7 @@ const inAnyOutage = ['increment doubled', 'event missed'];
 /** Through the proxy, only an outage may fail a request. Through the other routes, an unplanned fault may too. */
 export function mayFailRequests({ stack, route }: Subject, event: EventName): boolean {
   if (outages.includes(event)) return true;
-  if (routes[route].front === 'proxy' || (stack.isSeamless && route !== 'defaults')) return false;
+  if (isProxied(route) || (stack.isSeamless && route !== 'defaults')) return false;
   return !['calm', 'drain', 'clocks'].includes(event);
 }
 
@@ -32,7 +32,7 @@ export function isLimitation({ stack: { limitation }, route }: Subject, { step, 
 /** Whether the manual says that the fault occurs. */
 export function isDocumented({ stack, route }: Subject, { step, fault }: Fault): boolean {
   if (route === 'defaults') return true;
-  return route === 'proxy' && outages.includes(step) && [...inAnyOutage, ...(stack.inOutage ?? [])].includes(fault);
+  return isProxied(route) && outages.includes(step) && [...inAnyOutage, ...(stack.inOutage ?? [])].includes(fault);
 }
 
 /** The same for restarts of a proxy behind a held socket, in which its slowest request took `slowestMs`. */

@@ -1,5 +1,5 @@
 import { sleep } from '../../../test-kit/src/waiting.ts';
-import { CookieJar, type Site } from './site.ts';
+import { CookieJar, guestValue, type Site } from './site.ts';
 
 const changesPerSession = 10;
 const servedWithinMs = 60_000;
@@ -77,13 +77,18 @@ export class Visitor {
     await this.checkLogouts();
   }
 
-  async logIn(): Promise<void> {
-    await this.#findings.repeat(() => {
+  /** A guest already has a session, whose ID the login must change. Some frameworks keep that session's value. */
+  async logIn(as: 'guest' | 'stranger' = 'guest'): Promise<void> {
+    const earlier = await this.#findings.repeat(async () => {
       this.#jar = new CookieJar();
       this.#expiresAtMs = performance.now() + this.#lifetimeMs;
-      return this.#site.logIn(this.#jar, this.#user);
+      if (as === 'guest') await this.#site.arrive?.(this.#jar);
+      const copy = new CookieJar(this.#jar);
+      await this.#site.logIn(this.#jar, this.#user);
+      return copy;
     });
-    this.#possible = new Set([null]);
+    this.#possible = new Set([null, guestValue]);
+    if (as === 'guest' && this.#site.arrive) await this.#mustBeOut(earlier, 'session fixation');
   }
 
   async change(how: 'attempt' | 'repeat' = 'attempt'): Promise<void> {

@@ -1,12 +1,9 @@
 import { once } from 'node:events';
-import { connect, createServer, type Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { commandOf } from '../../../packages/redis/src/commands/table.ts';
 import { OutcomeUnknown } from '../../../packages/redis/src/execution/problems.ts';
 import { ReplyWriter } from '../../../packages/redis/src/protocol/reply-writer.ts';
 import { RequestReader } from '../../../packages/redis/src/protocol/request-reader.ts';
-
-/** What the relay can drop, with its reply. */
-const errors = { writes: new OutcomeUnknown().message, deletions: 'LOADING the cluster has no leader' };
 
 /**
  * Relays Redis connections. On demand, it answers each write as if it had timed out, or refuses only deletions, and then
@@ -14,29 +11,38 @@ const errors = { writes: new OutcomeUnknown().message, deletions: 'LOADING the c
  * the two.
  */
 export class WriteDropper implements AsyncDisposable {
-  dropping: keyof typeof errors | undefined;
+  dropping: 'writes' | 'deletions' | undefined;
   droppedWrites = 0;
-  readonly #server = createServer({ noDelay: true }, (client) => this.#relay(client));
+  readonly #servers: Server[] = [];
+  /** The reply to what is dropped. */
+  readonly #errors: { readonly writes: string; readonly deletions: string };
   readonly #clients = new Set<Socket>();
   readonly #upstreamPort: number;
 
-  static async start(port: number, upstreamPort: number): Promise<WriteDropper> {
-    const dropper = new WriteDropper(upstreamPort);
-    await once(dropper.#server.listen(port, '127.0.0.1'), 'listening');
+  /** Listens on port 6379 of each host, and relays to `upstreamPort` of the same host. */
+  static async start(hosts: readonly string[], upstreamPort: number, isCluster: boolean): Promise<WriteDropper> {
+    const dropper = new WriteDropper(upstreamPort, isCluster);
+    for (const host of hosts) {
+      const server = createServer({ noDelay: true }, (client) => dropper.#relay(client, host));
+      dropper.#servers.push(server);
+      await once(server.listen(6379, host), 'listening');
+    }
     return dropper;
   }
 
-  private constructor(upstreamPort: number) {
+  private constructor(upstreamPort: number, isCluster: boolean) {
+    const deletions = `${isCluster ? 'CLUSTERDOWN' : 'LOADING'} the cluster has no leader`;
+    this.#errors = { writes: new OutcomeUnknown().message, deletions };
     this.#upstreamPort = upstreamPort;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const client of this.#clients) client.destroy();
-    await once(this.#server.close(), 'close');
+    await Promise.all(this.#servers.map((server) => once(server.close(), 'close')));
   }
 
-  #relay(client: Socket): void {
-    const upstream = connect({ port: this.#upstreamPort, host: '127.0.0.1', noDelay: true });
+  #relay(client: Socket, host: string): void {
+    const upstream = connect({ port: this.#upstreamPort, host, noDelay: true });
     const [reader, writer] = [new RequestReader(), new ReplyWriter()];
     let isInTransaction = false;
     let error = '';
@@ -59,7 +65,7 @@ export class WriteDropper implements AsyncDisposable {
         };
         isInTransaction = name === 'multi' || (isInTransaction && name !== 'exec' && name !== 'discard');
         if (this.dropping !== undefined && matches[this.dropping]) {
-          error = `-${errors[this.dropping]}\r\n`;
+          error = `-${this.#errors[this.dropping]}\r\n`;
           this.droppedWrites += 1;
           // The proxy answers the earlier commands before it closes its side, so the error follows their replies.
           upstream.end();

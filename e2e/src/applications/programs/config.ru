@@ -8,7 +8,9 @@ run(lambda do |env|
   _, what, word = env['PATH_INFO'].split('/')
   answer = {}
   case what
-  when 'login' then session['user'] = word
+  when 'login'
+    session.options[:renew] = true
+    session['user'] = word
   when 'keep' then session['value'] = word
   when 'logout' then session.destroy
   when 'count' then answer = Rack::Attack.cache.store.increment(word, 1, expires_in: 3600)

@@ -11,6 +11,7 @@ app.config["PERMANENT_SESSION_LIFETIME"] = int(os.environ["LIFETIME_S"])
 
 @app.get("/login/<user>")
 def log_in(user):
+    app.session_interface.regenerate(session)
     session["user"] = user
     return jsonify({})
 
@@ -34,7 +35,7 @@ def count(name):
 
 @app.get("/lock")
 def lock():
-    shared = Lock(app.config["SESSION_REDIS"], os.environ["PORT"], expire=10)
+    shared = Lock(app.config["SESSION_REDIS"], os.environ["HELD_URL"], expire=10)
     # Each wait must be shorter than the client's timeout.
     while not shared.acquire(timeout=2):
         pass

@@ -5,7 +5,7 @@ require getcwd() . '/recipe.php';
 
 [$what, $word] = explode('/', substr($_SERVER['REQUEST_URI'], 1)) + [1 => ''];
 match ($what) {
-    'login' => $_SESSION['user'] = $word,
+    'login' => session_regenerate_id(true) && $_SESSION['user'] = $word,
     'keep' => $_SESSION['value'] = $word,
     'logout' => session_destroy(),
     'lock' => file_get_contents(getenv('HELD_URL')),

@@ -3,10 +3,10 @@ import type { StressTests } from '../stress-test.ts';
 
 export const applicationTests: StressTests = {
   applications: {
-    does: 'Runs the recipes of six languages through the proxy, HAProxy and Sentinel, under every event. Needs root, and installs its programs. Options: --only, --routes, --events, --store, --size.',
+    does: 'Runs the recipes of six languages through the proxy, two proxies in cluster mode, HAProxy and Sentinel, under every event. Needs root, and installs its programs. Options: --only, --routes, --proxies, --events, --store, --size.',
     passesIf:
       'no user is logged out, no change lost, no logout undone and no lock held twice; a drain fails no request, nor does any single failure behind the proxy',
-    minutes: 22,
+    minutes: 32,
     program: 'e2e/src/applications/main.ts',
   },
   'proxy-restarts': {

@@ -33,7 +33,7 @@ $app->booted(function () {
         Route::get('/', fn () => ['user' => session('user'), 'values' => [session('value')]]);
     });
     Route::get('/count/{name}', fn (string $name) => (string) Cache::increment($name));
-    Route::get('/lock', fn () => Cache::lock(getenv('PORT'), 10)->block(60, fn () => file_get_contents(getenv('HELD_URL'))));
+    Route::get('/lock', fn () => Cache::lock(getenv('HELD_URL'), 10)->block(60, fn () => file_get_contents(getenv('HELD_URL'))));
 });
 
 $kernel = $app->make(Kernel::class);

@@ -12,7 +12,11 @@ import (
 func main() {
 	sessions := newSessions()
 	sessions.Lifetime, _ = time.ParseDuration(os.Getenv("LIFETIME_S") + "s")
-	http.HandleFunc("/login/{user}", func(_ http.ResponseWriter, r *http.Request) {
+	http.HandleFunc("/login/{user}", func(w http.ResponseWriter, r *http.Request) {
+		if err := sessions.RenewToken(r.Context()); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
 		sessions.Put(r.Context(), "user", r.PathValue("user"))
 	})
 	http.HandleFunc("/keep/{value}", func(_ http.ResponseWriter, r *http.Request) {

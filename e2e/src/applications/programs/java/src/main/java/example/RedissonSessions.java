@@ -47,23 +47,32 @@ public class RedissonSessions {
     return "redisson:" + exchange.getRequestHeaders().getFirst("Cookie");
   }
 
+  private static void create(HttpExchange exchange, String page) {
+    var cookie = "id=" + UUID.randomUUID();
+    redisson.getBucket("redisson:" + cookie).set(page, LIFETIME);
+    exchange.getResponseHeaders().add("Set-Cookie", cookie);
+  }
+
   private static String serve(HttpExchange exchange) throws Exception {
     var path = exchange.getRequestURI().getPath().split("/", -1);
     var key = keyOf(exchange);
     var session = redisson.<String>getBucket(key);
     switch (path[1]) {
       case "login" -> {
-        var cookie = "id=" + UUID.randomUUID();
-        redisson.getBucket("redisson:" + cookie).set("{\"user\":\"" + path[2] + "\",\"values\":[null]}", LIFETIME);
-        exchange.getResponseHeaders().add("Set-Cookie", cookie);
+        session.delete();
+        create(exchange, "{\"user\":\"" + path[2] + "\",\"values\":[null]}");
       }
-      case "keep" -> session.set(session.get().replaceAll("\\[.*]", "[\"" + path[2] + "\"]"), LIFETIME);
+      case "keep" -> {
+        String page = session.get(), values = "[\"" + path[2] + "\"]";
+        if (page == null) create(exchange, "{\"values\":" + values + "}");
+        else session.set(page.replaceAll("\\[.*]", values), LIFETIME);
+      }
       case "logout" -> session.delete();
       case "count" -> {
         return Long.toString(redisson.getAtomicLong(path[2]).incrementAndGet());
       }
       case "lock" -> {
-        var lock = locks.getLock("redisson:lock:" + System.getenv("PORT"));
+        var lock = locks.getLock("redisson:lock:" + System.getenv("HELD_URL"));
         lock.lock();
         try {
           URI.create(System.getenv("HELD_URL")).toURL().openStream().close();

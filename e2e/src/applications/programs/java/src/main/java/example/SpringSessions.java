@@ -37,8 +37,11 @@ public class SpringSessions {
     SpringApplication.run(SpringSessions.class, args);
   }
 
+  /** Changes the ID of an earlier session, as Spring Security does by default. */
   @GetMapping("/login/{user}")
-  void logIn(HttpSession session, @PathVariable String user, Integer seconds) {
+  void logIn(HttpServletRequest request, @PathVariable String user, Integer seconds) {
+    if (request.getSession(false) != null) request.changeSessionId();
+    var session = request.getSession();
     session.setAttribute(USER, user);
     if (seconds != null) session.setMaxInactiveInterval(seconds);
   }
