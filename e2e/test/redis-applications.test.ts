@@ -65,14 +65,29 @@ describe('Express with connect-redis', function () {
     await visitor.logOut();
     assert.deepEqual(findings.faults, ['logout undone']);
   });
+
+  it("is told apart from an application whose login keeps the guest's session ID", async () => {
+    class Fixed extends MemoryStore {
+      override regenerate(_request: unknown, done: () => void): this {
+        done();
+        return this;
+      }
+    }
+    const findings = new Findings();
+    const site = plainSite(await listen(createServer(serveExpress(new Fixed(), 60_000))));
+    await new Visitor(site, findings, 60_000).logIn();
+    assert.deepEqual(findings.faults, ['session fixation']);
+  });
 });
 
 describe('the verdict of the stress test', () => {
   it('lets a request through the proxy fail only in an outage', () => {
     for (const stack of Object.values<Stack>(stacks)) {
       const names = Object.keys(events) as EventName[];
-      const lenient = names.filter((event) => mayFailRequests({ stack, route: 'proxy' }, event));
-      assert.deepEqual(lenient, ['quorum', 'proxy-restart']);
+      for (const route of ['proxy', 'cluster'] as const) {
+        const lenient = names.filter((event) => mayFailRequests({ stack, route }, event));
+        assert.deepEqual(lenient, ['quorum', 'proxy-restart']);
+      }
     }
   });
 

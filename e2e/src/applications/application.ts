@@ -8,6 +8,9 @@ import { movedTo, type Replacements, type Route, recipe, replaced } from './reci
 import { CookieJar, plainSite, type Site } from './site.ts';
 import { lifetimeS, type Stack } from './stacks.ts';
 
+/** An application that answers its first requests with this many errors is misconfigured. */
+const startErrorsMax = 20;
+
 interface Setting {
   readonly directory: string;
   readonly replacements: Replacements;
@@ -31,7 +34,15 @@ export class Application extends Program {
     await symlink(join(cache, 'node_modules'), join(directory, 'node_modules'));
     await stack.prepare?.(directory, route);
     const application = new Application(stack, directory, port ?? (await freePort()), heldUrl, setting.lifetimeS);
-    await application.until(() => application.site.read(new CookieJar()).catch(() => undefined), 300_000, 500);
+    let errors = 0;
+    const isReady = () =>
+      application.site.read(new CookieJar()).catch(async (error: unknown) => {
+        // `fetch` throws a TypeError while nothing listens.
+        if (error instanceof TypeError || ++errors < startErrorsMax) return undefined;
+        await application.kill();
+        throw new Error(`${error}\n${application.output.slice(-2_000)}`);
+      });
+    await application.until(isReady, 300_000, 500);
     return application;
   }
 

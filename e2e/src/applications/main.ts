@@ -77,12 +77,16 @@ let cells: readonly Cell[] = [];
 let failed = new Map<Cell, Fault[]>();
 
 async function open(deployment: Deployment, some: readonly Cell[]): Promise<void> {
-  [cells, failed] = [some, new Map(some.map((cell) => [cell, []]))];
+  failed = new Map(some.map((cell) => [cell, []]));
   await deployment.open();
+  const start = (cell: Cell) =>
+    cell.start(deployment).catch(({ message }: Error) => {
+      print(`${cell.name}, ${cell.route} does not start: ${message.slice(-2_500)}`);
+      failed.get(cell)?.push({ step: 'start', fault: exited });
+    });
   const step = Math.ceil(startedAtOnce / deployment.frontHosts.length);
-  for (let at = 0; at < cells.length; at += step) {
-    await Promise.all(cells.slice(at, at + step).map((cell) => cell.start(deployment)));
-  }
+  for (let at = 0; at < some.length; at += step) await Promise.all(some.slice(at, at + step).map(start));
+  cells = some.filter((cell) => failed.get(cell)?.length === 0);
 }
 
 /** Waits until every cell has served more requests than can have been in progress. */
@@ -98,7 +102,13 @@ async function served(): Promise<void> {
 async function undergo(name: EventName, deployment: Deployment): Promise<void> {
   const end = new AbortController();
   for (const cell of cells) cell.longHoldMs = /kill|freeze|partition/.test(name) ? longHoldMs : heldMs;
-  const visits = await Promise.all(cells.map((cell) => cell.prepare()));
+  const prepare = (cell: Cell) =>
+    cell.prepare().catch(
+      ({ message }: Error) =>
+        async () =>
+          void cell.findings.faults.push(message),
+    );
+  const visits = await Promise.all(cells.map(prepare));
   const browsing = Promise.all(visits.map((visit) => visit(end.signal, pauseMsPerCell * cells.length)));
   await served();
   const waits = deployment instanceof ProxyDeployment ? deployment.measureWaits(end.signal) : undefined;
@@ -117,6 +127,8 @@ async function undergo(name: EventName, deployment: Deployment): Promise<void> {
   if (name === 'calm' && deployment instanceof ProxyDeployment && cells.some((cell) => !cell.stack.isSingleInstance))
     assert.deepEqual(await deployment.unusedProxies(), [], 'no application uses these proxies');
   if (waits !== undefined) print(`  ${await waits}`);
+  // An application that has served nobody would only delay the others' events.
+  cells = cells.filter(({ findings }) => findings.logouts > 0 || name !== 'calm');
   for (const cell of cells.filter(({ findings }) => findings.faults.includes('never recovers')))
     await cell.start(deployment);
 }
