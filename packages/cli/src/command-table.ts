@@ -65,6 +65,12 @@ export const commandTable: readonly CommandEntry[] = [
     load: async (io) => (await import('./commands/persist.ts')).persistCommand(io),
   },
   {
+    name: 'set-user',
+    summary: 'set or clear the user of a session',
+    elsewhere: ['setuser'],
+    load: async (io) => (await import('./commands/set-user.ts')).setUserCommand(io),
+  },
+  {
     name: 'patch',
     summary: 'change fields of a session',
     elsewhere: ['update', 'edit', 'merge'],
@@ -251,6 +257,12 @@ export const commandTable: readonly CommandEntry[] = [
     load: async (io) => (await import('./commands/quota.ts')).quotaCommand(io),
   },
   {
+    name: 'policy',
+    summary: 'declare which Redis keys are sessions, so that logouts are final',
+    elsewhere: ['policies'],
+    load: async (io) => (await import('./commands/policy.ts')).policyCommand(io),
+  },
+  {
     name: 'key',
     summary: 'create and rotate encryption keys',
     elsewhere: ['encrypt', 'encryption'],
@@ -269,7 +281,7 @@ export const commandTable: readonly CommandEntry[] = [
 ];
 
 const commonCommands = new Set([
-  ...['start', 'dev', 'proxy', 'status', 'doctor', 'top', 'drain', 'token', 'backup', 'restore', 'import'],
+  ...['start', 'dev', 'proxy', 'status', 'doctor', 'top', 'drain', 'token', 'policy', 'backup', 'restore', 'import'],
   ...['store', 'get', 'delete', 'list', 'help'],
 ]);
 

@@ -22,7 +22,7 @@ const isList = ({ option }: Subject): boolean => /repeatable|,\.\.\./.test(optio
 const hasVariable = (subject: Subject): boolean =>
   isSetting(subject) || subject.option.description.includes(variableOf(subject.option));
 const isDestructive = ({ command }: Subject): boolean =>
-  /^(delete|take|txn|restore|import|export|(quota )?remove|replace|token revoke|drain)$/.test(command);
+  /^(delete|take|txn|restore|import|export|(quota |policy )?remove|replace|token revoke|drain)$/.test(command);
 
 function property(
   title: string,

@@ -8,7 +8,7 @@ export { type Health, judge, withClientClock } from './health/judgement.ts';
 export { quorumMargin } from './health/quorum.ts';
 export { LoadSampler } from './load-sampler.ts';
 export { Meters } from './meters.ts';
-export { type NodeInfo, parseNodeInfo, reloadProblems } from './node-info.ts';
+export { cacheDatabases, type NodeInfo, parseNodeInfo, reloadProblems } from './node-info.ts';
 export type { CommandStats, RedisMeter } from './redis-meter.ts';
 export { isErrorCode, type RequestCount, type RequestMeter } from './request-meter.ts';
 export {

@@ -166,6 +166,11 @@ export function reloadProblems(info: NodeInfo): [file: string, problem: string |
   ];
 }
 
+/** The Redis databases that a node is configured to use as caches. */
+export function cacheDatabases({ redisCaches = '' }: NodeInfo): number[] {
+  return redisCaches === '' ? [] : redisCaches.split(',').map((cache) => Number.parseInt(cache, 10));
+}
+
 /** Collects this node's `NodeInfo`. Only members can request all of it. */
 export class InfoSources {
   readonly #sources = new Map<string, () => NodeInfo>();

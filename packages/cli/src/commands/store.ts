@@ -1,18 +1,16 @@
 /** `store ID [JSON|-|@FILE]`: creates or replaces one session. */
-import { checkCommand, storeCommand as commandOfStore, limits, type UserLimit } from '@holdfast/protocol';
+import { checkCommand, storeCommand as commandOfStore, limits } from '@holdfast/protocol';
 import { Argument, type Command, Option } from 'commander';
 import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
 import type { Io } from '../io.ts';
 import { printChange } from '../metadata.ts';
-import { collect, definedOf, durationOption, integerOption, usageError } from '../parse.ts';
+import { collect, definedOf, durationOption, integerOption } from '../parse.ts';
+import { type UserLimitOptions, userLimitOf, withUserLimitOptions } from '../user-limit-options.ts';
 import { readValue } from '../value-input.ts';
 
-interface StoreOptions extends WriteOptions {
+interface StoreOptions extends WriteOptions, UserLimitOptions {
   readonly ttl?: number;
   readonly lifetime?: number;
-  readonly userLimit?: number;
-  readonly userLimitPrefix?: string;
-  readonly dropOldest?: true;
   readonly user?: string;
   readonly tag?: readonly string[];
   readonly ifAbsent?: true;
@@ -22,7 +20,7 @@ interface StoreOptions extends WriteOptions {
 }
 
 export function storeCommand(io: Io): Command {
-  return writeCommand(io, 'store')
+  const store = writeCommand(io, 'store')
     .description(
       `Creates or replaces a session. Its user, tags and time to live are also replaced, or cleared if omitted; use --keep-ttl to keep them. Limits: id ${limits.idBytesMax} bytes, value 8 MiB, ${limits.tagsMax} tags of ${limits.tagBytesMax} bytes.`,
     )
@@ -34,14 +32,8 @@ export function storeCommand(io: Io): Command {
       "maximum lifetime, measured from the session's creation",
       durationOption('--lifetime', 1),
     )
-    .option('--user <user>', 'user who owns the session')
-    .option(
-      '--user-limit <n>',
-      'maximum number of sessions for the user, including this one',
-      integerOption('--user-limit', 1, limits.sessionsPerUserMax),
-    )
-    .option('--user-limit-prefix <prefix>', 'apply the limit only to sessions whose ids start with this prefix')
-    .option('--drop-oldest', 'at the limit, delete the oldest session of the user instead of refusing this one')
+    .option('--user <user>', 'user who owns the session');
+  return withUserLimitOptions(store)
     .option('--tag <tag>', 'add a tag (repeatable)', collect)
     .option('--if-absent', 'only if the session does not exist')
     .addOption(
@@ -73,12 +65,4 @@ export function storeCommand(io: Io): Command {
         printChange(output, 'stored', id, metadata);
       });
     });
-}
-
-function userLimitOf({ userLimit, userLimitPrefix: prefix, dropOldest }: StoreOptions): UserLimit | undefined {
-  if (userLimit !== undefined)
-    return { sessions: userLimit, whenFull: dropOldest ? 'drop-oldest' : 'reject', ...definedOf({ prefix }) };
-  if (!dropOldest && prefix === undefined) return undefined;
-  const option = dropOldest ? '--drop-oldest' : '--user-limit-prefix';
-  throw usageError(`${option} requires --user-limit`, 'set the maximum number of sessions with --user-limit N');
 }

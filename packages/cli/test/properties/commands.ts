@@ -59,6 +59,8 @@ export function useSamples() {
     const names = commands.get(name)?.registeredArguments.map((argument) => argument.name()) ?? [];
     if (names.includes('id')) await succeed('store', fresh, '{"n":1}');
     if (name === 'token revoke') await succeed('token', 'create', fresh, '--role', 'app');
+    if (name === 'set-user') await succeed('policy', 'set', fresh);
+    if (name === 'policy remove') await succeed('policy', 'set', `${fresh}:*`);
     const byName: Record<string, string> = {
       value: '1',
       fields: '{"n":2}',
@@ -82,6 +84,8 @@ export function useSamples() {
       'token create': ['web', '--role', 'app'],
       'quota set': ['--prefix', 'shop:', '--max-sessions', '5'],
       'quota remove': ['--prefix', 'shop:'],
+      'policy set': ['sess:*'],
+      'policy remove': [`${fresh}:*`],
       'key add': [at('other-keys')],
     };
     const isOffline = name !== 'start' && !takes(name, '--node');

@@ -1,3 +1,4 @@
+import { cacheDatabases } from '@holdfast/monitoring';
 import type { BackupReportQuery, Overview } from '@holdfast/protocol';
 import { electionTimeoutMs } from '@holdfast/replica';
 import { ClientHandler } from '../clients/client-handler.ts';
@@ -38,6 +39,7 @@ export class ClientServices {
       overview,
       slowLog,
       reportBackup,
+      cacheDatabases: () => cacheDatabases(parts.environment.meters.info.current),
       notReady,
     });
     const { directory } = network;

@@ -22,6 +22,7 @@ import type { Administration } from '../membership/administration.ts';
 import type { ConsistencyCheck } from '../membership/consistency-check.ts';
 import type { ClusterSlowLog } from '../status/cluster-slow-log.ts';
 import type { ClusterView } from '../status/cluster-view.ts';
+import { cachePolicyFailure } from './cache-policies.ts';
 
 /** The timeout to report when a Raft proposal made for an administrative query has an unknown outcome. */
 const COMMAND_TIMEOUT_MS = 5_000;
@@ -35,6 +36,7 @@ export interface RequestRouterPorts {
   readonly overview: () => Overview;
   readonly slowLog: ClusterSlowLog;
   readonly reportBackup: (report: BackupReportQuery) => Promise<void>;
+  readonly cacheDatabases: () => readonly number[];
   /** Why this node refuses requests; undefined if it accepts them. */
   readonly notReady: () => Failure | undefined;
 }
@@ -56,7 +58,10 @@ export class RequestRouter implements RequestSink {
     replyNumber: number,
   ): void {
     const { replica, notReady } = this.#ports;
-    const failure = notReady() ?? (this.#hasLegacyLimits() ? legacyWriteFailure(operationCode, body) : undefined);
+    const failure =
+      notReady() ??
+      (this.#hasLegacyLimits() ? legacyWriteFailure(operationCode, body) : undefined) ??
+      cachePolicyFailure(operationCode, body, this.#ports.cacheDatabases);
     if (failure !== undefined) reply.fail(replyNumber, failure);
     else replica.requests.submitWrite(identity, operationCode, body, timeoutMs, reply, replyNumber);
   }

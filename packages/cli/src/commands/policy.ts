@@ -1,0 +1,123 @@
+/** `policy`: sets, lists and removes policies. Each declares that the keys which match a pattern are sessions. */
+import { formatDuration } from '@holdfast/base';
+import {
+  checkCommand,
+  describePolicy,
+  isRequestError,
+  type PolicyInfo,
+  type PolicyKeys,
+  STAY_DELETED_MS_DEFAULT,
+} from '@holdfast/protocol';
+import { type Command, Option } from 'commander';
+import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient } from '../command.ts';
+import { printable } from '../format.ts';
+import type { Io } from '../io.ts';
+import { type Cell, text } from '../output.ts';
+import { durationOption, integerOption, usageError } from '../parse.ts';
+import { type KeySurvey, surveyKeys } from '../policies/key-survey.ts';
+import { policyWarnings } from '../policies/policy-warnings.ts';
+import { failWithRelease, listPolicies } from '../policies/requests.ts';
+
+interface KeysOptions extends ClusterOptions {
+  readonly db?: number;
+}
+
+interface SetOptions extends KeysOptions {
+  readonly stayDeleted: number;
+}
+
+const SET_HELP = `
+The pattern must match only sessions. A lock or a cached value that matches it
+cannot be created again after its deletion. Each framework's page in the manual
+gives its pattern.
+
+Examples:
+  holdfast policy set 'sess:*'
+  holdfast policy set 'session:*' --db 2 --stay-deleted 4h`;
+
+export function policyCommand(io: Io): Command {
+  const forKeys = (name: string) =>
+    clusterCommand(io, name)
+      .argument('<pattern>', 'Redis glob pattern with at most one *; quote it for the shell')
+      .option('--db <n>', 'Redis database of the keys (default 0)', integerOption('--db', 0, 15));
+  const set = forKeys('set')
+    .description(
+      'Declares that the matching keys are sessions: once deleted, they stay deleted, and they keep their user. Replaces the policy with the same pattern and database.',
+    )
+    .addOption(
+      new Option('--stay-deleted <duration>', 'how long a deleted key cannot be created again; up to 7d')
+        .argParser(durationOption('--stay-deleted', 1))
+        .default(STAY_DELETED_MS_DEFAULT, formatDuration(STAY_DELETED_MS_DEFAULT)),
+    )
+    .addHelpText('after', SET_HELP)
+    .action((pattern: string, options: SetOptions) => setPolicy(io, pattern, options));
+  const list = clusterCommand(io, 'list')
+    .description('Lists the policies in order of precedence, with the number of writes that each has dropped.')
+    .action((options: ClusterOptions) => printPolicies(io, options));
+  const remove = forKeys('remove')
+    .description('Removes a policy. Its keys stay, and the deleted ones can be created again at once.')
+    .addHelpText('after', "\nExample:\n  holdfast policy remove 'session:*' --db 2")
+    .action((pattern: string, options: KeysOptions) => removePolicy(io, pattern, options));
+  return newCommand(io, 'policy')
+    .description(
+      'Declares which Redis keys are sessions, so that a request that is still running cannot undo a logout.',
+    )
+    .addCommand(set)
+    .addCommand(list)
+    .addCommand(remove);
+}
+
+function setPolicy(io: Io, pattern: string, options: SetOptions): Promise<void> {
+  const policy = { pattern, db: options.db ?? 0, stayDeletedMs: options.stayDeleted };
+  const command = { type: 'set-policy', ...policy } as const;
+  checkCommand(command);
+  return withClient(io, options, async (client, output) => {
+    const { existed } = await client.execute<'set-policy'>(command).catch(failWithRelease);
+    let keys: KeySurvey | null = null;
+    let warnings: string[];
+    try {
+      keys = await surveyKeys(client, policy, () => io.nowMs());
+      warnings = policyWarnings(policy, keys, await listPolicies(client));
+    } catch (error) {
+      if (!isRequestError(error)) throw error;
+      warnings = [`the policy is set, but its keys could not be examined: ${error.message}`];
+    }
+    if (output.json) return output.document({ ...policy, replaced: existed, keys, warnings });
+    const time = formatDuration(policy.stayDeletedMs);
+    output.line(`policy for ${printable(describePolicy(policy))}: deleted keys stay deleted for ${time}`);
+    if (keys !== null) output.line(describeMatches(keys));
+    warnings.forEach(warningsOf(io, options));
+  });
+}
+
+function describeMatches({ matches, accuracy }: KeySurvey): string {
+  if (accuracy !== 'exact') return `${accuracy === 'estimate' ? 'about' : 'at least'} ${matches} keys match`;
+  return matches === 0 ? 'no key matches yet' : matches === 1 ? '1 key matches' : `${matches} keys match`;
+}
+
+function printPolicies(io: Io, options: ClusterOptions): Promise<void> {
+  return withClient(io, options, async (client, output) => {
+    const items = await listPolicies(client);
+    if (output.json) return output.document({ items });
+    const cellsOf = ({ pattern, db, stayDeletedMs, droppedTotal, lateDropAgeMs }: PolicyInfo): Cell[] => [
+      text(pattern),
+      text(db),
+      { human: formatDuration(stayDeletedMs), plain: `${stayDeletedMs}` },
+      text(droppedTotal),
+      output.time(lateDropAgeMs === null ? null : output.nowMs - lateDropAgeMs),
+    ];
+    output.table(['PATTERN', 'DB', 'STAY DELETED', 'DROPPED WRITES', 'LAST LATE DROP'], items.map(cellsOf));
+  });
+}
+
+function removePolicy(io: Io, pattern: string, options: KeysOptions): Promise<void> {
+  const keys: PolicyKeys = { pattern, db: options.db ?? 0 };
+  const command = { type: 'remove-policy', ...keys } as const;
+  checkCommand(command);
+  return withClient(io, options, async (client, output) => {
+    const { existed } = await client.execute<'remove-policy'>(command).catch(failWithRelease);
+    if (!existed) throw usageError(`there is no policy for ${describePolicy(keys)}`, 'see holdfast policy list');
+    if (output.json) output.document({ ...keys, removed: true });
+    else output.line(`removed the policy for ${printable(describePolicy(keys))}`);
+  });
+}

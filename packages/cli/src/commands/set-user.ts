@@ -1,0 +1,54 @@
+/** `set-user ID [USER]`: ties a stored session to a user, or clears its user. */
+import { checkCommand, prefixOf, RequestError } from '@holdfast/protocol';
+import type { Command } from 'commander';
+import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
+import { printable } from '../format.ts';
+import type { Io } from '../io.ts';
+import { integerOption, usageError } from '../parse.ts';
+import { failWithRelease } from '../policies/requests.ts';
+import { type UserLimitOptions, userLimitOf, withUserLimitOptions } from '../user-limit-options.ts';
+
+interface SetUserOptions extends WriteOptions, UserLimitOptions {
+  readonly clear?: true;
+  readonly db?: number;
+}
+
+const EXAMPLES = `
+Examples:
+  holdfast set-user sess:Zk3v9Qh1 ann
+  holdfast set-user sess:Zk3v9Qh1 ann --user-limit 3 --drop-oldest
+  holdfast set-user sess:Zk3v9Qh1 --clear`;
+
+export function setUserCommand(io: Io): Command {
+  const command = writeCommand(io, 'set-user')
+    .description(
+      'Sets the user of a stored session, so that delete --user finds it. A policy must cover the session. A session that --user-limit refuses is deleted.',
+    )
+    .argument('<id>', 'session id or Redis key')
+    .argument('[user]', 'user who owns the session')
+    .option('--clear', 'remove the user instead')
+    .option('--db <n>', 'Redis database of the key (default 0)', integerOption('--db', 0, 15));
+  return withUserLimitOptions(command)
+    .addHelpText('after', EXAMPLES)
+    .action((id: string, user: string | undefined, options: SetUserOptions) => setUser(io, id, user ?? null, options));
+}
+
+function setUser(io: Io, id: string, user: string | null, options: SetUserOptions): Promise<void> {
+  if ((user === null) !== (options.clear === true))
+    throw usageError('set-user requires either a user or --clear', 'specify exactly one of them');
+  const { db = 0 } = options;
+  const limit = userLimitOf(options);
+  const userLimit = limit === undefined ? null : { ...limit, prefix: prefixOf(db) + (limit.prefix ?? '') };
+  const command = { type: 'set-user', id: prefixOf(db) + id, user, userLimit } as const;
+  checkCommand(command);
+  return withClient(io, options, async (client, output) => {
+    const { outcome } = await client.execute<'set-user'>(command, writeOptions(options)).catch(failWithRelease);
+    if (outcome === 'missing') throw new RequestError({ code: 'NOT_FOUND', id });
+    if (outcome === 'rejected') {
+      if (!output.json) output.hint('deleted the session, because the limit does not admit it');
+      throw new RequestError({ code: 'USER_LIMIT', user: user ?? '', sessionsMax: limit?.sessions ?? 0 });
+    }
+    if (output.json) output.document({ id, db, user });
+    else output.line(printable(user === null ? `cleared the user of ${id}` : `set the user of ${id} to ${user}`));
+  });
+}

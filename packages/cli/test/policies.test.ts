@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { RequestError } from '@holdfast/protocol';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { FakeIo } from './fake-io.ts';
+import { connectedIo } from './properties/commands.ts';
+
+describe('policy and set-user commands', () => {
+  const audited: string[] = [];
+  const server = useRedisNode({
+    redisCaches: [{ database: 5, sizeBytesMax: 100_000 }],
+    log: (_level, message, fields) => void (fields?.audit && audited.push(`${message} ${fields.details}`)),
+  });
+  const redis = server.connect();
+  const second = server.connect({ db: 2 });
+  const run = (line: string) => connectedIo().run([...line.split(' '), '--node', server.node.address]);
+  const json = async (line: string) => JSON.parse((await run(`${line} --json`)).stdout);
+
+  it('set, list and remove a policy, and audit the changes', async () => {
+    await second.mset('sess:a', 1, 'sess:b', 1, 'other', 1);
+    await redis.set('sess:c', 1);
+    const { stdout, stderr } = await run('policy set sess:* --db 2 --stay-deleted 2h');
+    assert.equal(stdout, 'policy for "sess:*" in database 2: deleted keys stay deleted for 2h\n2 keys match\n');
+    assert.equal(stderr, '');
+    await second.del('sess:a');
+    await second.set('sess:a', 2);
+    assert.equal((await run('policy list')).stdout, 'sess:*\t2\t7200000\t1\t\n');
+    assert.equal((await run('policy remove sess:*')).exitCode, 2);
+    assert.deepEqual(await json('policy remove sess:* --db 2'), { pattern: 'sess:*', db: 2, removed: true });
+    assert.deepEqual(await json('policy list'), { items: [] });
+    assert.match(audited.join('\n'), /set-policy .*: ok pattern="sess:\*" db=2 stayDeletedMs=7200000/);
+    assert.match(audited.join('\n'), /remove-policy .*: ok pattern="sess:\*" db=2/);
+  });
+
+  it('warn of locks without printing a session ID', async () => {
+    await redis.mset('php:s3cr3tid', 1, 'php:s3cr3tid_LOCK', 1, 'php:aBlockXyZ', 1);
+    await redis.set('php:job', 1, 'EX', 10);
+    const { stderr, exitCode } = await run('policy set php:*');
+    assert.equal(exitCode, 0);
+    assert.match(stderr, /4 matching keys look like locks: 1 named like "php:…_LOCK", and 1 with a time to live/);
+    assert.doesNotMatch(stderr, /s3cr3t/);
+  });
+
+  it('estimate the number of many keys, and find the locks that sort last', async () => {
+    for (let batch = 0; batch < 14; batch += 1) {
+      const nameOf = (at: number) => `many:${at % 100 === 0 ? 'lock:' : ''}${batch}-${at}`;
+      await redis.mset(Array.from({ length: 1_000 }, (_, at) => [nameOf(at), 'x']).flat());
+    }
+    const { keys } = await json('policy set many:*');
+    assert.equal(keys.accuracy, 'estimate');
+    assert.ok(Math.abs(keys.matches - 14_000) <= 1_000 && keys.examined < 11_000, JSON.stringify(keys));
+    assert.equal(keys.lockExample, 'many:lock:…');
+  });
+
+  it('name a policy that takes precedence', async () => {
+    assert.deepEqual((await json('policy set shop:* --stay-deleted 1d')).warnings, []);
+    const { warnings } = await json('policy set shop:eu:*');
+    assert.match(warnings.join(), /^the policy for "shop:\*" takes precedence .* for 1d$/);
+  });
+
+  it('refuse a policy for a cache', async () => {
+    const { exitCode, stderr } = await run('policy set sess:* --db 5');
+    assert.equal(exitCode, 2);
+    assert.match(stderr, /database 5 is a cache.*\n.*--redis-cache/);
+  });
+
+  it('set, limit and clear a user in any database', async () => {
+    await second.mset('u:1', 1, 'u:2', 1, 'u:3', 1);
+    assert.match((await run('set-user u:1 ann --db 2')).stderr, /no policy covers/);
+    await run('policy set u:* --db 2');
+    assert.deepEqual(await json('set-user u:1 ann --db 2'), { id: 'u:1', db: 2, user: 'ann' });
+    assert.equal((await run('set-user u:2 ann --db 2 --user-limit 1 --user-limit-prefix u:')).exitCode, 4);
+    assert.equal((await run('set-user u:2 ann --db 2')).exitCode, 3);
+    await run('set-user u:3 ann --db 2 --user-limit 1 --drop-oldest');
+    assert.deepEqual(await second.keys('u:*'), ['u:3']);
+    assert.equal((await run('set-user u:3 --db 2')).exitCode, 2);
+    await run('set-user u:3 --clear --db 2');
+    assert.deepEqual(await json('count --user ann'), { count: 0 });
+  });
+
+  it('say what to do at a node of an earlier release', async () => {
+    const older = () => {
+      const io = new FakeIo();
+      io.respond = () => {
+        throw new RequestError({ code: 'NOT_SUPPORTED', problem: 'operation 23', reason: 'unknown-operation' });
+      };
+      return io;
+    };
+    for (const line of ['policy set sess:*', 'policy remove sess:*', 'set-user a ann'])
+      assert.match((await older().run(line)).stderr, /upgrade every member first/);
+    assert.equal((await older().run('policy list --json')).stdout, '{"items":[]}\n');
+  });
+});
