@@ -1,5 +1,13 @@
 import assert from 'node:assert/strict';
-import { encodeValue, limits, prefixOf, type RequestOf, saveCommand, type UserLimit } from '@holdfast/protocol';
+import {
+  type Command,
+  encodeValue,
+  limits,
+  prefixOf,
+  type RequestOf,
+  saveCommand,
+  type UserLimit,
+} from '@holdfast/protocol';
 import { audit, type Driven, scopedWrite } from './harness.ts';
 import { canCreate, effects, HOUR_MS, set, setPolicy, withPolicy } from './policy-harness.ts';
 import { backUp } from './restore-harness.ts';
@@ -22,6 +30,19 @@ async function withLogins(...ids: string[]): Promise<Driven> {
 }
 
 const existing = ({ machine }: Driven, ...ids: string[]) => ids.filter((id) => machine.get(id) !== undefined);
+
+/** Which of a backup's logins exist after a restore during which the command runs. The cluster has only `s:a2`. */
+async function restoredAfter(command: Command, ids: readonly string[]): Promise<string[]> {
+  const chunks = await backUp(await withLogins(...ids));
+  const node = await withLogins();
+  node.done(1, set('s:a2', { user: command.type === 'set-user' ? null : 'ann' }));
+  node.done(2, { type: 'restore-begin', restoreId: 'r', mode: 'replace', deletedAfter: null });
+  node.done(2, command);
+  for (const [number, chunk] of chunks.entries())
+    node.done(2, { type: 'restore-chunk', restoreId: 'r', number, chunk });
+  node.done(2, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
+  return existing(node, ...ids);
+}
 
 describe("a key's user", () => {
   it('is set without a change to the data or the expiry, and can be cleared', async () => {
@@ -66,6 +87,12 @@ describe("a key's user", () => {
     assert.ok(!canCreate(node, 3, 's:1'));
   });
 
+  it('has a limit of one that keeps only logins of the same database from being restored', async () => {
+    const limit = { sessions: 1, whenFull: 'drop-oldest' } as const;
+    assert.deepEqual(await restoredAfter(setUser('s:a2', 'ann', limit), ['s:b1', inDb1]), [inDb1]);
+    assert.deepEqual(await restoredAfter(setUser('s:missing', 'ann', limit), ['s:b1']), ['s:b1']);
+  });
+
   it('has a limit that deletes the login which it rejects', async () => {
     const node = await withLogins('s:1');
     node.done(2, set('s:2'));
@@ -103,13 +130,9 @@ describe("revoking a user's keys", () => {
   });
 
   it('during a restore covers the same sessions of the backup', async () => {
-    const chunks = await backUp(await withLogins(...ids));
-    const node = await withLogins('s:a2');
-    node.done(2, { type: 'restore-begin', restoreId: 'r', mode: 'replace', deletedAfter: null });
-    node.done(2, revokeKeys({ exceptId: 's:a2' }));
-    for (const [number, chunk] of chunks.entries())
-      node.done(2, { type: 'restore-chunk', restoreId: 'r', number, chunk });
-    node.done(2, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
-    assert.deepEqual(existing(node, ...ids), ['s:a2', inDb1]);
+    const binary = '\u0011s:a\u00ff';
+    assert.deepEqual(await restoredAfter(revokeKeys({ exceptId: 's:a2' }), ids), ['s:a2', inDb1]);
+    assert.deepEqual(await restoredAfter(revokeKeys({ prefix: 's:a' }), [binary, 's:b1']), ['s:b1']);
+    assert.deepEqual(await restoredAfter({ ...scopedWrite('', revokeKeys()), db: 1 }, ids), ids);
   });
 });

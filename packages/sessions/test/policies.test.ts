@@ -126,6 +126,20 @@ describe('a session that is deleted under a policy', () => {
     }
   });
 
+  it('stays deleted for no longer and no shorter if a write to it is dropped during a restore', async () => {
+    const node = await withPolicy();
+    node.done(1, set('s:1'));
+    const chunks = await backUp(node);
+    node.done(2, remove('s:1'));
+    node.done(3, { type: 'restore-begin', restoreId: 'r', mode: 'replace', deletedAfter: null });
+    node.done(3, set('s:1'));
+    for (const [number, chunk] of chunks.entries())
+      node.done(3, { type: 'restore-chunk', restoreId: 'r', number, chunk });
+    node.done(3, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
+    assert.ok(!canCreate(node, HOUR_MS + 1, 's:1'));
+    assert.ok(canCreate(node, HOUR_MS + 2, 's:1'));
+  });
+
   it('is restored on request, and can then be written, replaced, and created after its expiry', async () => {
     const node = await withPolicy();
     node.done(1, set('s:1', { ttlMs: 100 }));

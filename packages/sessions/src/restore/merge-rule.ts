@@ -82,7 +82,7 @@ export class MergeRule {
       found ??= marked.find((deletion) => this.#followsBackup(deletion, () => createdAt) && !spares(deletion));
     }
     if (found !== undefined && state.version >= sinceVersion.mergeRule) {
-      tombstones.removed(session, found.revision, this.#timeMs, state.version);
+      tombstones.missed(session, found.revision, this.#timeMs, state.version);
     }
     return found !== undefined;
   }

@@ -2,11 +2,20 @@
  * Records deletions of sessions that are missing now, but that a restore could bring back. Any write that finds its
  * session missing counts, because it may be a logout, and its caller was told that the session is gone.
  */
-import { type Command, definitionOfWrite, type Scope, scopeOfCommand, type TxnAnswer } from '@holdfast/protocol';
+import {
+  type Answers,
+  type Command,
+  databaseOf,
+  definitionOfWrite,
+  type Scope,
+  scopeOfCommand,
+  type TxnAnswer,
+} from '@holdfast/protocol';
 import { type Context, peekLive } from '../commands/context.ts';
 import { isRoutine, namedIds, unwrapped } from '../commands/named-ids.ts';
 import { hashId } from '../hash.ts';
 import type { Reply } from '../types.ts';
+import type { Reach } from './missed-deletions.ts';
 import { StagedGeneration } from './staged-generation.ts';
 import { narrowedAtVersion5, type Revocation } from './version-5-marks.ts';
 
@@ -41,13 +50,25 @@ function record(context: Context, command: Command, scope: Scope | null, reply: 
   if (!reply.ok) return;
   if (command.type === 'flush' && misses.addMany(null, { scope: command.scope, prefix: '', isLogin: false }))
     staged?.recheckAll();
-  // `revoke-keys` is confined to one database. Like a login, it spares the session that has survived it.
-  const isOfKeys = command.type === 'revoke-keys';
-  const within = scope ?? (isOfKeys ? { prefix: '', db: command.db } : null);
-  for (const { user, prefix, isLogin } of (branch || [command]).flatMap(revocationsBy)) {
-    if (misses.addMany(user, { scope: within, prefix, isLogin: isLogin || (isOfKeys && command.exceptId !== null) }))
-      staged?.recheckUser(user, work);
+  for (const { user, ...reach } of (branch || [command]).flatMap((each) => reachesOf(each, scope, reply.answer)))
+    if (misses.addMany(user, reach)) staged?.recheckUser(user, work);
+}
+
+/** The sessions that a successful command deletes by their user. The commands for Redis keys stay in one database. */
+function reachesOf(command: Command, scope: Scope | null, answer: object): (Reach & { readonly user: string })[] {
+  if (command.type === 'revoke-keys') {
+    const { user, db, prefix, exceptId } = command;
+    const keys = { prefix: scope?.prefix.startsWith(prefix) ? scope.prefix : prefix, db };
+    if (scope !== null && (scope.db !== db || !keys.prefix.startsWith(scope.prefix))) return [];
+    // With an exception, it spares the session that has survived it, as a login does.
+    return [{ user, scope: keys, prefix: '', isLogin: exceptId !== null }];
   }
+  if (command.type !== 'set-user') return revocationsBy(command).map((each) => ({ ...each, scope }));
+  if ((answer as Answers['set-user']).outcome !== 'set') return [];
+  return revocationsBy(command).map((each) => ({
+    ...each,
+    scope: scope ?? { prefix: '', db: databaseOf(command.id) },
+  }));
 }
 
 function recordAtVersion5(context: Context, command: Command, scope: Scope | null, reply: Reply): void {

@@ -153,6 +153,16 @@ export class Tombstones {
     else this.set(record, { revision, untilMs, deletedAt }, version);
   }
 
+  /** Like `removed`, for a backup's session that was deleted while it was missing. A final deletion stays final. */
+  missed(session: SessionRecord, revision: number, timeMs: number, version: number): void {
+    const earlier = this.get(session, timeMs);
+    this.removed(session, revision, timeMs, version);
+    const written = earlier?.isFinal && this.get(session, timeMs);
+    if (!written) return;
+    const deletedAt = session.createdAt > earlier.deletedAt ? session.createdAt + 1 : earlier.deletedAt;
+    this.set(session, { ...written, deletedAt, isFinal: true }, version);
+  }
+
   /**
    * Marks the tombstone that `removed` has just written. A policy declares the key to be a session, so even if it was
    * written only once, its tombstone is kept as long as any other.
