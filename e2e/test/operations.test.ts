@@ -14,6 +14,7 @@ import {
 } from '../../packages/protocol/src/index.ts';
 import { writes } from '../../packages/protocol/src/operations/table.ts';
 import { command } from '../../packages/protocol/test/arbitraries.ts';
+import { commandOf } from '../../packages/redis/src/commands/table.ts';
 import { profileOf } from '../../packages/simulation/src/faults/profile.ts';
 import { Write } from '../../packages/simulation/src/model/session-writes.ts';
 import { World } from '../../packages/simulation/src/world/world.ts';
@@ -30,6 +31,9 @@ const exposedAs: Record<string, { readonly method: string; readonly command: str
   'revoke-sessions': { method: 'deleteMatching', command: 'delete' },
   'load-members': { method: 'execute', command: 'import' },
 };
+/** Writes that users reach only through a Redis command. */
+const redisCommands: Record<string, string> = { 'revoke-keys': 'session.deluser' };
+const nativeWrites = sessionWrites.filter((type) => !(type in redisCommands));
 
 describe('every operation', () => {
   it('is registered under a code of its own', async () => {
@@ -55,7 +59,7 @@ describe('every operation', () => {
 
 describe('every write to sessions', () => {
   it('has a method of the client', () => {
-    for (const type of sessionWrites) {
+    for (const type of nativeWrites) {
       const method = exposedAs[type]?.method ?? type.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
       assert.ok(method in Operations.prototype, `add ${method} to packages/client/src/operations.ts`);
     }
@@ -63,8 +67,9 @@ describe('every write to sessions', () => {
 
   it('has a command', () => {
     const names = commandTable.map(({ name }) => name);
-    for (const type of sessionWrites)
+    for (const type of nativeWrites)
       assert.ok(names.includes(exposedAs[type]?.command ?? type), `add ${type} to packages/cli/src/command-table.ts`);
+    for (const name of Object.values(redisCommands)) assert.equal(commandOf(Buffer.from(name))?.access, 'write');
   });
 
   it('is in the help of txn, if transactions may contain it', () => {

@@ -4,11 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
 import fc from 'fast-check';
 import type { Scope } from '../../../packages/protocol/src/index.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
-import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
-import { tenantSteps } from './tenant-steps.ts';
+import { EmbeddedCluster, type Rights, type TokenHolder } from './embedded-cluster.ts';
+import { keysIn, tenantSteps } from './tenant-steps.ts';
 
 const seed = Number(process.env.SEED ?? 1);
 const stepsPerRun = Number(process.env.STEPS ?? 200);
@@ -82,7 +83,12 @@ async function listen({ native, redis, connectRedis, scope }: Tenant): Promise<(
 describe('scoped tokens', function () {
   this.timeout(180_000);
   const cluster = new EmbeddedCluster();
-  before(() => cluster.start(2));
+  before(async () => {
+    await cluster.start(2);
+    // Keys need a policy to have users. Its time is shorter than the pause between steps, so that runs do not differ.
+    for (const db of [0, 1, 10])
+      await cluster.root.native.execute({ type: 'set-policy', pattern: '*', db, stayDeletedMs: 1 });
+  });
   after(() => cluster.stop());
 
   /** Runs the steps of those tenants that are given, and returns what each has observed. */
@@ -99,6 +105,7 @@ describe('scoped tokens', function () {
       const steps = tenantSteps(tenant, { scopes: [pick(first), pick(second)], n, requestId, value: `step ${at}` });
       const step = steps[kind % steps.length]!;
       observed[who % 2]?.push(`${at} ${step}: ${comparable(await step().catch(String))}`);
+      await delay(2);
     }
     for (const [i, tenant] of tenants.entries()) {
       observed[i]?.push(comparable(await tenant?.native.list({}, { withData: true })), await endings[i]?.());
@@ -138,6 +145,40 @@ describe('scoped tokens', function () {
     assert.equal(await noisy.deleteByUser('ada'), 1_010);
     assert.equal((await cluster.root.native.check()).equal, true);
   });
+
+  for (const count of [3, 1_010]) {
+    it(`cannot see, count or delete ${count} Redis sessions of another scope's user of the same name`, async () => {
+      const user = `lin${count}`;
+      const logIn = async (name: string, rights: Partial<Rights>, keys: readonly string[]) => {
+        const { redis } = await cluster.createToken(`${name}${count}`, { role: 'app', ...rights });
+        await Promise.all(keys.map((key) => redis.set(key, 'login')));
+        await Promise.all(keys.map((key) => redis.call('session.setuser', key, user)));
+        return redis;
+      };
+      const many = Array.from({ length: count }, (_, i) => `many:${count}:${i}`);
+      const [first, second, third] = [`few:${count}:1`, `few:${count}:2`, `few:${count}:3`];
+      const other = await logIn('many', { prefix: 'many:' }, many);
+      const inPrefix = await logIn('few', { prefix: 'few:' }, [first, second]);
+      const inDatabase = await logIn('few-in-db', { db: 1 }, [first, second]);
+      for (const redis of [inPrefix, inDatabase]) {
+        assert.deepEqual(keysIn(await redis.call('session.list', user)), [first, second]);
+        await redis.set(third, 'login');
+        assert.equal(await redis.call('session.setuser', third, user, 'LIMIT', 3, 'REJECT'), 1);
+        assert.equal(await redis.call('session.deluser', user, 'EXCEPT', third), 2);
+        await redis.set(`${first}b`, 'login');
+        assert.equal(await redis.call('session.setuser', `${first}b`, user, 'LIMIT', 1), 1);
+        assert.deepEqual(keysIn(await redis.call('session.list', user)), [`${first}b`]);
+        assert.equal(await redis.call('session.deluser', user), 1);
+      }
+      for (const command of ['session.list', 'session.deluser']) {
+        await assert.rejects(inPrefix.call(command, user, 'PREFIX', 'many:'), /NOPERM/);
+        assert.deepEqual(await inDatabase.call(command, user, 'PREFIX', 'many:'), command === 'session.list' ? [] : 0);
+      }
+      for (const name of [user, '']) await assert.rejects(inPrefix.call('session.setuser', many[0]!, name), /NOPERM/);
+      assert.deepEqual(keysIn(await other.call('session.list', user)), many.toSorted());
+      assert.equal(await other.call('session.deluser', user), count);
+    });
+  }
 
   it('share user names with unscoped callers, who can log a user out everywhere', async () => {
     const { native } = await cluster.createToken('shared', { role: 'app', prefix: 'shared:' });

@@ -20,10 +20,11 @@ const rightsOfRoles = {
 
 /** All others need admin access. */
 const operationRights: Partial<Record<AccessLevel, string>> = {
-  monitor: 'status members overview stats check keys slowlog list-quotas time redis-status redis-read redis-call',
+  monitor:
+    'status members overview stats check keys slowlog list-quotas list-policies time redis-status redis-read redis-call',
   read: 'get meta read-members list count watch redis-write redis-get redis-watch redis-changes redis-subscribe redis-receive redis-stream-update redis-stream-read',
   write:
-    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions txn load-members cleanup redis-set redis-expire redis-flush redis-begin-flush redis-publish redis-publish-batch',
+    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions revoke-keys set-user txn load-members cleanup redis-set redis-expire redis-flush redis-begin-flush redis-publish redis-publish-batch',
 };
 const monitorRoutes = ['/v1/cluster', '/v1/cluster/stream', '/v1/stats', '/v1/slowlog', '/v1/openapi.json'];
 const adminCommands = [
@@ -215,13 +216,23 @@ describe('roles', function () {
       'redis-stream-update',
       'redis-subscribe',
       'redis-write',
+      'revoke-keys',
       'revoke-sessions',
       'slowlog',
       'status',
       'time',
     ]);
     const onKeys = commands.filter((name) => commandOf(Buffer.from(name))?.kind === 'keys');
-    for (const name of [...onKeys, 'watch', 'select', 'publish', 'subscribe', 'spublish', 'ssubscribe']) {
+    for (const name of [
+      ...onKeys,
+      'session.setuser',
+      'watch',
+      'select',
+      'publish',
+      'subscribe',
+      'spublish',
+      'ssubscribe',
+    ]) {
       assert.match(
         await replyTo(holder, [name, ...sampleArguments(name)].join(' ')),
         /^-NOPERM .* outside the scope/,

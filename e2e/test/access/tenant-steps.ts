@@ -13,6 +13,11 @@ export interface Choices {
   readonly value: string;
 }
 
+/** The keys in a reply to SESSION.LIST, without their times. */
+export function keysIn(reply: unknown): string[] {
+  return (reply as [string][]).map(([key]) => key).sort();
+}
+
 export function tenantSteps(
   { native, redis, http }: TokenHolder,
   { scopes: [first, second], n, requestId, value }: Choices,
@@ -65,7 +70,15 @@ export function tenantSteps(
     () => json('GET /v1/sessions?withData=true'),
     () => json(`GET /v1/count?user=${user}`),
     () => json(`DELETE /v1/sessions?user=${user}`),
+    () => native.setUser(id, user, { userLimit: labels.userLimit }),
+    () => native.execute({ type: 'revoke-keys', user, ...first, exceptId: id2 }),
     () => redis.set(key, value),
+    () => redis.set(key, value).then(() => redis.call('session.setuser', key, user)),
+    () => redis.call('session.setuser', key, user, 'LIMIT', 1, ...(n % 3 === 0 ? ['REJECT'] : [])),
+    async () => keysIn(await redis.call('session.list', user)),
+    async () => keysIn(await redis.call('session.list', user, 'PREFIX', key.slice(0, 1 + (n % 4)))),
+    () => redis.call('session.deluser', user),
+    () => redis.call('session.deluser', user, 'PREFIX', key.slice(0, 1 + (n % 4)), 'EXCEPT', key2),
     () => redis.set(binaryKey, value),
     () => redis.mset(key, value, key2, value),
     () => redis.mget(key, key2, binaryKey),

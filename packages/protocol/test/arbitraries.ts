@@ -48,6 +48,8 @@ const fieldChanges = fc
     unset: names.slice(split),
   }));
 const labels = { tags, userLimit };
+const db = fc.nat(15);
+const policyKeys = { pattern: fc.constantFrom('*', 'sess:*', 'é?[a-f]\\*'), db };
 
 const txnOperation: fc.Arbitrary<TxnOperation> = fc.oneof(
   fc.record({
@@ -114,6 +116,14 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   }),
   fc.record({ type: fc.constant('delete-by-user' as const), user: id }),
   fc.record({ type: fc.constant('revoke-sessions' as const), user: id, prefix: id }),
+  fc.record({ type: fc.constant('revoke-keys' as const), user: id, db, prefix: fc.string(), exceptId: fc.option(id) }),
+  fc.record({ type: fc.constant('set-user' as const), id, user: fc.option(id), userLimit }),
+  fc.record({
+    type: fc.constant('set-policy' as const),
+    ...policyKeys,
+    stayDeletedMs: fc.integer({ min: 1, max: 1e8 }),
+  }),
+  fc.record({ type: fc.constant('remove-policy' as const), ...policyKeys }),
   fc.record({
     type: fc.constant('delete-unchanged' as const),
     sessions: fc.array(fc.record({ id, revision: count }), { minLength: 1 }),
@@ -195,6 +205,7 @@ export const query: fc.Arbitrary<Query> = fc.oneof(
       'status' as const,
       'members' as const,
       'overview' as const,
+      'list-policies' as const,
     ),
   }),
   fc.record({

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
+import { MACHINE_VERSION_MAX } from '@holdfast/protocol';
 import { Random } from '../../simulation/src/world/random.ts';
 import type { SessionMachine } from '../src/index.ts';
 import { BoundaryCommands, isAccepted } from './boundary-commands.ts';
@@ -25,7 +26,8 @@ function stateOf(machine: SessionMachine) {
 /** One node keeps everything cached. The other has no cache and writes checkpoints, so that it reads from the engine. */
 async function run(seed: number, outcomes: Set<string>): Promise<void> {
   const random = new Random(seed, 'boundary commands');
-  const [cached, uncached] = [await openAtVersion(4), await openAtVersion(4, { memoryBytes: 1 })];
+  const version = seed % 2 === 0 ? MACHINE_VERSION_MAX : 4;
+  const [cached, uncached] = [await openAtVersion(version), await openAtVersion(version, { memoryBytes: 1 })];
   const commands = new BoundaryCommands(random, cached.machine);
   for (let timeMs = 10; timeMs < 1_500; timeMs += 10) {
     const batch = Array.from({ length: random.pick([1, 1, 1, 12]) }, () => commands.next()).filter(isAccepted);
@@ -57,7 +59,10 @@ describe('random commands with boundary inputs', () => {
       });
     }
     const expected = 'store touch persist delete patch regenerate increment save take txn load-members revoke-sessions';
-    const missing = `${expected} TOO_LARGE OVERLOADED VALIDATION`.split(' ').filter((each) => !outcomes.has(each));
+    const ofPolicies = 'set-policy remove-policy set-user revoke-keys';
+    const missing = `${expected} ${ofPolicies} TOO_LARGE OVERLOADED VALIDATION`
+      .split(' ')
+      .filter((each) => !outcomes.has(each));
     assert.deepEqual(missing, []);
   });
 });

@@ -8,6 +8,7 @@ import {
   encodeValue,
   limits,
   operationCodes,
+  type PolicyKeys,
   type ProxyWrite,
   RequestError,
   type RequestOf,
@@ -107,6 +108,19 @@ export class BoundaryCommands {
     take: () => ({ type: 'take', id: this.#id() }),
     'delete-by-user': () => ({ type: 'delete-by-user', user: this.#random.pick(this.#users) }),
     'revoke-sessions': () => ({ type: 'revoke-sessions', user: this.#random.pick(this.#users), prefix: '' }),
+    'revoke-keys': () => ({
+      type: 'revoke-keys',
+      user: this.#random.pick(this.#users),
+      db: 0,
+      prefix: '',
+      exceptId: this.#random.pick([null, this.#id()]),
+    }),
+    'set-user': () => {
+      const { user, userLimit } = this.#labels();
+      return { type: 'set-user', id: this.#id(), user, userLimit };
+    },
+    'set-policy': () => ({ type: 'set-policy', ...this.#policyKeys(), stayDeletedMs: this.#duration() ?? 20 }),
+    'remove-policy': () => ({ type: 'remove-policy', ...this.#policyKeys() }),
     'delete-unchanged': () => ({ type: 'delete-unchanged', sessions: this.#some(3, () => this.#current()) }),
     txn: () => ({
       type: 'txn',
@@ -164,6 +178,10 @@ export class BoundaryCommands {
     const id = this.#random.pick(this.ids.slice(0, 6));
     const rest = this.#some(8, () => this.#operation()).map((each) => ('id' in each ? { ...each, id } : each));
     return [store(id, { data: this.#map() }), ...rest];
+  }
+
+  #policyKeys(): PolicyKeys {
+    return { pattern: this.#random.pick(['*', '*', '?*[^a]', `${this.#inputs.text(300)}*`]), db: 0 };
   }
 
   #id(): string {
