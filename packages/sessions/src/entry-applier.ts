@@ -84,7 +84,12 @@ export class EntryApplier {
     this.#isApplying = true;
     const replies: Reply[] = [];
     const budget = new EntryBudget(work);
-    const observe = observer?.(index, state, (id) => context.records.evictAndGet(id, hashId(id))?.revision);
+    const observe = observer?.(
+      index,
+      state,
+      (id) => context.records.evictAndGet(id, hashId(id))?.revision,
+      (id) => context.tombstones.get({ id, idHash: hashId(id) }, timeMs),
+    );
     let freedAtBytes = 0;
     for (const logged of commands) {
       if (state.revision >= revisionMax) break;

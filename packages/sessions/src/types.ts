@@ -1,6 +1,14 @@
 /** The state machine's public types. */
 
-import type { BatchCommand, BatchHeader, Command, CommandType, Failure, RequestIdentity } from '@holdfast/protocol';
+import type {
+  BatchCommand,
+  BatchHeader,
+  Command,
+  CommandType,
+  Failure,
+  PolicyInfo,
+  RequestIdentity,
+} from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
 import type { BlockOptions } from '@holdfast/tables';
 import type { MachineVersions } from './versions.ts';
@@ -77,8 +85,10 @@ export type ApplyObserver = (
   index: LogIndex,
   state: Readonly<Record<'revision' | 'logTimeMs' | 'wallOffsetMs' | 'version', number>> & {
     readonly restore: { readonly phase: string } | null;
+    readonly policies: { list(nowMs: number): readonly PolicyInfo[] };
   },
   revisionOf: (id: string) => number | undefined,
+  tombstoneOf: (id: string) => { readonly isFinal?: boolean; readonly deletedAt: number } | undefined,
 ) => ((command: Command | Failure, identity: RequestIdentity | undefined, reply: Reply) => void) | undefined;
 
 /** A node that was given a Raft id. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { patchedSources } from '../src/patching/bundle.ts';
 import { findBug, isFoundBy } from '../src/planted-bugs/find-bug.ts';
 import { plantedBugs } from '../src/planted-bugs/planted-bugs.ts';
+import { policyBugs } from '../src/planted-bugs/policies.ts';
 
 /** Nearly every such seed finds the bugs below, and costs less than a default one. */
 const options = { workload: 'counters', nodes: 3, seconds: 1, faults: ['crash-many'], thresholds: [] } as const;
@@ -21,8 +22,8 @@ describe('planted bugs', () => {
     assert.ok(names.length >= 24);
   });
 
-  it('are each kept for a different invariant', () => {
-    const invariants = plantedBugs.map(({ foundBy }) => foundBy[0]);
+  it('are each kept for a different invariant, except the traps of policies', () => {
+    const invariants = plantedBugs.filter((bug) => !policyBugs.includes(bug)).map(({ foundBy }) => foundBy[0]);
     assert.deepEqual(invariants, [...new Set(invariants)]);
   });
 

@@ -118,6 +118,13 @@ describe('a simulated cluster under all faults', function () {
     );
   });
 
+  it('drops and refuses the creation of deleted keys, also through a proxy and after an upgrade', async () => {
+    await checkUntil(
+      { workload: 'policies', nodes: 1, proxies: 1, seconds: 3, faults: ['upgrade'] },
+      { droppedWrites: 20, refusedCreations: 5 },
+    );
+  });
+
   it("keeps the stores' guarantees, and replays their calls exactly", async () => {
     const options = { workload: 'stores', nodes: 1, seconds: 16, faults: ['kill'], faultEveryMs: 5_000 } as const;
     await checkUntil(options, { storeCalls: 2_000, failedStoreCalls: 100 });

@@ -16,7 +16,9 @@ type Size =
   | 'cleanupIntervalMs'
   | `${'block' | 'checkpoint' | 'logSegment' | 'logKeep'}Bytes`
   | 'inputBytesMax';
-type Fixed = Partial<Record<Size, number> & Record<'awaitsLeader' | 'hasDiskEngine' | 'leaseReads', boolean>>;
+type Fixed = Partial<
+  Record<Size, number> & Record<'awaitsLeader' | 'hasDiskEngine' | 'hasPolicies' | 'leaseReads', boolean>
+>;
 
 export interface Focus {
   readonly workload: WorkloadKind;
@@ -258,6 +260,23 @@ const focuses: readonly Focus[] = [
     fixed: small(1),
   },
   { ...three, proxies: 2, workload: 'scripts', faults: ['lost-reply', 'transfer'] },
+  { ...busy, workload: 'policies', seconds: 5, fixed: quick(300) },
+  { ...three, proxies: 2, workload: 'policies', faults: ['kill', 'transfer', 'wipe'], fixed: small(80) },
+  {
+    ...three,
+    workload: 'policies',
+    faults: ['upgrade', 'transfer'],
+    faultEveryMs: 500,
+    fixed: { ...quick(60), firstVersion: sinceVersion.policies - 1 },
+  },
+  { ...alone, workload: 'policies', faults: ['lost-quorum'], fixed: small(100) },
+  {
+    ...alone,
+    workload: 'restores',
+    seconds: 8,
+    someThresholds: ['replica.tombstoneBytesMax'],
+    fixed: { ...quick(120), hasPolicies: true },
+  },
 ];
 
 /** Seeds are grouped into blocks of this size. A block has one seed per focus, plus nine entirely random seeds. */

@@ -109,6 +109,7 @@ const presets = [
   'collections',
   'callers',
   'scripts',
+  'policies',
 ] as const;
 type Preset = (typeof presets)[number];
 /** All client workloads. The presets select parts of the mixed workload. The others run beside it, with their own checks. */

@@ -66,6 +66,8 @@ export interface Profile {
   readonly companions: readonly WorkloadKind[];
   /** About how many log entries the mixed workload of random client operations writes. */
   readonly entries: number;
+  /** An operator sets, changes and removes policies for the keys of the mixed workload. */
+  readonly hasPolicies: boolean;
   readonly redis: boolean;
   /** The number of ordinary Redis proxies. If there are any, a compromised one is added, which skips permission checks. */
   readonly proxies: number;
@@ -124,6 +126,8 @@ export const NODES_MAX = 7;
 export const PROXIES_MAX = 3;
 /** The chance that a seed has proxies if neither the options nor its scenario (`Focus`) decide that. */
 const PROXY_CHANCE = 0.35;
+/** Most seeds have no policy, because a cluster without one takes other code paths. */
+const POLICY_CHANCE = 0.25;
 /** The chance that an eligible three-node scenario (`Focus`) runs on five nodes instead. */
 const ENLARGED_CHANCE = 0.1;
 /** Workloads that can run beside another: they use their own keys, and inject few faults. */
@@ -243,6 +247,8 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     workload,
     companions: focus.companions ?? companions,
     entries: (isPreset(workload) ? 450 : 150) / Math.max(2, nodes),
+    hasPolicies:
+      workload === 'policies' || new Random(seed, 'policies').chance(workload === 'restores' ? 0.5 : POLICY_CHANCE),
     redis: true,
     proxies,
     proxyShare: focus.proxies === undefined ? routes.pick([0.4, 0.8]) : 0.85,
@@ -264,7 +270,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     leasePromiseMs: leases.pick([20, 80, 80, 300]),
     // Runs that check latency start on the newest version, because they use a proxy, which would have to wait for the
     // upgrade.
-    firstVersion: faults.has('upgrade') && !isTimed ? MACHINE_VERSION_MAX - 1 - random.below(5) : MACHINE_VERSION_MAX,
+    firstVersion: faults.has('upgrade') && !isTimed ? MACHINE_VERSION_MAX - 1 - random.below(6) : MACHINE_VERSION_MAX,
     pageBytes: random.pick([128, 128, 256]),
     hasDiskEngine: random.chance(0.75),
     blockBytes: random.pick([256, 512, 2_048]),

@@ -1,12 +1,14 @@
 import { limits, type Scope } from '@holdfast/protocol';
 import { BoundaryInputs } from '../inputs/boundary-inputs.ts';
 import { isWithin, type Session, type State } from '../model/history.ts';
+import { staysDeleted } from '../model/policies.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
 
 /** A run's total input budget, in multiples of its largest input. Once that is spent, new inputs are small. */
 const LARGE_INPUTS = 4;
 const NAME_BYTES_MAX = 70_000;
+const DRAWS_PER_HOT_KEY = 12;
 
 /** The keys, names and values of one seed. There are few of each, so that commands conflict. */
 export class Inputs {
@@ -25,6 +27,7 @@ export class Inputs {
   #focus: readonly string[] | undefined;
   #budgetBytes: number;
   #count = 0;
+  #hotDraws = 0;
 
   constructor(world: World, random: Random, keys: number, hasBoundaries: boolean) {
     this.#world = world;
@@ -45,7 +48,7 @@ export class Inputs {
   /** Call before drawing a request. Its keys then come mostly from `scope`, and only from `focus` if that is given. */
   begin(scope: Scope | undefined, focus?: readonly string[]): this {
     this.#scope = scope && { ...scope, db: 0 };
-    this.#focus = focus;
+    this.#focus = focus ?? (this.#world.profile.hasPolicies && this.random.chance(0.5) ? this.#hotKeys() : undefined);
     // Sometimes make every option likely. At the usual chance, a request would almost never combine many options.
     this.#optionShare = this.random.chance(0.2) ? 0.85 : this.#usualOptionShare;
     return this;
@@ -126,6 +129,15 @@ export class Inputs {
 
   user(): string {
     return this.random.pick(['ann', 'ann', 'bob']);
+  }
+
+  /** Two keys that change slowly, so that one burst creates and deletes them repeatedly, and one that stays deleted. */
+  #hotKeys(): string[] {
+    const first = Math.floor(this.#hotDraws++ / DRAWS_PER_HOT_KEY);
+    const hot = [0, 1].map((offset) => this.keys[(first + offset) % this.keys.length] as string);
+    const { state } = this;
+    const deleted = this.keys.filter((key) => staysDeleted(state, key));
+    return deleted.length === 0 ? hot : [...hot, this.random.pick(deleted)];
   }
 
   #largest(): number {

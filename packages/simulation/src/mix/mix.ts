@@ -22,6 +22,7 @@ import type { World } from '../world/world.ts';
 import { flush, population } from './bulk-requests.ts';
 import type { Caller, CallerPorts } from './caller.ts';
 import { Inputs } from './inputs.ts';
+import { PolicyOperator } from './policy-operator.ts';
 import { drawShape } from './presets.ts';
 import { RecordedCaller } from './recorded-caller.ts';
 import { RedisCaller } from './redis-caller.ts';
@@ -70,6 +71,7 @@ export class Mix implements Scenario {
   readonly #random: Random;
   readonly #shape: Shape;
   readonly #inputs: Inputs;
+  readonly #policies: PolicyOperator | undefined;
   /** The tokens that may write. */
   readonly #tokens: Identity[] = [];
   readonly #databaseTokens: Identity[] = [];
@@ -92,6 +94,9 @@ export class Mix implements Scenario {
     this.#random = world.random.clients.stream('mix');
     this.#shape = drawShape(this.#random, world.profile);
     this.#inputs = new Inputs(world, this.#random, this.#shape.keys, this.#shape.hasBoundaries);
+    this.#policies = world.profile.hasPolicies ? new PolicyOperator(world, machines) : undefined;
+    const keys = world.counts.lossyRecoveries > 0 ? [...this.#inputs.keys, 'a/id', 'b/id'] : [];
+    world.model.policies.inherit(keys.flatMap((key) => [0, 1].map((db) => idOf(db, Buffer.from(key)))));
   }
 
   async run(): Promise<void> {
@@ -101,7 +106,11 @@ export class Mix implements Scenario {
       this.#world.profile.workload === 'restores' || commands.some(({ name }) => name.startsWith('flush'));
     const recorded = changesAll ? [] : (['recorded', 'recorded'] as const);
     const callers = [...this.#shape.callers, ...recorded];
-    await Promise.all([...callers.map((kind, i) => this.#runCaller(kind, i)), hasQuota && this.#setQuota()]);
+    await Promise.all([
+      ...callers.map((kind, i) => this.#runCaller(kind, i)),
+      hasQuota && this.#setQuota(),
+      this.#policies?.run(() => this.#isOver),
+    ]);
     await Promise.all(this.#readBacks);
   }
 
@@ -170,6 +179,9 @@ export class Mix implements Scenario {
       const caller = this.#auditor([machine]);
       while (!(await caller.run([listOfAll]))) await this.#world.scheduler.sleep(100);
     }
+    await this.#policies?.check();
+    for (const [name, count] of Object.entries(this.#world.model.policies.counts))
+      this.#world.counts[name as 'droppedWrites'] += count;
     if (this.#world.profile.workload === 'callers') await this.#fillResponseCache();
   }
 

@@ -58,6 +58,20 @@ const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
     forms: ['script', 'script', 'script', 'transaction', 'command'],
     burstMax: 4,
   },
+  policies: {
+    callers: mixed,
+    operations: [
+      ...(Object.keys(sessionRequests) as SessionOperation[]),
+      ...times(3, ['store', 'store', 'delete', 'increment', 'regenerate', 'txn', 'set-user'] as const).flat(),
+    ],
+    commands: [
+      ...named(/ (Strings|Keys|Expiry)$|^\w+store |^(sort|zadd|hsetnx|xadd|lmove|smove|[lr]pop|hdel) /),
+      ...times(3, named(/^(get|rename|copy|rpush|hset|sadd|session\.\w+) /)).flat(),
+      ...times(8, named(/^(set|setex|del|session\.setuser) /)).flat(),
+    ],
+    forms: ['command', 'command', 'command', 'command', 'transaction', 'watch', 'script'],
+    keys: 24,
+  },
   queues: {
     callers: times(5, 'redis'),
     commands: named(/^(b[lrz]\w+|rpush|lpush|zadd) /),
@@ -91,7 +105,7 @@ const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
   tokens: { scopedShare: 0.7 },
 };
 
-export function drawShape(random: Random, { workload, companions, thresholds, proxies }: Profile): Shape {
+export function drawShape(random: Random, { workload, companions, thresholds, proxies, hasPolicies }: Profile): Shape {
   const subset = <T>(all: readonly T[], share = random.pick([0.2, 0.5, 1])): T[] =>
     all.filter(() => random.chance(share));
   const isAlone = isPreset(workload) || workload === 'restores';
@@ -99,6 +113,7 @@ export function drawShape(random: Random, { workload, companions, thresholds, pr
     'Keys',
     'Expiry',
     ...subset(['Strings', 'Hashes', 'Lists', 'Sets', 'Sorted sets', 'Streams', 'Databases'], 0.4),
+    ...subset(["Sessions' users"], hasPolicies ? 1 : 0.2),
   ];
   // A flush must not delete another workload's keys.
   const mayFlush = workload === 'restores' || (isAlone && companions.length === 0);
@@ -116,6 +131,7 @@ export function drawShape(random: Random, { workload, companions, thresholds, pr
       ...times(6, [...creators, ...named(/^set /)]).flat(),
       ...times(3, named(/^(get|del) /)).flat(),
       ...subset(usable),
+      ...times(hasPolicies ? 3 : 0, named(/^session\./)).flat(),
       ...(workload === 'restores' ? times(8, named(/^(del|unlink|getdel) /)).flat() : []),
     ],
     forms: [

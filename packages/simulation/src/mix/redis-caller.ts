@@ -8,6 +8,8 @@ import type { Position } from '../model/history.ts';
 import { type Account, nameOfUnit } from '../model/ledger.ts';
 import { scriptShas, scripts, type Unit, type Words } from '../model/redis-units.ts';
 import { checkReply, type Watched } from '../model/replies.ts';
+import { isUserCommand, userWriteOf } from '../model/user-commands.ts';
+import { checkUserReply } from '../model/user-replies.ts';
 import { isProxy } from '../proxies/proxy-routes.ts';
 import { isRefusal, isUnknownOutcome, type Resp, type RespClient } from '../redis/resp-client.ts';
 import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
@@ -15,6 +17,7 @@ import { chooseMachine } from '../workload/native-client.ts';
 import { beginWindow, type Caller, type CallerPorts } from './caller.ts';
 import { bytesOf } from './inputs.ts';
 import { drawCommand } from './redis-commands.ts';
+import { isValid } from './session-caller.ts';
 import type { Form, Shape } from './shape.ts';
 
 const writeNames = new Set(
@@ -162,7 +165,7 @@ export class RedisCaller implements Caller {
     inputs.begin(principal.scope, focus);
     const draw = (): Words => {
       const command = inputs.random.pick(habits.commands);
-      return form === 'command' && command.group === 'Databases'
+      return command.group === (form === 'command' ? 'Databases' : "Sessions' users")
         ? ['get', bytesOf(inputs.key())]
         : drawCommand(inputs, command, database);
     };
@@ -223,14 +226,10 @@ export class RedisCaller implements Caller {
     const status = form === 'abandoned' ? 'refusedWrites' : this.#statusOf(unit, reply, session);
     if (status !== 'unknown') endFlushes();
     if (status === 'answered') {
-      session.position = checkReply(
-        world.model,
-        unit,
-        reply,
-        { ...window, from: Math.max(window.from, session.position) },
-        account,
-        watched,
-      );
+      const ordered = { ...window, from: Math.max(window.from, session.position) };
+      session.position = isUserCommand(unit)
+        ? checkUserReply(world.model, unit, reply, ordered, account)
+        : checkReply(world.model, unit, reply, ordered, account, watched);
       world.model.oracle.acknowledged(acknowledgedByReply(unit, reply), window);
       const isWrite = !(reply instanceof Error) && commands.some(([command = '']) => writeNames.has(command));
       if (isWrite) for (const earlier of session.unknown) earlier.fence(window.to);
@@ -260,11 +259,8 @@ export class RedisCaller implements Caller {
     return [['MULTI'], ...commands, ...end];
   }
 
-  #statusOf(
-    { commands, isTransaction, principal }: Unit,
-    reply: Resp,
-    { client, isUnchecked }: Session,
-  ): 'answered' | 'refusedWrites' | 'unknown' {
+  #statusOf(unit: Unit, reply: Resp, { client, isUnchecked }: Session): 'answered' | 'refusedWrites' | 'unknown' {
+    const { commands, isTransaction, principal } = unit;
     // If a whole transaction fails, EXEC may repeat the error for each command, so inspect the first.
     const error = isTransaction && Array.isArray(reply) ? reply[0] : reply;
     const isBlockingPop = !isTransaction && /^b[lrz]/.test(commands[0]?.[0] ?? '');
@@ -279,8 +275,10 @@ export class RedisCaller implements Caller {
     const isWhole = reply === error || (isUnchecked && [reply].flat().every((item) => item instanceof Error));
     const isForbidden = principal.role !== 'root' && isWhole && /^(NOPERM|EXECABORT)/.test(error.message);
     const { world, isCalm } = this.#ports;
-    const mayBeOutdated =
-      !isCalm && world.profile.firstVersion < sinceVersion.exactText && /version/.test(error.message);
-    return isRefusal(error) || isForbidden || mayBeOutdated ? 'refusedWrites' : 'answered';
+    const needed = commands[0]?.[0]?.startsWith('session.') ? sinceVersion.keyUsers : sinceVersion.exactText;
+    const mayBeOutdated = !isCalm && world.profile.firstVersion < needed && /version/.test(error.message);
+    const ofUser = userWriteOf(unit);
+    const isInvalid = ofUser !== undefined && !isValid(ofUser);
+    return isRefusal(error) || isForbidden || mayBeOutdated || isInvalid ? 'refusedWrites' : 'answered';
   }
 }

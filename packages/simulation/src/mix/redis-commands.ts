@@ -111,6 +111,10 @@ const syntax: Readonly<Record<string, string>> = {
   pexpire: 'k ms [NX|XX|GT|LT]',
   expireat: 'k at [NX|XX|GT|LT]',
   pexpireat: 'k atms [NX|XX|GT|LT]',
+  // These run only outside transactions and scripts.
+  'session.setuser': 'k (user|user|user|nobody) [LIMIT n|LIMIT n REJECT|LIMIT n PREFIX prefix]',
+  'session.list': 'user [PREFIX prefix]',
+  'session.deluser': 'user [PREFIX prefix] [EXCEPT k]',
   // These are atomic only in a transaction or script.
   keys: 'pattern',
   scan: '0 [MATCH pattern] COUNT 1000 [TYPE HASH]',
@@ -175,6 +179,9 @@ const draws: Readonly<Record<string, (inputs: Inputs) => string | number | Words
   atms: (inputs) => inputs.timeMs() + inputs.state.wallOffsetMs,
   wait: ({ random }) => random.pick([0.005, 0.03, 0.2]),
   db: ({ random }) => random.below(2),
+  user: (inputs) => inputs.user(),
+  nobody: () => '',
+  prefix: ({ random }) => random.pick(['a', 'a/', 'a/1', 'b/']),
   pattern: ({ random }) => random.pick(['*', 'a/*', '*1']),
   lookup: ({ random }) => random.pick(['a/*', 'b/*', 'a/*->1']),
 };

@@ -5,6 +5,7 @@ import {
   encodeStreamRow,
   encodeValue,
   type Guard,
+  housekeepingDeletion,
   type Labels,
   type ListFilter,
   limits,
@@ -19,6 +20,7 @@ type Draw<T extends keyof Requests> = (inputs: Inputs) => RequestOf<T>;
 type Requests = Record<
   | TxnOperation['type']
   | ('save' | 'take' | 'txn' | 'load-members' | 'delete-by-user' | 'delete-unchanged' | 'revoke-sessions')
+  | ('set-user' | 'revoke-keys')
   | ('get' | 'meta' | 'touch-due' | 'read-members' | 'list' | 'count' | 'watch' | 'stats' | 'cleanup'),
   unknown
 >;
@@ -75,7 +77,18 @@ function branch(inputs: Inputs): TxnOperation[] {
   const types = inputs.random.pick([all, all, [inputs.random.pick(all)], ['store', 'delete'] as const]);
   // Occasionally test the limit on work per log entry: each increment rewrites its whole session.
   if (inputs.random.chance(0.02)) return Array(limits.txnOperationsMax).fill(sessionRequests.increment(inputs));
+  if (inputs.state.policies.length > 0 && inputs.random.chance(0.3)) return imported(inputs);
   return inputs.some(0, 3, () => sessionRequests[inputs.random.pick(types)](inputs));
+}
+
+/** How an import deletes or replaces a session. Neither is a logout. */
+function imported(inputs: Inputs): TxnOperation[] {
+  const id = live(inputs);
+  if (inputs.random.chance(0.5)) return housekeepingDeletion(id, ttl(inputs));
+  return [
+    { type: 'delete', ids: [id] },
+    { ...sessionRequests.store(inputs), id, userLimit: null },
+  ];
 }
 
 function filter(inputs: Inputs): ListFilter {
@@ -139,6 +152,15 @@ export const sessionRequests: { readonly [T in SessionOperation]: Draw<T> } = {
   delete: (inputs) => ({ type: 'delete', ids: inputs.some(1, 3, () => inputs.key()) }),
   'delete-by-user': (inputs) => ({ type: 'delete-by-user', user: inputs.user() }),
   'revoke-sessions': (inputs) => ({ type: 'revoke-sessions', user: inputs.user(), prefix: prefix(inputs) }),
+  'revoke-keys': (inputs) => ({
+    ...{ type: 'revoke-keys', user: inputs.user(), db: Number(inputs.random.chance(0.2)), prefix: prefix(inputs) },
+    exceptId: inputs.option() ? live(inputs) : null,
+  }),
+  'set-user'(inputs) {
+    const id = live(inputs);
+    const { user, userLimit } = labels(inputs, id);
+    return { type: 'set-user', id, user, userLimit };
+  },
   'delete-unchanged': (inputs) => ({
     type: 'delete-unchanged',
     sessions: inputs.some(1, 3, () => live(inputs)).map((id) => ({ id, revision: inputs.revision(id) })),

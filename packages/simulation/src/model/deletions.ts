@@ -1,9 +1,17 @@
 /** Which sessions a request is meant to delete, whether or not the cluster holds them. */
-import { type ClientCommand, idsOf, type RefreshCommand, type Request, type Scope } from '@holdfast/protocol';
+import {
+  type ClientCommand,
+  databaseOf,
+  idsOf,
+  type RefreshCommand,
+  type Request,
+  type Scope,
+} from '@holdfast/protocol';
 import { idOf } from '@holdfast/redis/values';
 import type { Resp } from '../redis/resp-client.ts';
 import { isWithin, type Session } from './history.ts';
 import type { Unit } from './redis-units.ts';
+import { userWriteOf } from './user-commands.ts';
 
 export type Deletion =
   | { readonly id: string }
@@ -21,12 +29,16 @@ export function acknowledgedBy(request: Request, result: object | undefined, sco
   if (request.type === 'take') return [{ id: request.id }];
   if (result === undefined || ('left' in result && result.left !== 0)) return [];
   if (request.type === 'delete') return request.ids.map((id) => ({ id }));
+  // With an exception, it counts as a login instead, which spares the session that survives it.
+  if (request.type === 'revoke-keys' && request.exceptId !== null) return [];
   if (request.type !== 'txn') return byUser(request, scope);
   const branch = 'succeeded' in result && result.succeeded ? request.thenDo : request.elseDo;
   return branch.flatMap((part) => acknowledgedBy(part, {}, scope));
 }
 
 export function acknowledgedByReply(unit: Unit, reply: Resp): Deletion[] {
+  const ofUser = userWriteOf(unit);
+  if (ofUser !== undefined) return typeof reply === 'number' ? acknowledgedBy(ofUser, {}, unit.principal.scope) : [];
   const replies = unit.isTransaction ? reply : [reply];
   if (!Array.isArray(replies)) return [];
   return unit.commands.flatMap(([name = '', ...keys], at) => {
@@ -53,11 +65,18 @@ function flushBy({ principal, database }: Unit, name: string): Deletion[] {
 export function possiblyByUser(command: ClientCommand | RefreshCommand, scope: Scope | undefined): Deletion[] {
   if (command.type === 'txn')
     return [...command.thenDo, ...command.elseDo].flatMap((part) => possiblyByUser(part, scope));
-  const labels = command.type === 'save' ? command.labels : command.type === 'store' ? command : null;
+  const labels = command.type === 'save' ? command.labels : 'userLimit' in command ? command : null;
   if (labels === null) return byUser(command, scope);
   const { user, userLimit } = labels;
   const endsOthers = userLimit?.sessions === 1 && userLimit.whenFull === 'drop-oldest';
-  return user !== null && endsOthers ? [{ user, prefix: userLimit.prefix ?? '', scope }] : [];
+  const within = command.type === 'set-user' ? (scope ?? { db: databaseOf(command.id), prefix: '' }) : scope;
+  return user !== null && endsOthers ? [{ user, prefix: userLimit.prefix ?? '', scope: within }] : [];
+}
+
+/** Whether a command that has run ends all of its user's sessions but one. */
+export function isLogin(command: ClientCommand | RefreshCommand, hasWritten: boolean): boolean {
+  if (command.type === 'revoke-keys') return command.exceptId !== null;
+  return hasWritten && ['store', 'save', 'set-user'].includes(command.type);
 }
 
 export function idsNamedBy(command: ClientCommand | RefreshCommand): readonly string[] {
@@ -66,5 +85,11 @@ export function idsNamedBy(command: ClientCommand | RefreshCommand): readonly st
 
 function byUser(request: Request | RefreshCommand, scope: Scope | undefined): Deletion[] {
   if (request.type === 'delete-by-user') return [{ user: request.user, prefix: '', scope }];
+  if (request.type === 'revoke-keys') {
+    const { user, db, prefix } = request;
+    const narrower = scope?.prefix.startsWith(prefix) ? scope : { db, prefix };
+    const isShared = scope === undefined || (scope.db === db && narrower.prefix.startsWith(scope.prefix));
+    return isShared ? [{ user, prefix: '', scope: narrower }] : [];
+  }
   return request.type === 'revoke-sessions' ? [{ user: request.user, prefix: request.prefix, scope }] : [];
 }

@@ -1,4 +1,4 @@
-import type { CollectionKind, CollectionMember, Scope } from '@holdfast/protocol';
+import type { CollectionKind, CollectionMember, PolicySettings, Scope } from '@holdfast/protocol';
 import { keyOf } from '@holdfast/redis/values';
 
 /** A session in the model. Never changed: a write makes a new one. */
@@ -20,12 +20,17 @@ export interface Session {
   readonly fieldRevisions: ReadonlyMap<string, number>;
 }
 
+export interface Policy extends PolicySettings {
+  readonly droppedTotal: number;
+}
+
 interface Time {
   readonly timeMs: number;
   /** Wall clock time minus log time. */
   readonly wallOffsetMs: number;
   /** The state machine version. */
   readonly version: number;
+  readonly policies: readonly Policy[];
 }
 
 /** The live sessions at one moment. */
@@ -33,6 +38,8 @@ export interface State extends Time {
   get(id: string): Session | undefined;
   /** May include the IDs of deleted and expired sessions. */
   ids(): Iterable<string>;
+  /** When the session was deleted under a policy, if it has been missing ever since. */
+  deletedAt(id: string): number | undefined;
 }
 
 /** The index of a state in the history. Each log entry, and each session write in it, adds a state. */
@@ -40,16 +47,24 @@ export type Position = number;
 
 /** Every state that the cluster has had. */
 export class History {
-  readonly #times: Time[] = [{ timeMs: 0, wallOffsetMs: 0, version: 0 }];
+  readonly #times: Time[] = [{ timeMs: 0, wallOffsetMs: 0, version: 0, policies: [] }];
   readonly #versions = new Map<string, { readonly position: Position; readonly session: Session | undefined }[]>();
+  readonly #deletions = new Map<string, { readonly position: Position; readonly deletedAt: number | undefined }[]>();
 
   get position(): Position {
     return this.#times.length - 1;
   }
 
-  add({ timeMs, wallOffsetMs, version }: Time, changes: Iterable<readonly [string, Session | undefined]> = []): void {
-    this.#times.push({ timeMs, wallOffsetMs, version });
+  /** @param deletions the new values of `deletedAt`. Storing a session also clears its value. */
+  add(
+    { timeMs, wallOffsetMs, version, policies }: Time,
+    changes: Iterable<readonly [string, Session | undefined]> = [],
+    deletions: Iterable<readonly [string, number | undefined]> = [],
+  ): void {
+    this.#times.push({ timeMs, wallOffsetMs, version, policies });
+    for (const [id, deletedAt] of deletions) this.#setDeletedAt(id, deletedAt);
     for (const [id, session] of changes) {
+      if (session !== undefined) this.#setDeletedAt(id, undefined);
       const versions = this.#versions.get(id) ?? [];
       versions.push({ position: this.position, session });
       this.#versions.set(id, versions);
@@ -64,11 +79,16 @@ export class History {
       timeMs,
       wallOffsetMs: time.wallOffsetMs,
       version: time.version,
+      policies: time.policies,
       get: (id) => {
         const session = this.#versions.get(id)?.findLast((version) => version.position <= position)?.session;
         return isLive(session, timeMs) ? session : undefined;
       },
       ids: () => this.#versions.keys(),
+      deletedAt: (id) => {
+        const isStored = this.#versions.get(id)?.findLast((version) => version.position <= position)?.session;
+        return isStored ? undefined : this.#deletions.get(id)?.findLast((each) => each.position <= position)?.deletedAt;
+      },
     };
   }
 
@@ -85,6 +105,13 @@ export class History {
       const end = versions[at + 1]?.position ?? this.position;
       return session !== undefined && end >= after && !isLive(session, (this.#times[end] as Time).timeMs);
     });
+  }
+
+  #setDeletedAt(id: string, deletedAt: number | undefined): void {
+    const deletions = this.#deletions.get(id) ?? [];
+    if (deletions.at(-1)?.deletedAt === deletedAt) return;
+    deletions.push({ position: this.position, deletedAt });
+    this.#deletions.set(id, deletions);
   }
 }
 

@@ -17,6 +17,7 @@ import type { Resp } from '../redis/resp-client.ts';
 import type { Position } from './history.ts';
 import { callOf, type Unit } from './redis-units.ts';
 import type { Expected } from './session-writes.ts';
+import { userWriteOf } from './user-commands.ts';
 
 /** One execution of a request in the log. */
 export interface Application {
@@ -134,6 +135,8 @@ export function nameOfCommand(command: Command, scope?: Scope): string {
 export function nameOfUnit(unit: Unit): string {
   const { principal, database, commands, isTransaction } = unit;
   const [words = []] = commands;
+  const ofUser = userWriteOf(unit);
+  if (ofUser !== undefined) return nameOfCommand(ofUser, principal.scope);
   const plain = isTransaction || !/^(set|setex|p?expire|del|unlink)$/.test(words[0] ?? '') ? undefined : plainOf(unit);
   if (plain !== undefined) return nameOfCommand(plain);
   return `${principal.name} ${principal.role} ${principal.scope?.prefix} ${database} ${isTransaction} ${commands.join('\n')}`;

@@ -9,6 +9,7 @@ import {
   limits,
   type RefreshCommand,
   type RequestIdentity,
+  type RequestOf,
   type Scope,
   scopeOfCommand,
 } from '@holdfast/protocol';
@@ -17,10 +18,12 @@ import type { ApplyObserver, Reply, SessionMachine } from '@holdfast/sessions';
 import { Violation } from '../invariants/violation.ts';
 import { isRefusal, type Resp } from '../redis/resp-client.ts';
 import { matches, show } from './compare.ts';
-import { type Deletion, idsNamedBy, possiblyByUser } from './deletions.ts';
+import { type Deletion, idsNamedBy, isLogin, possiblyByUser } from './deletions.ts';
 import { History, isWithin, type Position } from './history.ts';
 import { Account, nameOfCommand, nameOfUnit } from './ledger.ts';
 import { describeKey, keyOfSession, PlainKeyspace } from './plain-keyspace.ts';
+import { staysDeleted } from './policies.ts';
+import { PolicyHistory } from './policy-history.ts';
 import { isSameReply, respOf, scripts, service, type Unit, UnitRun, withScriptText } from './redis-units.ts';
 import { type Restore, RestoreOracle, type RevisionOf } from './restore-oracle.ts';
 import { type Expected, Write } from './session-writes.ts';
@@ -54,6 +57,7 @@ interface Step {
 export class Model {
   readonly #history = new History();
   readonly oracle = new RestoreOracle(this.#history);
+  readonly policies = new PolicyHistory(this.#history);
   /** The points in the history to which a backup can be restored, in order. */
   readonly points: Point[] = [];
   /** The running nodes' state machines. If a restore may either keep or drop a session, the model copies their choice. */
@@ -125,11 +129,14 @@ export class Model {
     this.#inputs.set(requestIdOf(identity), input);
   }
 
-  readonly observer: ApplyObserver = (index, state, revisionOf) => {
+  readonly observer: ApplyObserver = (index, state, revisionOf, tombstoneOf) => {
     if (index <= this.#index || this.#isLost) return undefined;
     this.#completeRestore(state.restore?.phase === 'done', revisionOf);
+    // Policies outlast a recovery that drops all sessions, after which a new model begins.
+    const policies = this.#index === 0 ? state.policies.list(0) : this.#history.at().policies;
     this.#index = index;
-    this.#history.add({ timeMs: state.logTimeMs, wallOffsetMs: state.wallOffsetMs, version: state.version });
+    this.#history.add({ timeMs: state.logTimeMs, wallOffsetMs: state.wallOffsetMs, version: state.version, policies });
+    this.policies.settle(tombstoneOf);
     let { revision } = state;
     const isStored = (id: string): boolean => revisionOf(id) !== undefined;
     this.#addPoint(revision);
@@ -137,6 +144,7 @@ export class Model {
       try {
         const step = { identity, reply, revision: revision + 1, isStored, version: state.version };
         if ('type' in command && !this.#isLost) this.#follow(command, step, state.revision > revision);
+        this.policies.settle(tombstoneOf);
       } catch (error) {
         this.#fail(error);
       }
@@ -156,6 +164,10 @@ export class Model {
       );
       const isRevived =
         keyspace.ended.has(id) && session && session.createdRevision === before.get(id)?.createdRevision;
+      if (expected === actual && keyspace.staysDeleted(id) !== staysDeleted(after, id)) {
+        const problem = keyspace.staysDeleted(id) ? 'can be created again' : 'stays deleted';
+        throw new Violation('effects match the model', `after ${describe()}, ${show(id)} ${problem}`);
+      }
       if (expected === actual && !isRevived) continue;
       const problem = isRevived ? 'the session that was deleted' : `${show(actual)}; expected ${show(expected)}`;
       throw new Violation('effects match the model', `after ${describe()}, ${show(id)} holds ${problem}`);
@@ -175,6 +187,9 @@ export class Model {
     const { revision } = this.points.at(-1) as Point;
     try {
       this.oracle.complete(restore, revision, revisionOf);
+      const state = this.#history.at();
+      if (restore.mode === 'replace')
+        this.policies.noteRemovals([...state.ids()].filter((id) => state.deletedAt(id) === undefined));
       if (restore.outcome?.restored.size) this.restoredAfter.push(revision);
       // The restore has raised the revision by an unknown amount. Adding 0.5 sorts this point after the old revision.
       this.#addPoint(revision + 0.5);
@@ -194,6 +209,12 @@ export class Model {
     if (!reply.ok) return;
     const { revision } = reply.answer as { revision: number };
     if (revision > 0) this.oracle.cutoff = this.positionAt((point) => point.revision <= revision);
+    this.policies.noteCutoff(revision);
+  }
+
+  #followPolicy(command: RequestOf<'set-policy' | 'remove-policy'>, { reply }: Step): void {
+    if (reply.ok && !matches({ existed: this.policies.change(command) }, reply.answer))
+      throw new Violation('replies match the model', `${show(command)} returns ${show(reply)}`);
   }
 
   #follow(command: Command, step: Step, hasChanged: boolean): void {
@@ -210,6 +231,7 @@ export class Model {
     else if (command.type === 'flush') this.oracle.flushed();
     else if (command.type === 'set-wall-offset')
       this.#history.add({ ...this.#history.at(), wallOffsetMs: command.wallOffsetMs });
+    else if (command.type === 'set-policy' || command.type === 'remove-policy') this.#followPolicy(command, step);
     else if (command.type === 'effects') this.#followEffects(command, step);
     else if (command.type === 'evict') this.#followRemovals(command.ids, step);
     else if (command.type === 'scoped-write' || command.type === 'scoped-delete')
@@ -253,9 +275,9 @@ export class Model {
         `${show(command)} returns ${show(reply)}; expected ${show(expected)}`,
       );
     }
+    if (write.isRefused) this.policies.counts.refusedCreations += 1;
     const order = this.#commit(write, step, idsNamedBy(command), possiblyByUser(command, scope));
-    if ((command.type === 'store' || command.type === 'save') && write.changes.size > 0)
-      this.oracle.loggedIn(possiblyByUser(command, scope));
+    if (isLogin(command, write.changes.size > 0)) this.oracle.loggedIn(possiblyByUser(command, scope));
     this.#accounts
       .get(nameOfCommand(command, scope))
       ?.apply({ order, hasWritten: write.changes.size > 0, expected, isPartial: left > 0 });
@@ -263,7 +285,8 @@ export class Model {
 
   /** A deletion by user can miss unindexed sessions. Before version 4, it also stops at a byte limit. */
   #mayMissSessions(command: ClientCommand | RefreshCommand, { version, revision }: Step): boolean {
-    if (command.type !== 'delete-by-user' && command.type !== 'revoke-sessions') return false;
+    if (command.type !== 'delete-by-user' && command.type !== 'revoke-sessions' && command.type !== 'revoke-keys')
+      return false;
     const inEveryScope = new Write(this.#history.at(), revision);
     inEveryScope.run({ type: 'delete-by-user', user: command.user });
     return version < 4 || inEveryScope.changes.size > limits.sessionsPerUserMax;
@@ -287,10 +310,12 @@ export class Model {
   #followRemovals(ids: readonly string[], step: Step): void {
     const write = new Write(this.#history.at(), step.revision);
     write.remove(ids.filter((id) => !step.isStored(id)));
+    write.deletions.clear();
     this.#commit(write, step);
+    this.policies.noteRemovals(write.changes.keys());
   }
 
-  #followEffects({ operations, output, revision }: EffectsCommand, step: Step): void {
+  #followEffects({ operations, causes, output, revision }: EffectsCommand, step: Step): void {
     if (!step.reply.ok || (step.reply.answer as EffectsResult).outcome !== 'applied') return;
     // A batch of plain SETs is logged without running on the leader, so treat each as a native store.
     if (revision === null && operations.every(({ type }) => type === 'store')) {
@@ -306,6 +331,10 @@ export class Model {
     const keyspace = new PlainKeyspace(this.#history.at());
     const write = new Write(this.#history.at(), step.revision);
     write.applyEffects(operations);
+    const dropped = causes.flatMap(({ id, cause }) => (cause === 'dropped' ? id : []));
+    if (write.dropped.length > 0)
+      throw new Violation('effects match the model', `the leader creates ${show(write.dropped)}, which stay deleted`);
+    write.dropped.push(...dropped);
     const named = operations.flatMap((effect) => idsNamedBy(effect.type === 'collection' ? effect.store : effect));
     const position = this.#commit(write, step, named);
     const units = this.#unitsOf(step.identity);
@@ -316,10 +345,25 @@ export class Model {
     for (const [i, reply] of replies.entries()) {
       const unit = units[i];
       if (unit === undefined || !(isWhole || this.#accounts.has(nameOfUnit(unit)))) continue;
-      this.#followUnit(keyspace, unit, reply, position - 1 + (i + 1) / replies.length);
+      if (reply instanceof Error && reply.message.includes('stays deleted')) this.#checkRefusal(unit, position - 1);
+      else this.#followUnit(keyspace, unit, reply, position - 1 + (i + 1) / replies.length);
     }
     const changed = isWhole ? write.changes.keys() : [];
-    this.checkKeys(keyspace, position, changed, () => show(units.map((unit) => unit?.commands)));
+    const describe = (): string => show(units.map((unit) => unit?.commands));
+    this.checkKeys(keyspace, position, changed, describe);
+    // Commands that are executed together count one dropped write for each key.
+    if (isWhole && !matches([...keyspace.dropped].sort(), dropped.sort()))
+      throw new Violation('dropped writes are counted', `${describe()} count ${show(dropped)}`);
+  }
+
+  /** Refused commands precede all others of their batch, so they have seen the state at `position`. */
+  #checkRefusal(unit: Unit, position: Position): void {
+    const run = new UnitRun(new PlainKeyspace(this.#history.at(position)), unit, true);
+    run.expect(undefined);
+    this.policies.counts.refusedCreations += 1;
+    // Without its reply, the model cannot tell which members SPOP has removed.
+    if (run.refusedId === undefined && !unit.commands.flat().includes('spop'))
+      throw new Violation('errors are true', `${show(unit.commands)} is refused, but creates no deleted key`);
   }
 
   #followUnit(keyspace: PlainKeyspace, unit: Unit, reply: Resp, order: number): void {
@@ -327,7 +371,13 @@ export class Model {
     // Skip the internal command behind WAIT, because the model does not track replication.
     if (unit.commands[0]?.[0] === 'replicas-at') return;
     const writtenBefore = [...keyspace.written];
-    const expected = new UnitRun(keyspace, unit, true).expect(reply);
+    const run = new UnitRun(keyspace, unit, true);
+    const expected = run.expect(reply);
+    if (run.refusedId !== undefined)
+      throw new Violation(
+        'no lock on a deleted key',
+        `${show(unit.commands)} returns ${show(reply)} for ${run.refusedId}`,
+      );
     if (!isSameReply(expected, reply)) {
       throw new Violation(
         'replies match the model',
@@ -357,17 +407,24 @@ export class Model {
       // clients.
       if (calls.some((call) => call.database !== database)) return undefined;
       const principal = this.tokens.get(requester.principal.name) ?? requester.principal;
-      return { principal, database, commands, isTransaction: watched !== undefined };
+      return {
+        principal,
+        database,
+        commands,
+        isTransaction: watched !== undefined,
+        watched: watched?.map(({ id }) => id),
+      };
     });
   }
 
   #commit(
-    { changes, events }: Write,
+    { changes, events, deletions, dropped }: Write,
     { revision }: Step,
     named: readonly string[] = [],
     byUser: readonly Deletion[] = [],
   ): Position {
-    this.#history.add(this.#history.at(), changes);
+    this.#history.add({ ...this.#history.at(), policies: this.policies.afterDrops(dropped) }, changes, deletions);
+    this.policies.noteDeletions(deletions, revision);
     this.oracle.written(named, changes, byUser);
     for (const event of events) this.events.push({ ...event, revision });
     return this.#history.position;

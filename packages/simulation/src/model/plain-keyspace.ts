@@ -16,6 +16,7 @@ import {
 } from '@holdfast/redis/simulated';
 import { decodeText, decodeValue, encodeText, ReplyError, typeOf } from '@holdfast/redis/values';
 import type { Session, State } from './history.ts';
+import { isDeletion, policyOf, staysDeleted } from './policies.ts';
 import { changeMembers } from './trees.ts';
 
 type Hash = Map<string, Uint8Array>;
@@ -49,6 +50,12 @@ export class PlainKeyspace {
   /** The key of each change, in order. `ended` holds the keys that were deleted at some point. */
   readonly written: string[] = [];
   readonly ended = new Set<string>();
+  /** The keys that a policy has kept a command from creating. */
+  readonly dropped = new Set<string>();
+  /** The keys that commands have deleted under a policy. */
+  readonly #deleted = new Set<string>();
+  /** For each key that the running command has changed, whether it existed before. */
+  readonly #existed = new Map<string, boolean>();
   readonly #state: State;
 
   constructor(state: State) {
@@ -59,6 +66,28 @@ export class PlainKeyspace {
 
   has(id: string): boolean {
     return this.#get(id) !== undefined;
+  }
+
+  /** Does nothing, because the model applies policies itself, in `applyPolicies`. */
+  endCommand(): void {}
+
+  /** Call it after each command. Discards the keys that it created although they stay deleted, and returns them. */
+  applyPolicies(): string[] {
+    const dropped = [...this.#existed].flatMap(([id, existed]) => {
+      if (existed && !this.has(id) && isDeletion(this.#state, id, this.#state.get(id)?.tags ?? []))
+        this.#deleted.add(id);
+      return !existed && this.has(id) && this.#wasDeleted(id) ? id : [];
+    });
+    this.#existed.clear();
+    for (const id of dropped) {
+      this.keys.set(id, undefined);
+      this.dropped.add(id);
+    }
+    return dropped;
+  }
+
+  staysDeleted(id: string): boolean {
+    return !this.has(id) && this.#wasDeleted(id);
   }
 
   touch(id: string): boolean {
@@ -134,8 +163,9 @@ export class PlainKeyspace {
   /** @param expiresAt undefined keeps the current expiry */
   set(id: string, given: Buffer | EncodedValue, expiresAt?: number | null): void {
     const value = valueOfData(given instanceof EncodedValue ? given.data : encodeText(given));
+    const user = (policyOf(this.#state, id) && this.#get(id)?.user) ?? null;
     if (expiresAt === undefined) this.#changed(id, value, 1);
-    else this.#put(id, { value, expiresAt, user: null, endsAt: null });
+    else this.#put(id, { value, expiresAt, user, endsAt: null });
   }
 
   setSum(id: string, sum: Buffer): Buffer | undefined {
@@ -172,6 +202,10 @@ export class PlainKeyspace {
     this.#put(to, { value: { type, content: copy } as Value, expiresAt: key.expiresAt, user: null, endsAt: null });
   }
 
+  #wasDeleted(id: string): boolean {
+    return this.#deleted.has(id) || staysDeleted(this.#state, id);
+  }
+
   #get(id: string): Key | undefined {
     if (!this.keys.has(id)) this.keys.set(id, keyOfSession(this.#state.get(id)));
     return this.keys.get(id);
@@ -191,6 +225,7 @@ export class PlainKeyspace {
   #put(id: string, key: Key | undefined): void {
     const isLive = key !== undefined && (key.expiresAt === null || key.expiresAt > this.nowMs);
     if (!isLive) this.ended.add(id);
+    if (!this.#existed.has(id)) this.#existed.set(id, this.has(id));
     this.keys.set(id, isLive ? key : undefined);
     this.written.push(id);
   }

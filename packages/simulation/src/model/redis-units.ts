@@ -15,6 +15,8 @@ export interface Unit {
   readonly database: number;
   readonly commands: readonly Words[];
   readonly isTransaction: boolean;
+  /** The IDs that a transaction has watched. */
+  readonly watched?: readonly string[] | undefined;
 }
 
 /**
@@ -61,6 +63,18 @@ const candidates: Readonly<Record<string, (key: string) => Words>> = {
 };
 /** The columns that hold idle times, in the rows of XPENDING and XINFO CONSUMERS. */
 const idleTimes: Readonly<Record<string, readonly number[]>> = { xpending: [2], CONSUMERS: [5, 7] };
+/**
+ * Tells whether a command that has created a key depends on its absence, given its arguments after the first.
+ * The mixed workload never uses these options' names as values.
+ */
+const conditions: Readonly<Record<string, (options: Words) => boolean>> = {
+  ...Object.fromEntries(['setnx', 'msetnx', 'hsetnx', 'renamenx', 'getset', 'move'].map((name) => [name, () => true])),
+  set: (options) => ['NX', 'GET', 'IFNE'].some((option) => options.includes(option)),
+  msetex: (options) => options.includes('NX'),
+  zadd: (options) => options.includes('NX'),
+  copy: (options) => !options.includes('REPLACE'),
+  restore: (options) => !options.includes('REPLACE'),
+};
 const writer = new ReplyWriter();
 
 export function respOf(reply: Reply): Resp {
@@ -77,6 +91,10 @@ export function callOf({ principal, database }: Unit, words: Words): Call {
 
 /** Computes the expected reply to a command, script or transaction. If several are valid, it prefers the actual one. */
 export class UnitRun {
+  /** A key that stays deleted, and that the unit has tried to create only because it was missing. */
+  refusedId: string | undefined;
+  /** The keys that the unit has read or watched. */
+  readonly #tested: Set<string>;
   readonly #keyspace: PlainKeyspace;
   readonly #unit: Unit;
   readonly #isTimeExact: boolean;
@@ -87,6 +105,7 @@ export class UnitRun {
     this.#keyspace = keyspace;
     this.#unit = unit;
     this.#isTimeExact = isTimeExact;
+    this.#tested = new Set(unit.watched);
   }
 
   expect(actual: Resp): Resp {
@@ -134,10 +153,15 @@ export class UnitRun {
       if (this.#isReadOnly && executableOf(Buffer.from(words[0] ?? '')).access !== 'read') return new Error('ERR');
       const call = callOf(this.#unit, words);
       const run = onlySamples ? callOf(this.#unit, words.with(0, 'srandmember')) : call;
+      if (call.isRead) for (const id of call.keys) this.#tested.add(id);
       return respOf(run.run(this.#keyspace as unknown as Keyspace));
     } catch (error) {
       if (error instanceof ReplyError) return error;
       throw error;
+    } finally {
+      const isConditional = conditions[words[0] ?? '']?.(words.slice(2)) === true;
+      const dropped = this.#keyspace.applyPolicies();
+      this.refusedId ??= dropped.find((id) => isConditional || this.#tested.has(id));
     }
   }
 }

@@ -41,7 +41,11 @@ export type Watched = ReadonlyMap<string, Position>;
  * The first position in the window whose state satisfies `fits`. A state older than `earliestMs` must also satisfy it
  * without the sessions that have expired by `earliestMs`.
  */
-function firstFit({ history }: Model, { from, to, earliestMs }: Window, fits: (state: State, at: Position) => boolean) {
+export function firstFit(
+  { history }: Model,
+  { from, to, earliestMs }: Window,
+  fits: (state: State, at: Position) => boolean,
+) {
   for (let position = Math.ceil(from); position <= to; position += 1) {
     const state = history.at(position);
     if (fits(state, position) && (state.timeMs >= earliestMs || fits(history.at(position, earliestMs), position)))
@@ -50,7 +54,7 @@ function firstFit({ history }: Model, { from, to, earliestMs }: Window, fits: (s
   return undefined;
 }
 
-function unexplained(request: unknown, actual: unknown, expected: unknown, { from, to }: Window): Violation {
+export function unexplained(request: unknown, actual: unknown, expected: unknown, { from, to }: Window): Violation {
   const states = `${to - Math.ceil(from) + 1} states during the call`;
   return new Violation(
     'linearizability',
@@ -77,7 +81,7 @@ export function checkResponse(
     firstFit(model, window, (state) => {
       const write = new Write(state, Number.NaN, scope);
       expected = isWrite(request) ? write.run(request as ClientCommand) : expectedRead(request, state);
-      return write.changes.size === 0 && matches(expected, actual);
+      return write.changes.size === 0 && write.dropped.length === 0 && matches(expected, actual);
     });
   if (position === undefined) throw unexplained(request, actual, expected, window);
   account?.end(application?.hasWritten === true, () => show(actual));

@@ -2,6 +2,7 @@
 import {
   type ClientCommand,
   type CollectionKind,
+  databaseOf,
   dataOfFields,
   decodeMemberChanges,
   decodeNumber,
@@ -20,6 +21,7 @@ import {
   type UserLimit,
 } from '@holdfast/protocol';
 import { isLive, isWithin, type Session, type State } from './history.ts';
+import { isDeletion, policyOf, staysDeleted } from './policies.ts';
 import { changeTree } from './trees.ts';
 
 /** An expected result or failure. Omitted fields are not compared. */
@@ -42,6 +44,14 @@ export class Write {
   readonly changes = new Map<string, Session | undefined>();
   /** The events that a watch must report, except touches and expiries. */
   readonly events: { readonly type: string; readonly id: string; readonly user: string | null }[] = [];
+  /** The sessions that this command has deleted under a policy, with the time. */
+  readonly deletions = new Map<string, number>();
+  /** The ID of each write that a policy has dropped. */
+  readonly dropped: string[] = [];
+  /** A policy has refused the command. */
+  isRefused = false;
+  /** The sessions on which the running transaction depends. */
+  #guarded: readonly string[] = [];
   readonly #state: State;
   readonly #revision: number;
   readonly #scope: Scope | undefined;
@@ -61,7 +71,9 @@ export class Write {
     } catch (error) {
       if (!(error instanceof ExpectedFailure)) throw error;
       this.changes.clear();
+      this.deletions.clear();
       this.events.length = 0;
+      this.dropped.length = 0;
       return { ok: false, failure: error.failure };
     }
   }
@@ -81,6 +93,7 @@ export class Write {
       const session = this.#get(id);
       if (session === undefined) continue;
       this.changes.set(id, undefined);
+      if (isDeletion(this.#state, id, session.tags)) this.deletions.set(id, this.#state.timeMs);
       this.events.push({ type: 'delete', id, user: session.user });
       deleted += 1;
     }
@@ -109,6 +122,7 @@ export class Write {
       case 'regenerate': {
         const session = this.#require(command.id);
         this.#requireRevision(command.newId, null);
+        this.#isDropped(command.newId, true);
         this.remove([command.id]);
         const fields = { storedRevision: this.#revision, fieldRevisions: new Map() };
         return this.#put(command.newId, { ...session, ...fields, createdRevision: this.#revision });
@@ -133,7 +147,14 @@ export class Write {
         const prefix = 'prefix' in command ? command.prefix : '';
         return { deleted: this.remove(this.#idsOf(command.user).filter((id) => id.startsWith(prefix))), left: 0 };
       }
+      case 'revoke-keys': {
+        const ids = this.#idsOf(command.user).filter((id) => id !== command.exceptId && isWithin(command, id));
+        return { deleted: this.remove(ids), left: 0 };
+      }
+      case 'set-user':
+        return { outcome: this.#setUser(command) };
       case 'txn': {
+        this.#guarded = command.guards.map(({ id }) => id);
         const succeeded = command.guards.every((guard) => this.#holds(guard));
         const branch = succeeded ? command.thenDo : command.elseDo;
         return { succeeded, results: branch.map((part) => ({ operation: part.type, answer: this.#run(part) })) };
@@ -150,8 +171,13 @@ export class Write {
     if (ifAbsent || ifRevision !== null) this.#requireRevision(id, ifRevision);
     const before = this.#get(id);
     const kept = command.keepTtl ? before : undefined;
-    const { user, tags, ttlMs, lifetimeMs } = kept ?? command;
-    this.#admit(id, user, command.userLimit);
+    const { tags, ttlMs, lifetimeMs } = kept ?? command;
+    // Under a policy, a write that looks like a Redis SET keeps the user.
+    const isSet = command.user === null && ifRevision === null && isString(content.data);
+    const { user } = kept ?? (isSet && before && policyOf(this.#state, id) ? before : command);
+    const isDropped = this.#isDropped(id, ifAbsent);
+    if (!isDropped && !this.#admit(id, user, command.userLimit))
+      throw new ExpectedFailure({ code: 'USER_LIMIT', user });
     const { createdAt = this.#state.timeMs, createdRevision = this.#revision } = before ?? {};
     const { data, tree } = content;
     const revision = this.#revision;
@@ -159,7 +185,29 @@ export class Write {
       ...{ data, tree, user, tags, ttlMs, lifetimeMs, createdAt, expiresAt: kept?.expiresAt ?? null },
       ...{ revision, createdRevision, storedRevision: revision, fieldRevisions: new Map() },
     };
-    return this.#put(id, kept === undefined ? this.#restarted(session) : session);
+    const stored = kept === undefined ? this.#restarted(session) : session;
+    return isDropped ? metadataOf(stored) : this.#put(id, stored);
+  }
+
+  /** Whether a policy drops the creation of a session. A command that has removed it itself only replaces it. */
+  #isDropped(id: string, isConditional: boolean): boolean {
+    if (this.changes.has(id) || !staysDeleted(this.#state, id)) return false;
+    this.isRefused = isConditional || this.#guarded.includes(id);
+    if (this.isRefused) throw new ExpectedFailure({ code: 'VALIDATION' });
+    this.dropped.push(id);
+    return true;
+  }
+
+  #setUser({ id, user, userLimit }: RequestOf<'set-user'>): string {
+    if (user !== null && policyOf(this.#state, id) === undefined) throw new ExpectedFailure({ code: 'VALIDATION' });
+    const session = this.#get(id);
+    if (session === undefined) return 'missing';
+    if (!this.#admit(id, user, userLimit, (other) => databaseOf(other) === databaseOf(id))) {
+      this.remove([id]);
+      return 'rejected';
+    }
+    if (session.user !== user) this.#put(id, { ...session, user });
+    return 'set';
   }
 
   /**
@@ -189,7 +237,7 @@ export class Write {
     }).length;
     if (policy === 'reject' && conflicts > 0) this.#requireRevision(id, null);
     const { user, tags } = labels ?? before;
-    this.#admit(id, user, labels?.userLimit ?? null);
+    if (!this.#admit(id, user, labels?.userLimit ?? null)) throw new ExpectedFailure({ code: 'USER_LIMIT', user });
     const [ttlMs, lifetimeMs] = [expiry.ttlMs ?? before.ttlMs, expiry.lifetimeMs ?? before.lifetimeMs];
     const isSame = ttlMs === before.ttlMs && lifetimeMs === before.lifetimeMs && user === before.user;
     const revision = isSame && tags.join() === before.tags.join() ? after.revision : this.#revision;
@@ -214,6 +262,7 @@ export class Write {
     if (base !== null && (source?.revision !== base.revision || source.tree === undefined))
       throw new ExpectedFailure({ code: 'NOT_FOUND', id: base.id });
     this.#requireRevision(id, ifRevision);
+    this.#isDropped(id, true);
     if (source !== undefined && source.tree?.kind !== kind) throw new ExpectedFailure({ code: 'VALIDATION' });
     if (base !== null && base.id !== id) this.remove([base.id]);
     const size = source?.tree?.members.length ?? 0;
@@ -226,15 +275,16 @@ export class Write {
     return this.#storeTree(store, kind, base?.id ?? null, changes);
   }
 
-  /** Enforces the per-user session limit before `user` gets a session. */
-  #admit(id: string, user: string | null, limit: UserLimit | null): void {
-    if (user === null || limit === null || this.#get(id)?.user === user) return;
-    const others = this.#idsOf(user).filter((other) => other.startsWith(limit.prefix ?? ''));
-    if (others.length < limit.sessions) return;
-    if (limit.whenFull === 'reject') throw new ExpectedFailure({ code: 'USER_LIMIT', user });
+  /** Enforces the per-user session limit before `user` gets a session. Returns false if it rejects the session. */
+  #admit(id: string, user: string | null, limit: UserLimit | null, isCounted = (_id: string) => true): boolean {
+    if (user === null || limit === null || this.#get(id)?.user === user) return true;
+    const others = this.#idsOf(user).filter((other) => other.startsWith(limit.prefix ?? '') && isCounted(other));
+    if (others.length < limit.sessions) return true;
+    if (limit.whenFull === 'reject') return false;
     const age = (other: string): number => this.#get(other)?.createdRevision ?? 0;
     others.sort((a, b) => age(a) - age(b) || (a < b ? -1 : 1));
     this.remove(others.slice(0, others.length + 1 - limit.sessions));
+    return true;
   }
 
   #idsOf(user: string): string[] {
@@ -295,6 +345,7 @@ export class Write {
     const after = { ...session, revision: this.#revision };
     this.events.push({ type: this.#get(id) === undefined ? 'create' : 'update', id, user: after.user });
     this.changes.set(id, after);
+    this.deletions.delete(id);
     return metadataOf(after);
   }
 
@@ -323,6 +374,11 @@ export function metadataOf({ createdAt, expiresAt, ttlMs, lifetimeMs, revision, 
 
 function isMap({ data: [token = 0] }: Session): boolean {
   return token >> 4 === 0x8 || token === 0xde || token === 0xdf;
+}
+
+/** Whether the data is text or bytes. */
+function isString([token = 0]: Uint8Array): boolean {
+  return token >> 5 === 0b101 || [0xc4, 0xc5, 0xc6, 0xd9, 0xda, 0xdb].includes(token);
 }
 
 function fieldsOf(session: Session): Fields {

@@ -1,12 +1,13 @@
 import { membershipBugs } from './membership.ts';
 import type { PlantedBug } from './planted-bug.ts';
+import { policyBugs } from './policies.ts';
 import { raftBugs } from './raft.ts';
 import { redisBugs } from './redis.ts';
 import { requestBugs } from './requests.ts';
 import { sessionBugs } from './sessions.ts';
 import { storageBugs } from './storage.ts';
 
-/** One bug for each invariant. More would measure little, because the seeds get tuned on them. */
+/** One bug for each invariant, and the traps of policies. More would measure little, because the seeds get tuned on them. */
 export const plantedBugs: readonly PlantedBug[] = [
   ...raftBugs,
   ...membershipBugs,
@@ -14,4 +15,5 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...sessionBugs,
   ...requestBugs,
   ...redisBugs,
+  ...policyBugs,
 ];

@@ -110,6 +110,11 @@ export function newCounts() {
     unknown: 0,
     /** Native and HTTP writes refused for lack of disk space or memory. */
     noSpace: 0,
+    /** Writes that a policy dropped, and conditional ones that it refused. */
+    droppedWrites: 0,
+    refusedCreations: 0,
+    /** Deletions under a policy whose tombstones a cutoff dropped. */
+    forgottenDeletions: 0,
     quotaRefusals: 0,
     quotaEvictions: 0,
     cacheShrinks: 0,

@@ -1,0 +1,55 @@
+/** What the Redis commands SESSION.SETUSER, SESSION.LIST and SESSION.DELUSER mean, in terms of native operations. */
+import type { RequestOf, Scope, UserLimit } from '@holdfast/protocol';
+import { idOf } from '@holdfast/redis/values';
+import type { Resp } from '../redis/resp-client.ts';
+import type { Unit, Words } from './redis-units.ts';
+import type { Expected } from './session-writes.ts';
+
+export function isUserCommand({ commands, isTransaction }: Unit): boolean {
+  return !isTransaction && commands[0]?.[0]?.startsWith('session.') === true;
+}
+
+/** The write that a command sends, if any. */
+export function userWriteOf(unit: Unit): RequestOf<'set-user' | 'revoke-keys'> | undefined {
+  if (!isUserCommand(unit)) return undefined;
+  const { database, commands } = unit;
+  const [name, first = '', second = '', ...options] = commands[0] ?? [];
+  const idOfKey = (key: string): string => idOf(database, Buffer.from(key, 'latin1'));
+  if (name === 'session.setuser') {
+    const userLimit = second === '' ? null : limitOf(options, database);
+    return { type: 'set-user', id: idOfKey(first), user: second || null, userLimit };
+  }
+  if (name !== 'session.deluser') return undefined;
+  const kept = optionOf([second, ...options], 'EXCEPT');
+  return { type: 'revoke-keys', user: first, ...keysOf(unit), exceptId: kept === undefined ? null : idOfKey(kept) };
+}
+
+/** The keys that SESSION.LIST or SESSION.DELUSER covers: those that have both its prefix and the token's. */
+export function keysOf({ principal, database, commands }: Unit): Scope {
+  const [given, allowed] = [optionOf(commands[0]?.slice(2) ?? [], 'PREFIX') ?? '', principal.scope?.prefix ?? ''];
+  return { db: database, prefix: allowed.startsWith(given) ? allowed : given };
+}
+
+/** The native result that a reply to SESSION.SETUSER or SESSION.DELUSER stands for. */
+export function resultOf({ type }: RequestOf<'set-user' | 'revoke-keys'>, reply: Resp): Expected {
+  if (typeof reply === 'number')
+    return {
+      ok: true,
+      answer: type === 'set-user' ? { outcome: ['missing', 'set'][reply] } : { deleted: reply, left: 0 },
+    };
+  const message = String((reply as Error).message);
+  if (message.startsWith('USERLIMIT ')) return { ok: true, answer: { outcome: 'rejected' } };
+  return { ok: false, failure: { code: message.includes('no policy covers') ? 'VALIDATION' : message } };
+}
+
+function limitOf(options: Words, database: number): UserLimit | null {
+  const sessions = optionOf(options, 'LIMIT');
+  if (sessions === undefined) return null;
+  const prefix = idOf(database, Buffer.from(`${optionOf(options, 'PREFIX') ?? ''}.`)).slice(0, -1);
+  const whenFull = options.includes('REJECT') ? 'reject' : 'drop-oldest';
+  return { sessions: Number(sessions), whenFull, ...(prefix !== '' && { prefix }) };
+}
+
+function optionOf(options: Words, name: string): string | undefined {
+  return options.includes(name) ? options[options.indexOf(name) + 1] : undefined;
+}

@@ -1,0 +1,52 @@
+/** Checks the replies to SESSION.SETUSER, SESSION.LIST and SESSION.DELUSER. */
+import { idOf } from '@holdfast/redis/values';
+import { Violation } from '../invariants/violation.ts';
+import type { Resp } from '../redis/resp-client.ts';
+import { show } from './compare.ts';
+import { isWithin, type Position, type State } from './history.ts';
+import type { Account } from './ledger.ts';
+import type { Model } from './model.ts';
+import type { Unit } from './redis-units.ts';
+import { checkResponse, firstFit, unexplained, type Window } from './replies.ts';
+import { keysOf, resultOf, userWriteOf } from './user-commands.ts';
+
+/** Like `checkReply`. @throws {Violation} */
+export function checkUserReply(model: Model, unit: Unit, reply: Resp, window: Window, account: Account): Position {
+  const { name, role, scope } = unit.principal;
+  const write = userWriteOf(unit);
+  if (write === undefined) {
+    checkList(model, unit, reply, window);
+    account.end(false, () => show(reply));
+    return window.from;
+  }
+  if (role === 'read' || (write.type === 'set-user' && !isWithin(scope, write.id)))
+    throw new Violation('scopes hold', `${name} gets ${show(reply)} for ${show(unit.commands)}`);
+  if (write.type === 'set-user' && account.applications.length === 0) {
+    // If the key is missing or has the user already, SESSION.SETUSER only reads, and needs no policy.
+    const position = firstFit(model, window, (state) => {
+      const session = state.get(write.id);
+      return reply === 0 ? session === undefined : reply === 1 && session?.user === write.user;
+    });
+    if (position === undefined) throw unexplained(unit.commands, reply, model.history.at().get(write.id), window);
+    account.end(false, () => show(reply));
+    return position;
+  }
+  return checkResponse(model, write, resultOf(write, reply), window, scope, account);
+}
+
+/** Like any listing, SESSION.LIST may see each session at a different moment. */
+function checkList(model: Model, unit: Unit, reply: Resp, window: Window): void {
+  const rows = (Array.isArray(reply) ? reply : []) as readonly (readonly [key: string, createdAt: number])[];
+  const listed = new Map(rows.map(([key, createdAt]) => [idOf(unit.database, Buffer.from(key, 'latin1')), createdAt]));
+  const isSorted = rows.every(([, createdAt], at) => createdAt >= (rows[at - 1]?.[1] ?? 0));
+  if (!Array.isArray(reply) || listed.size < rows.length || !isSorted)
+    throw unexplained(unit.commands, reply, 'each key once, the oldest first', window);
+  const [user, keys] = [unit.commands[0]?.[1], keysOf(unit)];
+  for (const id of new Set([...model.history.at().ids(), ...listed.keys()])) {
+    const isCovered = isWithin(keys, id) && isWithin(unit.principal.scope, id);
+    const createdAt = (state: State): number | undefined =>
+      isCovered && state.get(id)?.user === user ? state.get(id)?.createdAt : undefined;
+    if (firstFit(model, window, (state) => createdAt(state) === listed.get(id)) === undefined)
+      throw unexplained(unit.commands, reply, { id, createdAt: createdAt(model.history.at()) }, window);
+  }
+}
