@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type NodeOverview, type Overview, RequestError } from '@holdfast/protocol';
+import { collectGarbage } from '../../../test-kit/src/retained-bytes.ts';
 import { FakeIo } from './fake-io.ts';
 
 const unknown = {
@@ -125,6 +126,23 @@ describe('top', () => {
     await until(() => polls === 2);
     io.press('\x03');
     assert.deepEqual([(await running).exitCode, io.screen.isOpen], [0, false]);
+  });
+
+  it('keeps no overview that it has replaced', async () => {
+    const io = ioWith(120);
+    const shown: WeakRef<Overview>[] = [];
+    io.overview = () => {
+      const copy = { ...overview };
+      shown.push(new WeakRef(copy));
+      return copy;
+    };
+    const running = io.run('top');
+    await until(() => io.screen.pictures.length > 2);
+    collectGarbage();
+    const kept = shown[1]?.deref();
+    io.press('q');
+    await running;
+    assert.equal(kept, undefined);
   });
 
   it('without a terminal prints text, and with --json one document a line', async () => {

@@ -20,6 +20,7 @@ import {
   timeouts,
   type WatchStart,
 } from '@holdfast/protocol';
+import { withAnySignal } from './any-signal.ts';
 import { type ClientClock, systemClock } from './environment.ts';
 import { checkSignal, type RequestOptions } from './options.ts';
 import { pause } from './waits.ts';
@@ -93,7 +94,8 @@ export class Watch<T> implements WatchApi<T> {
   readonly #ports: WatchPorts;
   readonly #options: WatchOptions;
   readonly #ended = new AbortController();
-  readonly #signal: AbortSignal;
+  /** Each of these ends the watch. */
+  readonly #signals: readonly AbortSignal[];
   readonly #events: AsyncGenerator<WatchEvent<T>, undefined>;
   #cursor: EventCursor | undefined;
   #start: WatchStart | undefined;
@@ -105,8 +107,7 @@ export class Watch<T> implements WatchApi<T> {
     this.#options = options;
     const { signal } = options;
     checkSignal(signal);
-    const signals = [ports.closing, this.#ended.signal];
-    this.#signal = AbortSignal.any(signal === undefined ? signals : [...signals, signal]);
+    this.#signals = [...(signal === undefined ? [] : [signal]), ports.closing, this.#ended.signal];
     this.#events = this.#run();
   }
 
@@ -189,10 +190,11 @@ export class Watch<T> implements WatchApi<T> {
         // The node holds the request while there are no events, so a short timeout would fail a healthy watch.
         return await this.#poll(cursor, Math.max(startMs, timeouts.requestMs));
       } catch (error) {
-        if (this.#signal.aborted) throw this.#signal.reason;
+        for (const signal of this.#signals) if (signal.aborted) throw signal.reason;
         if (!isPersistent || !isRequestError(error) || !isRetryable(error.failure)) throw error;
         this.#options.onInterruption?.(error.failure);
-        await pause(clock, Math.min(retryMsMax, watchRetryMs * 2 ** attempt), this.#signal);
+        const delayMs = Math.min(retryMsMax, watchRetryMs * 2 ** attempt);
+        await withAnySignal(this.#signals, (signal) => pause(clock, delayMs, signal));
       }
     }
   }
@@ -205,7 +207,8 @@ export class Watch<T> implements WatchApi<T> {
       ...(user !== undefined && { user }),
       ...(touches !== undefined && { touches }),
     };
-    return this.#ports.ask({ type: 'watch', from, filter, waitMs: watchWaitMs }, { timeoutMs, signal: this.#signal });
+    const query = { type: 'watch', from, filter, waitMs: watchWaitMs } as const;
+    return withAnySignal(this.#signals, (signal) => this.#ports.ask(query, { timeoutMs, signal }));
   }
 }
 

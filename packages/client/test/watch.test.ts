@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { getEventListeners } from 'node:events';
 import {
   type EventCursor,
   type EventPage,
@@ -8,6 +9,7 @@ import {
   type SessionEvent,
 } from '@holdfast/protocol';
 import { metadata } from '../../../test-kit/src/metadata.ts';
+import { retainedBytesPerCall } from '../../../test-kit/src/retained-bytes.ts';
 import { isCode } from '../../protocol/test/comparisons.ts';
 import { Watch, type WatchOptions, type WatchPorts } from '../src/watch.ts';
 import { clientOf, closeAll, type FakeNode, type Got, startNode } from './fake-node.ts';
@@ -60,6 +62,35 @@ class EventStore {
     return { events, next: next ?? { revision: Math.max(this.#revision + 1, from.revision), order: 0 } };
   }
 }
+
+describe('the signals of a watch', () => {
+  const page = { events: [], next: { revision: 1, order: 0 } };
+
+  it('keep nothing of it once it has ended', async () => {
+    const [closing, signal] = [new AbortController().signal, new AbortController().signal];
+    const sizeBytes = await retainedBytesPerCall(10_000, async () => {
+      await using watch = new Watch({ ask: async () => page, timeoutMs: 1, closing }, { signal });
+      await watch.begin();
+    });
+    assert.ok(sizeBytes < 25, `${sizeBytes} bytes for each watch`);
+    assert.deepEqual(
+      [closing, signal].flatMap((each) => getEventListeners(each, 'abort')),
+      [],
+    );
+  });
+
+  it('get one listener for all watches, so that Node.js does not warn of a leak', async () => {
+    const closing = new AbortController();
+    const ask: WatchPorts['ask'] = (_, { signal }) =>
+      new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)));
+    const begun = Array.from({ length: 20 }, () =>
+      new Watch({ ask, timeoutMs: 1, closing: closing.signal }, {}).begin(),
+    );
+    assert.equal(getEventListeners(closing.signal, 'abort').length, 1);
+    closing.abort(new Error('closed'));
+    await Promise.all(begun.map((each) => assert.rejects(each, /closed/)));
+  });
+});
 
 describe('a watch', () => {
   let store: EventStore;

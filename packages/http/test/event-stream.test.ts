@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { retainedBytesPerCall } from '../../../test-kit/src/retained-bytes.ts';
 import { HttpListener } from '../src/http-listener.ts';
 import { eventStream } from '../src/sessions/events.ts';
 import { send } from './http-node.ts';
@@ -19,6 +20,15 @@ describe('an event stream', () => {
     } finally {
       await listener.close();
     }
+  });
+
+  it('keeps nothing for a heartbeat', async () => {
+    const never = new Promise<never>(() => {});
+    const stream = eventStream({ position: '1.0', next: () => never, return: () => never }, true, () => 0, 1);
+    const sizeBytes = await retainedBytesPerCall(2_000, () => stream.next());
+    assert.ok(sizeBytes < 150, `${sizeBytes} bytes for each heartbeat`);
+    // Using the stream here keeps it from being collected during the measurement.
+    assert.equal((await stream.next()).value, ' ');
   });
 
   it('sends NDJSON heartbeats that leave every line a JSON document', async () => {

@@ -39,8 +39,13 @@ export function topCommand(io: Io): Command {
 async function follow(io: Io, client: SessionClient, options: TopOptions, stop: AbortController): Promise<void> {
   const { count = Number.POSITIVE_INFINITY } = options;
   // Quitting must not wait for an unresponsive node.
-  const ended = new Promise<undefined>((resolve) => stop.signal.addEventListener('abort', () => resolve(undefined)));
-  const poll = () => Promise.race([fetchOverview(client), ended]);
+  let endPoll = (): void => {};
+  stop.signal.addEventListener('abort', () => endPoll());
+  const poll = () =>
+    new Promise<Overview | undefined>((resolve, reject) => {
+      endPoll = () => resolve(undefined);
+      fetchOverview(client).then(resolve, reject);
+    });
   // Poll before switching to the alternate screen, so that an error stays visible in the terminal.
   let overview = await poll();
   let problem = '';

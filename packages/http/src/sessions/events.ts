@@ -117,15 +117,12 @@ export async function* eventStream(
   const form = isLines ? lines : stream;
   if (!isLines) yield form.heartbeat(watch.position ?? '');
   try {
-    let next = watch.next();
     for (;;) {
-      const found = await within(next, heartbeatMs);
-      if (found === undefined) yield form.heartbeat(watch.position ?? '');
-      else if (found.done === true) break;
-      else {
-        yield form.event(found.value, wallOffsetMs());
-        next = watch.next();
-      }
+      const next = watch.next();
+      for await (const _ of ticksUntil(next, heartbeatMs)) yield form.heartbeat(watch.position ?? '');
+      const found = await next;
+      if (found.done === true) break;
+      yield form.event(found.value, wallOffsetMs());
     }
     // End NDJSON with an error document, so that heartbeat spaces do not form an unparsable last line.
     if (isLines) yield form.failure(new RequestError({ code: 'NOT_READY', problem: 'this node is stopping' }));
@@ -136,15 +133,25 @@ export async function* eventStream(
   }
 }
 
-/** Resolves to undefined on timeout. */
-async function within<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<undefined>((resolve) => {
-    timer = setTimeout(() => resolve(undefined), timeoutMs);
-  });
-  try {
-    return await Promise.race([promise, late]);
-  } finally {
+/**
+ * Yields after each interval until the promise settles. A `Promise.race` for each interval would leave a reaction on the
+ * promise every time.
+ */
+async function* ticksUntil(promise: Promise<unknown>, intervalMs: number): AsyncGenerator<void> {
+  let isSettled = false;
+  let wake = (): void => {};
+  const settle = (): void => {
+    isSettled = true;
+    wake();
+  };
+  promise.then(settle, settle);
+  while (!isSettled) {
+    let timer: NodeJS.Timeout | undefined;
+    await new Promise<void>((resolve) => {
+      wake = resolve;
+      timer = setTimeout(resolve, intervalMs);
+    });
     clearTimeout(timer);
+    if (!isSettled) yield;
   }
 }
