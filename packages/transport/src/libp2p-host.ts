@@ -27,6 +27,12 @@ export async function createHost(options: HostOptions): Promise<Host> {
 /** libp2p's records of a peer are deleted this long after it disconnects, unless it has reconnected. */
 const FORGET_PEER_MS = 30_000;
 
+/**
+ * A stream ID has 32 bits, and yamux neither reuses IDs nor checks for an overflow. From this ID on, new channels use
+ * another connection. The remaining IDs are for dials in progress and for gossip.
+ */
+const STREAM_ID_MAX = 2 ** 31;
+
 class Libp2pHost implements Host {
   readonly peerId: string;
   readonly address: string | undefined;
@@ -38,6 +44,8 @@ class Libp2pHost implements Host {
   readonly #channels = new Set<Channel>();
   /** The connections that this host has opened to known peers. */
   readonly #dialled = new WeakSet<Connection>();
+  /** The connections that have reached `STREAM_ID_MAX`. Each closes with its last channel. */
+  readonly #exhausted = new WeakSet<Connection>();
   readonly #protocols = new Set<string>();
   readonly #releaseNames = names.retain();
   #closed: Promise<void> | undefined;
@@ -96,7 +104,9 @@ class Libp2pHost implements Host {
     } catch (error) {
       throw new TransportError({ code: 'INVALID_ADDRESS', address, problem: problemOf(error) }, { cause: error });
     }
-    return this.#libp2p.getConnections(peer).filter(({ status }) => status === 'open');
+    return this.#libp2p
+      .getConnections(peer)
+      .filter((connection) => connection.status === 'open' && !this.#exhausted.has(connection));
   }
 
   async #connect(target: Address, expected: string | undefined, signal: AbortSignal): Promise<Connection> {
@@ -163,6 +173,7 @@ class Libp2pHost implements Host {
       }
       throw this.#dialError(error, address, signal);
     }
+    if (Number(stream.id) >= STREAM_ID_MAX) this.#exhausted.add(connection);
     stream.addEventListener('close', onClosed);
     return this.#adopt(stream, connection);
   }
@@ -190,7 +201,10 @@ class Libp2pHost implements Host {
       this.#limits.frameBytesMax,
     );
     this.#channels.add(channel);
-    stream.addEventListener('close', () => this.#channels.delete(channel));
+    stream.addEventListener('close', () => {
+      this.#channels.delete(channel);
+      if (this.#exhausted.has(connection)) closeUnused(connection);
+    });
     return channel;
   }
 
