@@ -272,7 +272,7 @@ export class Dispatcher implements ConnectorEvents {
     if (!this.#ready.isEmpty) this.#scheduleFlush();
     this.#ready.of(request).onReply(connection, request, reply);
     if (!reply.ok) {
-      const failure = request.isWrite ? expiredIfFenced(reply.failure) : reply.failure;
+      const failure = request.isWrite ? expiredIfFenced(reply.failure, request.body) : reply.failure;
       const refusal = refusalIfCancelled(request, failure);
       if (refusal === undefined) this.#refused(connection, request, failure);
       else this.#fail(request, refusal);

@@ -64,6 +64,14 @@ describe('a repeated write', () => {
     assert.deepEqual(failure, { code: 'CLIENT_EXPIRED' });
   });
 
+  it('is fenced only if the missing session is not the one that it names', async () => {
+    const id = `x#holdfast-fence=${'0'.repeat(32)}`;
+    node.decide = () => ({ code: 'NOT_FOUND', id });
+    assert.equal(await client.take(id), undefined);
+    const failure = await client.take('x', { requestId: `${earlier}:5:1` }).then(() => undefined, whatFailed);
+    assert.deepEqual(failure, { code: 'CLIENT_EXPIRED', reason: 'fenced' });
+  });
+
   it('of an earlier client has one connection with all others of that client', async () => {
     await client.store('a', 1, { requestId: `${earlier}:5:2000` });
     assert.deepEqual(lastWire(), [2_000, 977]);

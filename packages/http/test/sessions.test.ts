@@ -172,6 +172,16 @@ describe('sessions over HTTP', () => {
     assert.equal((await http.send('GET /v1/sessions/counter?requestId=x')).status, 400);
   });
 
+  it('are missing, not fenced, if their own ID looks like that of a fence', async () => {
+    const id = `x#holdfast-fence=${'0'.repeat(32)}`;
+    const touch = (name: string, query = '') =>
+      http.send(`POST /v1/sessions/${encodeURIComponent(name)}/touch${query}`);
+    assert.equal((await touch(id)).status, 404);
+    const query = `?requestId=${'0e'.repeat(16)}:${Date.now()}:1`;
+    assert.equal((await touch(id, query)).status, 404);
+    assert.equal((await touch('x', query)).json.error.code, 'CLIENT_EXPIRED');
+  });
+
   it('return errors for invalid requests', async () => {
     for (const [what, body, message] of [
       ['PUT /v1/sessions/s?ttl=30m', {}, /"ttl"/],

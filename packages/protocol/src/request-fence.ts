@@ -20,9 +20,13 @@ export function fenceCommand(id: string, nonce: string): RequestOf<'take'> {
   return { type: 'take', id: [...id].slice(0, HEAD_CHARACTERS).join('') + MARK + nonce };
 }
 
-/** Reports the cached result of a fence as an expired request ID. NOT_FOUND would say that the write's session is missing. */
-export function expiredIfFenced(failure: Failure): Failure {
-  return failure.code === 'NOT_FOUND' && fenceId.test(failure.id)
-    ? { code: 'CLIENT_EXPIRED', reason: 'fenced' }
-    : failure;
+/**
+ * Reports the cached result of a fence as an expired request ID. NOT_FOUND would say that the write's session is missing.
+ * @param body the encoded write. If it has the fence's nonce, which it could not guess, the missing ID is its own.
+ */
+export function expiredIfFenced(failure: Failure, body: Uint8Array): Failure {
+  const suffix = failure.code === 'NOT_FOUND' ? fenceId.exec(failure.id)?.[0] : undefined;
+  return suffix === undefined || Buffer.from(body).includes(suffix)
+    ? failure
+    : { code: 'CLIENT_EXPIRED', reason: 'fenced' };
 }

@@ -220,7 +220,8 @@ export class RequestService {
     try {
       for (const operation of operations)
         admit(submission, definitionOf(operation.type) as ClientDefinition, operation);
-      const write = prepare(principal, identity, command, encodeCommandBody(command), 0, this.mayHaveUntracked);
+      submission.body = encodeCommandBody(command);
+      const write = prepare(principal, identity, command, submission.body, 0, this.mayHaveUntracked);
       propose(this.#member.failover, write, timeoutMs, submission);
     } catch (error) {
       submission.fail(0, failureOf(error));

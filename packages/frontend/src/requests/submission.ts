@@ -48,11 +48,12 @@ export class Submission implements ReplyTarget, MeteredRequest {
   start: Mark | undefined;
   receivedBytes = 0;
   sentBytes = 0;
+  /** The encoded request. A listener's queries have none. */
+  body: Uint8Array = noBody;
   readonly #ports: SubmissionPorts;
   readonly #operationCode: number;
   readonly #target: ReplyTarget;
-  #body: Uint8Array = noBody;
-  /** The key, if this is one GET of a batch and so has no `#body`. */
+  /** The key, if this is one GET of a batch and so has no `body`. */
   #id: string | undefined;
   #failure: Failure | undefined;
 
@@ -79,7 +80,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
   /** Includes this attempt in the traffic statistics and the slow log. HTTP and Redis listeners record those themselves. */
   native(body: Uint8Array): this {
     this.caller = this.principal;
-    this.#body = body;
+    this.body = body;
     this.receivedBytes = body.length;
     if (belongsInSlowLog(this.#operationCode)) this.start = this.#ports.meter.timeline.mark(this.startedAtMs);
     return this;
@@ -126,7 +127,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
   }
 
   fail(number: number, given: Failure): void {
-    const failure = isQueryCode(this.#operationCode) ? given : expiredIfFenced(given);
+    const failure = isQueryCode(this.#operationCode) ? given : expiredIfFenced(given, this.body);
     this.#end(failure);
     this.#target.fail(number, failure);
   }
@@ -155,7 +156,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
     if (this.#id !== undefined) return { id: this.#id };
     const code = this.#operationCode;
     try {
-      const request = (isQueryCode(code) ? decodeQuery : decodeCommandBody)(code, this.#body) as Request;
+      const request = (isQueryCode(code) ? decodeQuery : decodeCommandBody)(code, this.body) as Request;
       const batch = 'units' in request ? this.#ports.proxies?.subjectOf(this.principal, request.units) : undefined;
       return batch ?? { id: firstIdOf(request) };
     } catch {
