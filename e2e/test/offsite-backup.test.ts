@@ -58,6 +58,29 @@ describe('the off-site backup job', function () {
     for (const file of files) await writeFile(join(parent, name, file), file.endsWith('manifest') ? manifest : 'data');
   }
 
+  it("reads the same whatever rclone's settings for output are", async () => {
+    const chain = daysAgo(0);
+    await addChain(local, chain);
+    await run(['copy']);
+    const settings = 'PROGRESS=true LOG_FILE=/dev/stdout DUMP=filters OFFSET=1 DISCARD=true ABSOLUTE=true CSV=true';
+    for (const [name, value] of settings.split(' ').map((setting) => setting.split('='))) {
+      const { code, stdout, stderr } = await run(['copy'], { [`RCLONE_${name}`]: value, RCLONE_VERBOSE: '2' });
+      assert.deepEqual([code, stdout], [0, ''], `${name}: ${stderr}`);
+    }
+  });
+
+  it("does not let rclone's filters hide files, or a dry run pass for a copy", async () => {
+    const chain = daysAgo(0);
+    await addChain(local, chain);
+    const dry = await run(['copy'], { RCLONE_DRY_RUN: 'true' });
+    assert.deepEqual([dry.code, dry.stdout], [2, '']);
+    assert.match(dry.stderr, /RCLONE_DRY_RUN/);
+    const { code, stderr } = await run(['copy'], { RCLONE_MIN_SIZE: '10B', RCLONE_DRY_RUN: 'false' });
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, /RCLONE_MIN_SIZE.*no old chain is removed/);
+    assert.deepEqual(await readdir(join(remote, chain)), ['0001.data', '0001.manifest']);
+  });
+
   it('uploads complete parts in order, stops at the first failure, and continues there', async () => {
     const [chain, links] = [
       daysAgo(0),
