@@ -112,7 +112,7 @@ describe('memory after a collection in the soak test', () => {
 
   it('names a process that keeps more than its tombstones explain', () => {
     const at = (minute: number): Collection => {
-      const memory = { heapBytes: (100 + minute) * MEBIBYTE, bufferBytes: 0, allocatedBytes: 0, residentBytes: 0 };
+      const memory = { heapBytes: 0, bufferBytes: 0, allocatedBytes: (100 + minute) * MEBIBYTE, residentBytes: 0 };
       return { atMs: minute * 60_000, deletions: minute * 1_024, memory: { n1: memory, proxy: memory } };
     };
     assert.deepEqual(leaking([10, 20, 50].map(at), 20 * 60_000, 1_024), ['proxy']);
@@ -120,11 +120,22 @@ describe('memory after a collection in the soak test', () => {
     assert.deepEqual(leaking([10, 20, 30].map(at), 20 * 60_000, 0), []);
   });
 
-  it('counts what a worker thread keeps, and not its garbage', async function () {
+  it('names a process whose heap is not level, however much native memory it has', () => {
+    const at = (minute: number): Collection => {
+      const level = { heapBytes: 20 * MEBIBYTE, bufferBytes: 0, allocatedBytes: 200 * MEBIBYTE, residentBytes: 0 };
+      const growing = { ...level, heapBytes: (20 + minute / 20) * MEBIBYTE };
+      return { atMs: minute * 60_000, deletions: 0, memory: { n1: level, n2: growing } };
+    };
+    assert.deepEqual(leaking([20, 50].map(at), 20 * 60_000, 0), ['n2']);
+  });
+
+  it('counts what a worker thread keeps, and not its garbage or the unused part of a reserved block', async function () {
     this.timeout(60_000);
     if (process.platform !== 'linux') skip(this, "requires Linux's /proc");
     await using directory = await temporaryDirectory();
-    const worker = `globalThis.kept = Buffer.alloc(32 << 20, 1); globalThis.lost = Buffer.alloc(64 << 20, 1);
+    const worker = `globalThis.kept = Buffer.alloc(16 << 20, 1);
+      globalThis.block = new Uint8Array(new ArrayBuffer(64 << 20)).fill(1, 0, 16 << 20);
+      globalThis.lost = Buffer.alloc(64 << 20, 1);
       setTimeout(() => { globalThis.lost = null; console.log('ready'); }); setInterval(() => {}, 1000);`;
     const main = `new worker_threads.Worker(${JSON.stringify(worker)}, { eval: true })`;
     await using program = new Program([...withProbe(directory.path), process.execPath, '-e', main]);

@@ -8,9 +8,11 @@ import { memoryOf } from '../memory-of.ts';
 import { GROWTH_MAX } from './growth.ts';
 
 const MEBIBYTE = 1_048_576;
+/** Once the bounded parts are full, a heap may vary by this much. */
+const HEAP_GROWTH_BYTES_MAX = MEBIBYTE;
 
 interface ThreadMemory {
-  /** JavaScript objects and compiled code. */
+  /** JavaScript objects, without machine code, which V8 compiles and discards at its own pace. */
   readonly heapBytes: number;
   /** The contents of buffers and typed arrays, which include the session cache and the indexes. */
   readonly bufferBytes: number;
@@ -18,6 +20,7 @@ interface ThreadMemory {
   readonly allocatedBytes: number;
 }
 
+/** Without the unused part of the blocks that the session cache reserves. */
 export interface LiveMemory extends ThreadMemory {
   /** Without mapped files. It includes free pages that V8 and `malloc` keep. */
   readonly residentBytes: number;
@@ -41,17 +44,18 @@ export function withProbe(directory: string): string[] {
 /** @param snapshotPath for a heap snapshot of the thread that serves requests */
 export async function liveMemoryOf(pid: number, directory: string, snapshotPath = ''): Promise<LiveMemory> {
   const socketOf = (thread: number): string => join(directory, `${pid}-${thread}.sock`);
-  const collect = async (thread: number, path: string): Promise<ThreadMemory> =>
+  const collect = async (thread: number, path: string): Promise<ThreadMemory & { readonly reservedBytes: number }> =>
     JSON.parse(await text(connect(socketOf(thread)).end(path)));
   const hasWorker = existsSync(socketOf(1));
   const worker = hasWorker ? await collect(1, '') : undefined;
   const main = await collect(0, '');
   const residentBytes = memoryOf(pid, 'RssAnon');
   if (snapshotPath !== '') await collect(hasWorker ? 1 : 0, snapshotPath);
+  const reservedBytes = main.reservedBytes + (worker?.reservedBytes ?? 0);
   return {
     heapBytes: main.heapBytes + (worker?.heapBytes ?? 0),
-    bufferBytes: main.bufferBytes + (worker?.bufferBytes ?? 0),
-    allocatedBytes: main.allocatedBytes,
+    bufferBytes: main.bufferBytes + (worker?.bufferBytes ?? 0) - reservedBytes,
+    allocatedBytes: main.allocatedBytes - reservedBytes,
     residentBytes,
   };
 }
@@ -63,15 +67,19 @@ const metrics: Readonly<Record<string, (memory: LiveMemory) => number>> = {
   resident: ({ residentBytes }) => residentBytes,
 };
 
-/** The processes whose heap and native memory have grown too much since the warm-up, beyond their new tombstones. */
+/** The processes whose heap is not level since the warm-up, or whose whole memory has grown too much. New tombstones are excused. */
 export function leaking(collections: readonly Collection[], warmUpMs: number, tombstoneBytes: number): string[] {
   const [first, last] = [collections.find(({ atMs }) => atMs >= warmUpMs), collections.at(-1)];
   if (first === undefined || last === undefined) return [];
-  const usedBytes = ({ memory, deletions }: Collection, name: string): number => {
-    const { heapBytes, allocatedBytes } = memory[name] as LiveMemory;
-    return heapBytes + allocatedBytes - (name === 'proxy' ? 0 : deletions * tombstoneBytes);
-  };
-  return Object.keys(last.memory).filter((name) => usedBytes(last, name) > GROWTH_MAX * usedBytes(first, name));
+  const usedBytes = ({ heapBytes, allocatedBytes }: LiveMemory): number => heapBytes + allocatedBytes;
+  return Object.keys(last.memory).filter((name) => {
+    const [before, after] = [first.memory[name] as LiveMemory, last.memory[name] as LiveMemory];
+    const excusedBytes = name === 'proxy' ? 0 : (last.deletions - first.deletions) * tombstoneBytes;
+    return (
+      after.heapBytes - excusedBytes > before.heapBytes + HEAP_GROWTH_BYTES_MAX ||
+      usedBytes(after) - excusedBytes > GROWTH_MAX * usedBytes(before)
+    );
+  });
 }
 
 /**

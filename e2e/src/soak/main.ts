@@ -21,6 +21,11 @@ import { BACKUPS_KEPT, type Site, type SiteOptions, withSite } from './site.ts';
 import { slopesOf } from './slopes.ts';
 
 const HOUR_MS = 3_600_000;
+/**
+ * Light traffic needs hours to fill a node's bounded parts, which looks like a leak. So many removals fill the event
+ * history and the first map of `RecentChanges`, and grow the second to its full capacity. Their data fills the retained log.
+ */
+const FILLERS = 100_000;
 const UNSET = Number.MAX_SAFE_INTEGER;
 
 const options = integerOptions(
@@ -47,6 +52,7 @@ const leaderEveryMs = scaled(180_000 / options.churn, 3_000);
 const sessions = options.sessions === UNSET ? Math.min(100_000, 100 * options.rate) : options.sessions;
 const siteOptions: SiteOptions = {
   sessions,
+  fillers: isSmoke ? 100 : FILLERS,
   visitTtlMs: scaled(60_000, 500),
   churn: options.churn,
   // A smoke run installs nothing.
@@ -57,10 +63,13 @@ const siteOptions: SiteOptions = {
 
 /** On a cluster of its own, because a leak could hide below the memory that full load leaves allocated. */
 async function halfOfCapacity(): Promise<number> {
-  const capacity = await withSite({ ...siteOptions, backupEveryMs: 120_000, jobsPerSecond: 0 }, async ({ traffic }) => {
-    await traffic.saturate(scaled(10_000, 500));
-    return traffic.saturate(scaled(60_000, 1_000));
-  });
+  const capacity = await withSite(
+    { ...siteOptions, backupEveryMs: 120_000, jobsPerSecond: 0, fillers: 0 },
+    async ({ traffic }) => {
+      await traffic.saturate(scaled(10_000, 500));
+      return traffic.saturate(scaled(60_000, 1_000));
+    },
+  );
   print(`capacity: ${Math.round(capacity)} requests per second`);
   return Math.ceil(capacity / 2);
 }
@@ -217,7 +226,7 @@ async function soak(site: Site, rate: number): Promise<string[]> {
     ]),
     ...leaking(collections, warmUpMs, manual.tombstoneMemoryBytes).map((name): [boolean, string] => [
       isSmoke,
-      `${name} holds over 10% more memory after a collection`,
+      `${name} holds over 1 MiB more heap, or 10% more memory, after a collection`,
     ]),
   ];
   return criteria.filter(([isMet]) => !isMet).map(([, otherwise]) => otherwise);

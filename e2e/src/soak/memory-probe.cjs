@@ -4,7 +4,7 @@ const { createRequire } = require('node:module');
 const { createServer } = require('node:net');
 const { join } = require('node:path');
 const { text } = require('node:stream/consumers');
-const { getHeapStatistics, writeHeapSnapshot } = require('node:v8');
+const { getHeapSpaceStatistics, getHeapStatistics, writeHeapSnapshot } = require('node:v8');
 const { isMainThread, threadId } = require('node:worker_threads');
 
 /** @type {(() => Record<string, number>) | undefined} */
@@ -24,6 +24,31 @@ function allocatedBytes() {
   return uordblks + hblkhd;
 }
 
+/** `SlabBuffers` reserves blocks of this size, and uses each from its start. */
+const BLOCK_BYTES = 64 * 1_048_576;
+const zeros = Buffer.alloc(65_536);
+/** @type {WeakRef<ArrayBuffer>[]} */
+const blocks = [];
+globalThis.ArrayBuffer = new Proxy(ArrayBuffer, {
+  construct(target, args, newTarget) {
+    const buffer = Reflect.construct(target, args, newTarget);
+    if (buffer.byteLength === BLOCK_BYTES) blocks.push(new WeakRef(buffer));
+    return buffer;
+  },
+});
+
+/** @returns {number} the size of the blocks' unwritten ends, which are allocated but take no memory */
+function reservedBytes() {
+  let sum = 0;
+  for (const block of blocks.map((each) => each.deref())) {
+    for (let at = (block?.byteLength ?? 0) - zeros.length; at >= 0; at -= zeros.length) {
+      if (!zeros.equals(new Uint8Array(block, at, zeros.length))) break;
+      sum += zeros.length;
+    }
+  }
+  return sum;
+}
+
 /** @param {import('node:net').Socket} socket */
 async function report(socket) {
   const snapshotPath = await text(socket.iterator({ destroyOnReturn: false }));
@@ -33,10 +58,12 @@ async function report(socket) {
     await new Promise(setImmediate);
   }
   const heap = getHeapStatistics();
+  const code = getHeapSpaceStatistics().filter(({ space_name }) => space_name.startsWith('code_'));
   const memory = {
-    heapBytes: heap.used_heap_size,
+    heapBytes: code.reduce((sum, { space_used_size }) => sum - space_used_size, heap.used_heap_size),
     bufferBytes: heap.external_memory,
     allocatedBytes: isMainThread ? allocatedBytes() : 0,
+    reservedBytes: reservedBytes(),
   };
   if (snapshotPath !== '') writeHeapSnapshot(snapshotPath);
   socket.end(JSON.stringify(memory));

@@ -12,6 +12,8 @@ import { Traffic, type TrafficOptions } from './traffic.ts';
 export const BACKUPS_KEPT = 3;
 
 export interface SiteOptions extends Pick<TrafficOptions, 'sessions' | 'visitTtlMs' | 'churn' | 'jobsPerSecond'> {
+  /** How many sessions are stored and expire before the traffic begins. */
+  readonly fillers: number;
   readonly backupEveryMs: number;
   readonly cleanupIntervalMs: number;
 }
@@ -43,6 +45,7 @@ export async function withSite<T>(options: SiteOptions, work: (site: Site) => Pr
       .map(({ name, stderr }) => `log of ${name}:\n${stderr}`)
       .join('\n');
   try {
+    await traffic.fill(options.fillers);
     await traffic.begin();
     return await work({ cluster, nodes: cluster.nodes, proxyPid: proxy.pid, backupDirectory, traffic, logs });
   } catch (error) {

@@ -92,6 +92,12 @@ export class Traffic implements AsyncDisposable {
     }));
   }
 
+  /** Stores sessions that expire at once, and waits until the nodes have removed them. */
+  async fill(sessions: number): Promise<void> {
+    await inParallel(sessions, 256, (index) => this.#visit(this.#users[index % this.#users.length] as User, 1));
+    await this.#client.cleanup({ timeoutMs: 10 * TIMEOUT_MS });
+  }
+
   /** Logs every user in, and starts the subscribers. */
   async begin(): Promise<void> {
     await inParallel(this.#users.length, 256, (index) => this.#save(this.#users[index] as User));
@@ -240,8 +246,8 @@ export class Traffic implements AsyncDisposable {
     user.stamp = Buffer.from(value.slice(0, 12)).toString();
   }
 
-  #visit({ route }: User): Promise<unknown> {
-    const [id, value, ttlMs] = [newId('visit:'), newValue(), this.#options.visitTtlMs];
+  #visit({ route }: User, ttlMs = this.#options.visitTtlMs): Promise<unknown> {
+    const [id, value] = [newId('visit:'), newValue()];
     return route === 'native'
       ? this.#client.store(id, { value }, { ttlMs })
       : this.#redis().set(id, value, 'PX', ttlMs);
