@@ -30,7 +30,9 @@ const tools = ['typescript@5.9.3', '@types/node@20', '@types/express@5', '@types
 
 /** @returns the file */
 export async function pack(directory: string): Promise<string> {
-  await run(['npm', 'pack', '--pack-destination', directory], root);
+  // Many users disable scripts in their .npmrc, and the manual's command must build the package all the same.
+  const env = { npm_config_ignore_scripts: 'true' };
+  await run(['npm', 'pack', '--ignore-scripts=false', '--pack-destination', directory], root, { env });
   const [file] = (await readdir(directory)).filter((name) => name.endsWith('.tgz'));
   if (file === undefined) throw new Error('npm pack made no file');
   return join(directory, file);
