@@ -13,8 +13,8 @@ const modules = join(root, 'node_modules');
 const stampFile = join(modules, '.setup-stamp');
 
 const [major, minor] = process.versions.node.split('.').map(Number);
-if (major < 20 || (major === 20 && minor < 19)) {
-  console.error(`error: Holdfast needs Node.js 20.19 or newer; this is ${process.versions.node}.`);
+if (major === 20 ? minor < 19 : major < 22 || (major === 22 && minor < 3)) {
+  console.error(`error: Holdfast needs Node.js 20.19, or 22.3 or newer; this is ${process.versions.node}.`);
   process.exit(1);
 }
 

@@ -1,8 +1,8 @@
 /** Secrets come from files that only their owner can change, never from the command line. */
-import { open, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { decodeText } from '@holdfast/api-json';
 import { isRequestError, isSameAuthCode, RequestError, tokenNameOf } from '@holdfast/protocol';
-import { reasonOf } from '@holdfast/storage';
+import { openFile, reasonOf } from '@holdfast/storage';
 import { checkSecretFile } from '@holdfast/storage/key-file';
 import { usageError } from './parse.ts';
 
@@ -34,7 +34,7 @@ export function likelyMistake(path: string, secret: Uint8Array): string | undefi
  */
 export async function readToken(path: string, warn: (warning: string) => void, hint: string): Promise<Uint8Array> {
   try {
-    await using file = await open(path);
+    await using file = await openFile(path);
     const stats = await file.stat();
     const { refusal, warning } = checkSecretFile(path, stats);
     if (refusal !== undefined) throw usageError(`the token file ${path}: ${refusal.problem}`, refusal.hint);

@@ -1,8 +1,7 @@
 /** Where a session's value comes from: the argument, a file, or standard input. */
-import { open } from 'node:fs/promises';
 import { readJson } from '@holdfast/api-json';
 import { limits, RequestError, tooLarge } from '@holdfast/protocol';
-import { reasonOf } from '@holdfast/storage';
+import { openFile, reasonOf } from '@holdfast/storage';
 import type { Io } from './io.ts';
 import { usageError } from './parse.ts';
 
@@ -62,7 +61,7 @@ function noValue(): RequestError {
 
 async function readInputFile(path: string): Promise<Uint8Array> {
   try {
-    await using file = await open(path);
+    await using file = await openFile(path);
     const { size } = await file.stat();
     if (size > INPUT_BYTES_MAX) throw tooLarge('the session data', size, limits.valueBytesMax);
     return await file.readFile();

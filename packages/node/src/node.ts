@@ -2,6 +2,7 @@
 
 import { splitHostPort } from '@holdfast/base';
 import { Meters } from '@holdfast/monitoring';
+import { invalid } from '@holdfast/protocol';
 import {
   CopyGuard,
   createLog,
@@ -44,7 +45,8 @@ import { systemPlatform } from './system-platform.ts';
  * @throws {RequestError} with a code such as VALIDATION, UNREACHABLE, NOT_AUTHORISED, WRONG_CLUSTER, NO_QUORUM,
  *   NOT_READY, CORRUPT, UPGRADE_REQUIRED or NO_SPACE
  */
-export function startNode(config: NodeConfig): Promise<EmbeddedNode> {
+export async function startNode(config: NodeConfig): Promise<EmbeddedNode> {
+  if (process.versions.bun !== undefined) throw invalid('a node cannot run on Bun', 'start it with Node.js');
   return startNodeOn(systemPlatform, config);
 }
 

@@ -34,6 +34,7 @@ export * from './disk/disk.ts';
 export { makeDirectories } from './disk/make-directories.ts';
 export { type DiskCopy, type DiskOperation, MemoryDisk, type MemoryDiskOptions } from './disk/memory-disk.ts';
 export { NodeDisk } from './disk/node-disk.ts';
+export { openFile } from './disk/open-file.ts';
 export { reasonOf } from './disk/system-reason.ts';
 export * from './engine/engine.ts';
 export {

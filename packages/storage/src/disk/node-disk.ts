@@ -1,10 +1,11 @@
 import * as fs from 'node:fs';
-import { open as openHandle, readdir, rename, rm } from 'node:fs/promises';
+import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errnoOf, isOutOfDescriptors } from '../errors.ts';
 import type { Disk, DiskFile, DiskSpace, OpenOptions } from './disk.ts';
 import { FreeSpace } from './free-space.ts';
 import { makeDirectories } from './make-directories.ts';
+import { openFile } from './open-file.ts';
 
 /**
  * If a write totals at most this many bytes, its parts are first copied into one buffer. For 130 parts of 300 B, that
@@ -49,7 +50,7 @@ export interface DiskSystem {
 
 const ownSystem: DiskSystem = {
   platform: process.platform,
-  openDirectory: (path) => openHandle(path, 'r'),
+  openDirectory: (path) => openFile(path),
   rename,
   space: new FreeSpace(),
 };

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { open, readFile, rm, stat, truncate } from 'node:fs/promises';
+import { readFile, rm, stat, truncate } from 'node:fs/promises';
+import { openFile } from '../disk/open-file.ts';
 import { errnoOf, isNoSpace, StorageError } from '../errors.ts';
 import { MASTER_KEY_BYTES, MasterKey } from './keyring.ts';
 import { checkSecretFile } from './secret-file.ts';
@@ -59,7 +60,7 @@ export async function addKey(file: string, warn: Warn = () => {}): Promise<strin
 async function append(file: string, flags: 'wx' | 'a', before: string): Promise<string> {
   const secret = randomBytes(MASTER_KEY_BYTES);
   try {
-    await using handle = await open(file, flags, 0o600);
+    await using handle = await openFile(file, flags, 0o600);
     const { size } = await handle.stat();
     try {
       // A single write, so that a concurrent reader never sees a partial line.
