@@ -24,11 +24,13 @@ describe('an event stream', () => {
 
   it('keeps nothing for a heartbeat', async () => {
     const never = new Promise<never>(() => {});
-    const stream = eventStream({ position: '1.0', next: () => never, return: () => never }, true, () => 0, 1);
-    const sizeBytes = await retainedBytesPerCall(2_000, () => stream.next());
-    assert.ok(sizeBytes < 150, `${sizeBytes} bytes for each heartbeat`);
-    // Using the stream here keeps it from being collected during the measurement.
-    assert.equal((await stream.next()).value, ' ');
+    const watch = { position: '1.0', next: () => never, return: () => never };
+    const streams = Array.from({ length: 100 }, () => eventStream(watch, true, () => 0, 1));
+    const beat = () => Promise.all(streams.map((stream) => stream.next()));
+    const sizeBytes = (await retainedBytesPerCall(100, beat)) / streams.length;
+    assert.ok(sizeBytes < 100, `${sizeBytes} bytes for each heartbeat`);
+    // Using the streams here keeps them from being collected during the measurement.
+    assert.equal((await beat())[0]?.value, ' ');
   });
 
   it('sends NDJSON heartbeats that leave every line a JSON document', async () => {
