@@ -74,6 +74,7 @@ function limitsInCode(): Record<string, string> {
       count(constant('redis/commands/collections/work-limit', 'VISITED_MEMBERS_MAX')),
       size(constant('redis/commands/collections/work-limit', 'VISITED_BYTES_MAX')),
     ].join(', '),
+    'Members in `DUMP` or `RESTORE`': count(constant('redis/values/dump-payload', 'DUMPED_MEMBERS_MAX')),
     'Members of a collection': count(limits.collectionMembersMax),
     'Size of a collection': size(limits.collectionBytesMax),
     'Keys listed inside a script or transaction': count(constant('redis/execution/leader', 'LISTED_KEYS_MAX')),

@@ -68,6 +68,12 @@ export const exactCollectionForms = forms(`
   RENAME h h|RENAME l l|RENAME s s|RENAME z z|COPY h h REPLACE|COPY l l REPLACE|COPY s s REPLACE|COPY z z REPLACE
 `);
 
+/** RESTORE's TTL and options. */
+export const restoreOptions = forms(`
+  0|0 REPLACE|0 REPLACE|0 replace IDLETIME i|0 REPLACE FREQ i|900000 REPLACE|0 REPLACE ABSTTL|1 REPLACE ABSTTL|-1 REPLACE
+  x REPLACE|0 FREQ 256|0 IDLETIME 1 FREQ 1|0 IDLETIME|0 FREQ x|0 WHAT
+`);
+
 export const redis72Forms = forms('ZRANK z m WITHSCORE|ZREVRANK z m WITHSCORE');
 
 export const growingStreamForms = forms(`

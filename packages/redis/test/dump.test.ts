@@ -67,7 +67,10 @@ describe('DUMP and RESTORE', function () {
       await client.store('copy', 0, { user: 'bob' });
       await redis.restore('copy', 0, payload, 'REPLACE');
       const copy = await client.get('copy');
-      assert.deepEqual([copy?.data, copy?.user, copy?.tags, copy?.expiresAt], [data, null, [], null]);
+      assert.deepEqual(
+        [copy?.data, copy?.metadata.user, copy?.metadata.tags, copy?.metadata.expiresAt],
+        [data, null, [], null],
+      );
     }
   });
 

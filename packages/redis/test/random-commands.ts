@@ -8,6 +8,7 @@ import {
   growingStreamForms,
   keyForms,
   redis72Forms,
+  restoreOptions,
   streamForms,
 } from './command-forms.ts';
 
@@ -68,6 +69,13 @@ const wrongArguments = [
 ];
 /** Matches the forms that read or write the keys of other clients. */
 const sharedWords = /^(DBSIZE|KEYS)$|^weight:/;
+const keysBySubject = {
+  keys: ['k'],
+  bits: ['k'],
+  collections: [...'hlsz'],
+  streams: ['st', 'st', 'hll'],
+  groups: ['st'],
+};
 const types = ['hash', 'list', 'set', 'zset'];
 
 /** Its arguments are commands, each behind its length. Errors are cut to their codes, which Redis keeps stable. */
@@ -80,6 +88,15 @@ while at <= #ARGV do
   at = last + 1
 end
 return out`;
+
+/**
+ * Copies a key with DUMP and RESTORE. The payloads of the two servers differ, so only the values can be compared.
+ * ARGV holds the source, the destination, the TTL and RESTORE's options.
+ */
+const roundTrip = `local payload = redis.call('DUMP', ARGV[1])
+if not payload then return 'missing' end
+local reply = redis.pcall('RESTORE', ARGV[2], ARGV[3], payload, unpack(ARGV, 4))
+return reply.err and string.gsub(reply.err, '^ERR ', '') or reply`;
 
 function pick<T>(random: Random, items: readonly T[]): T {
   return items[random(items.length)] as T;
@@ -184,7 +201,12 @@ export function commandsBy(workload: Workload): readonly Command[] {
     const calls = parts.flatMap(({ args }) => [String(args.length), ...args]);
     return { args: ['EVAL', `redis.setresp(${hasMaps ? 2 : 2 + random(2)}) ${script}`, '0', ...calls], parts };
   };
-  const one = () => (random(10) === 0 ? scripted() : plain());
+  const restored = (): Command => {
+    const key = pick(random, keysBySubject[workload.subject]);
+    const options = pick(random, restoreOptions);
+    return fill(['EVAL', roundTrip, '0', key, key, ...options]);
+  };
+  const one = () => (random(10) === 0 ? scripted() : random(30) === 0 ? restored() : plain());
   const commands: Command[] = [];
   while (commands.length < workload.count) {
     if (workload.own === undefined && random(20) === 0)
