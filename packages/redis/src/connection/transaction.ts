@@ -2,7 +2,7 @@ import type { Clock } from '@holdfast/base';
 import type { Call } from '../commands/call.ts';
 import { Abort } from '../execution/interruptions.ts';
 import type { WatchedKey } from '../execution/keyspace.ts';
-import { replyErrorOf } from '../execution/problems.ts';
+import { isLoading, replyErrorOf, withoutRetry } from '../execution/problems.ts';
 import { REQUEST_BYTES_MAX } from '../protocol/limits.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
@@ -127,6 +127,8 @@ async function replyOfDeferred(run: Deferred): Promise<Reply> {
   try {
     return await run();
   } catch (error) {
-    return replyErrorOf(error, true);
+    // The transaction has committed, so no client may take this error as a reason to send it again.
+    const reply = replyErrorOf(error, true);
+    return isLoading(reply) ? withoutRetry(reply) : reply;
   }
 }
