@@ -79,21 +79,44 @@ describe('a proxy in cluster mode', () => {
       return compare((at) => send(at, ...lines));
     });
 
-    it('reports the same key positions, by which clients route commands', async () => {
+    it('reports the same flags, key positions and subcommands, by which clients route commands', async () => {
+      const routingOf = (entries: Resp | undefined): [string, string][] =>
+        (entries as Resp[][]).slice(1).flatMap(([, name, arity, flags, first, last, step, ...rest]) => {
+          const routed = (flags as string[]).filter((flag) =>
+            /^.(readonly|write|pubsub|blocking|movablekeys)$/.test(flag),
+          );
+          const own: [string, string] = [String(name).slice(1), `${arity} ${routed.sort()} ${[first, last, step]}`];
+          return [own, ...routingOf(rest.at(-1))];
+        });
       const [ours = [], theirs = []] = await Promise.all(
-        [port, reference.node(0).port].map(async (at) => ((await send(at, 'COMMAND'))[0] as Resp[][]).slice(1)),
+        [port, reference.node(0).port].map(async (at) => routingOf((await send(at, 'COMMAND'))[0])),
       );
-      const routing = (entry: readonly Resp[]): string =>
-        `${entry[1]} ${entry.slice(4, 7)} ${entry[3]?.includes('+movablekeys')}`;
-      const differences = ours.flatMap((entry) => {
-        const other = theirs.find(([, name]) => name === entry[1]);
-        // Redis lists the keys of a command such as XGROUP under its subcommands.
-        const isComparable = other?.at(-1)?.length === 1;
-        return isComparable && routing(other) !== routing(entry) ? `${routing(entry)}, not ${routing(other)}` : [];
-      });
-      assert.ok(ours.length > 100);
-      // Redis flags SORT_RO for its BY and GET patterns, but also routes it by its first key alone.
-      assert.deepEqual(differences, ['$sort_ro :1,:1,:1 false, not $sort_ro :1,:1,:1 true']);
+      const expected = new Map(theirs);
+      const differences = ours.flatMap(([name, routing]) =>
+        (expected.get(name) ?? routing) === routing ? [] : `${name}: ${routing}, not ${expected.get(name)}`,
+      );
+      assert.ok(ours.length > 250);
+      assert.deepEqual(differences, []);
+
+      // `import --check` and the reports of unsupported commands rely on this list of subcommands.
+      const listed = new Set(ours.map(([name]) => name));
+      for (const name of new Set([...listed, ...expected.keys()])) {
+        if (!name.includes('|') || !listed.has(name.replace(/\|.*/, ''))) continue;
+        const [reply] = await send(
+          port,
+          name.replace('|', ' ') + (/^(object|memory)\|(?!help)/.test(name) ? ' help' : ''),
+        );
+        const isRefused = /^-.*(unknown subcommand|not allowed|does not index)/.test(String(reply));
+        // OBJECT refuses these only for a key that exists.
+        if (!/^object\|(freq|idletime)/.test(name)) assert.equal(isRefused, !listed.has(name), `${name}: ${reply}`);
+      }
+    });
+
+    it('finds the same keys with COMMAND GETKEYS', () => {
+      const lines = `GET a|MSET a 1 b 2|EVAL x 2 a b c|EVAL x 0|EVAL x 3 a|SORT a BY w STORE b|SORT_RO a GET #|ZUNION 2 a b
+        ZINTERSTORE a 2 b c|XREAD COUNT 1 STREAMS a b 0 0|XGROUP CREATE a g 0|XINFO HELP|OBJECT ENCODING a|WATCH a b
+        MEMORY USAGE a|BLMPOP 0 2 a b LEFT|RESTORE a 0 x|PUBLISH a b|SPUBLISH a b|PING x|NONE a|MSET a|CLIENT ID`;
+      return compare((at) => send(at, ...lines.split(/[|\n] */).map((line) => `COMMAND GETKEYS ${line}`)));
     });
   });
 });

@@ -208,6 +208,7 @@ describe('a Redis command', () => {
       ':1 :1 $1 4 :100',
     );
     assert.equal(await say('MSETEX 1 m:a 5', 'TTL m:a', 'MSETEX 1 m:a 6 PXAT 1', 'EXISTS m:a'), ':1 :-1 :1 :0');
+    assert.equal(await say('COMMAND GETKEYS SESSION.SETUSER a ann'), '*1 $1 a');
     assert.equal(await say('COMMAND GETKEYS MSETEX 2 a 1 b 2 EX 1'), '*2 $1 a $1 b');
     for (const count of ['0', '-1', 'x', '99999999999'])
       assert.equal(await say(`MSETEX ${count} m:a 1`), '-ERR invalid numkeys value or out of range');

@@ -1,34 +1,84 @@
-/** COMMAND, which lists the commands and their key positions. */
+/** COMMAND, which lists the commands with the flags and key positions by which clients route them. */
 import { type Reply, ReplyError, Status } from '../protocol/reply.ts';
-import type { KeyCommand } from './call.ts';
+import { fitsArity, type KeyPositions } from './call.ts';
 import type { Command, ConnectionCommand } from './definition.ts';
 import { helpFor } from './help.ts';
 import { keyPositionsOf } from './key-positions.ts';
+import { subcommands } from './subcommands.ts';
 
-/** The connection commands that cluster clients route by a key or a shard channel. redis-py cannot send them otherwise. */
-const routedBy = new Map<string, KeyCommand['keys']>([
+const noKeys: KeyPositions = [0, 0, 0];
+/** The commands of other kinds than `keys` that cluster clients route by a key, a user or a shard channel. */
+const routedBy = new Map<string, KeyPositions>([
   ['watch', [1, -1, 1]],
+  ['session.setuser', [1, 1, 1]],
+  ['session.list', [1, 1, 1]],
+  ['session.deluser', [1, 1, 1]],
   ['spublish', [1, 1, 1]],
   ['ssubscribe', [1, -1, 1]],
   ['sunsubscribe', [1, -1, 1]],
 ]);
+/** redis-py routes a command with the flag `pubsub` by its channel, and cannot send it otherwise. */
+const aboutChannels = /^(s?publish|[ps]?(un)?subscribe|pubsub)$/;
 
-function describe(command: Command): Reply {
-  const isRead = command.kind === 'keys' && command.access === 'read';
-  const flags = command.kind === 'keys' ? [new Status(isRead ? 'readonly' : 'write')] : [];
-  if (command.kind === 'keys' && command.blocking !== undefined) flags.push(new Status('blocking'));
-  if (command.kind === 'keys' && command.movableKeys !== undefined) flags.push(new Status('movablekeys'));
+function flagsOf(command: Command): string[] {
+  const { name } = command;
+  if (command.kind === 'connection') return aboutChannels.test(name) ? ['pubsub'] : [];
+  // In Redis, a script that may write has neither flag.
+  const flags = command.access === 'read' ? ['readonly'] : name.startsWith('eval') ? [] : ['write'];
+  if (command.kind === 'database') return flags;
+  if (command.blocking !== undefined) flags.push('blocking');
+  // Redis flags SORT_RO for the keys that its BY and GET patterns name.
+  if (command.movableKeys !== undefined || name === 'sort_ro') flags.push('movablekeys');
+  return flags;
+}
+
+function positionsOf(command: Command): KeyPositions {
   const keys = command.kind === 'keys' ? command.keys : routedBy.get(command.name);
-  const positions = keys === undefined || keys[1] === 0 ? [0, 0, 0] : keys;
-  return [command.name, command.arity, flags, ...positions, [], [], [], []];
+  return keys === undefined || keys[1] === 0 ? noKeys : keys;
+}
+
+function entryOf(name: string, arity: number, flags: readonly string[], keys: KeyPositions, own: Reply = []): Reply {
+  return [name, arity, flags.map((flag) => new Status(flag)), ...keys, [], [], [], own];
+}
+
+/** As in Redis, a command with subcommands leaves its flags and keys to them. */
+function describe(command: Command): Reply {
+  const { name, arity } = command;
+  const own = subcommands.get(name);
+  if (own === undefined) return entryOf(name, arity, flagsOf(command), positionsOf(command));
+  const entries = Array.from(own.keys(), (subcommand) => describeSubcommand(command, subcommand));
+  return entryOf(name, arity, [], noKeys, entries);
+}
+
+function describeSubcommand(command: Command, subcommand: string): Reply {
+  const [name, arity] = [`${command.name}|${subcommand}`, subcommands.get(command.name)?.get(subcommand)];
+  if (arity === undefined) return null;
+  if (subcommand === 'help') return entryOf(name, arity, [], noKeys);
+  return entryOf(name, arity, name === 'function|flush' ? ['write'] : flagsOf(command), positionsOf(command));
+}
+
+function describeNamed(all: ReadonlyMap<string, Command>, name: string): Reply {
+  const [base = '', subcommand] = name.split('|');
+  const command = all.get(base);
+  if (command === undefined) return null;
+  return subcommand === undefined ? describe(command) : describeSubcommand(command, subcommand);
 }
 
 function keysOf(all: ReadonlyMap<string, Command>, args: readonly Buffer[]): Reply {
-  const command = all.get(String(args[0]).toLowerCase());
-  if (command === undefined) throw new ReplyError('ERR Invalid command specified');
-  const keys = command.kind === 'keys' ? keyPositionsOf(command, args).flatMap((at) => args[at] ?? []) : [];
-  if (keys.length === 0) throw new ReplyError('ERR The command has no key arguments');
-  return keys;
+  const [name = '', subcommand = ''] = args.slice(0, 2).map((arg) => String(arg).toLowerCase());
+  const command = all.get(name);
+  const own = subcommands.get(name);
+  const arity = own === undefined ? command?.arity : own.get(subcommand);
+  if (command === undefined || arity === undefined) throw new ReplyError('ERR Invalid command specified');
+  const hasKeys = command.kind === 'keys' || (routedBy.has(name) && !aboutChannels.test(name));
+  if (!hasKeys || (own !== undefined && subcommand === 'help'))
+    throw new ReplyError('ERR The command has no key arguments');
+  if (!fitsArity(arity, args)) throw new ReplyError('ERR Invalid number of arguments specified for command');
+  const positions = keyPositionsOf(command.kind === 'keys' ? command : { keys: positionsOf(command) }, args);
+  const keys = positions.flatMap((at) => args[at] ?? []);
+  // Only a script may have no keys.
+  if (keys.length > 0 || name.startsWith('eval')) return keys;
+  throw new ReplyError('ERR Invalid arguments specified for command');
 }
 
 export function commandOver(all: ReadonlyMap<string, Command>): ConnectionCommand {
@@ -41,8 +91,7 @@ export function commandOver(all: ReadonlyMap<string, Command>): ConnectionComman
     if (subcommand === 'list') return known.map(({ name }) => name);
     if (subcommand === 'getkeys' && args.length > 2) return keysOf(all, args.slice(2));
     if (subcommand !== 'info') return helpFor(args, ['COUNT', 'LIST', 'INFO [<name>...]', 'GETKEYS <command>']);
-    const requested = names.length === 0 ? known : names.map((name) => all.get(name));
-    return requested.map((command) => (command === undefined ? null : describe(command)));
+    return names.length === 0 ? known.map(describe) : names.map((name) => describeNamed(all, name));
   };
   return { kind: 'connection', name: 'command', access: 'monitor', arity: -1, run };
 }

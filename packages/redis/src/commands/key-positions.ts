@@ -17,7 +17,10 @@ export function idsOfKeys(command: KeyCommand, args: readonly Buffer[], database
   return ids;
 }
 
-export function keyPositionsOf({ keys, movableKeys }: KeyCommand, args: readonly Buffer[]): readonly number[] {
+export function keyPositionsOf(
+  { keys, movableKeys }: Pick<KeyCommand, 'keys' | 'movableKeys'>,
+  args: readonly Buffer[],
+): readonly number[] {
   const [first, last, step] = keys;
   const end = last < 0 ? args.length + last : last;
   const positions: number[] = [];
