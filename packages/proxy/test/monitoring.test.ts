@@ -53,28 +53,35 @@ describe('the monitoring of proxies', () => {
     await until('it is withdrawn', async () => (await findings()).length === 0);
   });
 
-  it('names unsupported commands in the log, the metrics and the health checks, but not probes', async () => {
+  it('names unsupported commands in the log, the metrics and the health checks, which omit probes', async () => {
     const logged: unknown[] = [];
     await using proxy = await start({
       nodes: cluster.addresses,
       log: (_level, _message, fields) => void (fields?.command && logged.push([fields.command, fields.token])),
     });
     const redis = cluster.direct({ port: proxy.port, password: await cluster.createToken('jobs') });
-    for (const line of ['XDELEX s', 'xdelex s', 'LATENCY LATEST', 'WAITAOF 0 0 0', 'SENTINEL MASTERS', 'CLUSTER SLOTS'])
+    const probes = ['LATENCY LATEST', 'SENTINEL MASTERS', 'COMMAND DOCS', 'CLUSTER SLOTS'];
+    for (const line of ['XDELEX s', 'xdelex s', 'WAITAOF 0 0 0', 'CLIENT REPLY OFF', 'swordfish', ...probes])
       await assert.rejects(redis.call(...(line.split(' ') as [string])));
     await assert.rejects(redis.eval("redis.call('LCS', 'p')", 0));
+    await assert.rejects(redis.eval("redis.call('MEMORY', 'PURGE')", 0));
     assert.equal(await redis.eval("redis.pcall('HEXPIRE', 'h') return 1", 0), 1);
     await assert.rejects(cluster.direct({ password: cluster.rootSecret }).call('GEOADD', 'g'));
-    assert.deepEqual(logged, [['XDELEX', 'jobs']]);
+    assert.deepEqual(
+      logged,
+      ['XDELEX', 'WAITAOF', 'CLIENT REPLY', 'OTHER', ...probes.slice(0, 3)].map((name) => [name, 'jobs']),
+    );
     await until('the check names them', async () => {
       const { checks } = (await cluster.root.execute<'overview'>({ type: 'overview' })).overview;
-      return JSON.stringify(checks ?? []).includes('sent GEOADD, HEXPIRE, LCS and XDELEX,');
+      return JSON.stringify(checks ?? []).includes(
+        'sent CLIENT REPLY, GEOADD, HEXPIRE, LCS, MEMORY PURGE, a command of unknown name, WAITAOF and XDELEX,',
+      );
     });
     const countsAt = async (address: string | undefined, ...names: string[]) => {
       const page = await scrape(address);
       return names.map((name) => numberIn(page, `holdfast_redis_unsupported_commands_total{command="${name}"}`));
     };
-    assert.deepEqual(await countsAt(proxy.http, 'xdelex', 'other'), [2, 3]);
+    assert.deepEqual(await countsAt(proxy.http, 'xdelex', 'waitaof', 'other'), [2, 1, 1]);
     assert.deepEqual(await countsAt(cluster.servers[0]?.node.http, 'xdelex', 'geoadd', 'hexpire'), [0, 1, 1]);
     redis.disconnect();
   });

@@ -21,7 +21,7 @@ export const redisMetrics: readonly Metric[] = [
   ),
   counter(
     'holdfast_redis_unsupported_commands_total',
-    'Redis commands refused as unknown, also in scripts, by command. Probes and misspelled names count as other.',
+    'Unsupported Redis commands, also in scripts, by command. Words that may be no command count as other.',
     ({ requests }) => [...requests.unsupported.calls].flatMap(([command, calls]) => sample(calls, { command })),
   ),
   counter(

@@ -17,8 +17,9 @@ function namesIn({ nodes }: JudgedCluster): string[] {
 function unsupported(cluster: JudgedCluster): TitledFinding[] {
   const where = cluster.nodes.filter(({ info }) => info?.unsupportedCommands?.length);
   if (where.length === 0) return [];
+  const sent = namesIn(cluster).map((name) => (name === 'OTHER' ? 'a command of unknown name' : name));
   const text =
-    `Clients sent ${listed(namesIn(cluster))}, which Holdfast does not support. A job queue that needs such a command can ` +
+    `Clients sent ${listed(sent)}, which Holdfast does not support. A job queue that needs such a command can ` +
     `lose or repeat jobs. Find the client in the log of ${names(where)}, and give that library a Redis of its own.`;
   return [notice('commands-unsupported', text)];
 }

@@ -5,7 +5,7 @@ import { Call, fitsArity } from './call.ts';
 import { databaseIn } from './connection.ts';
 import type { Command } from './definition.ts';
 import { idsOfKeys } from './key-positions.ts';
-import { reportUnsupported, withUnsupportedHint } from './unsupported.ts';
+import { missingSubcommandIn, reportUnsupported, unknownName, withUnsupportedHint } from './unsupported.ts';
 
 /**
  * Builds `redis.call` for one execution of a script. The script may catch any `ReplyError` from a call, except for
@@ -22,7 +22,7 @@ export function scriptCaller(
     if (args[0] === undefined) throw new ReplyError('ERR Please specify at least one argument for this redis.call()');
     const named = commandOf(args[0]);
     if (named === undefined) {
-      reportUnsupported(requester, args[0]);
+      reportUnsupported(requester, unknownName(args));
       throw new ReplyError(withUnsupportedHint('ERR Unknown Redis command called from script', args[0]));
     }
     const { arity, name } = named;
@@ -32,8 +32,12 @@ export function scriptCaller(
       return ok;
     }
     const command = named.kind === 'keys' ? named : atomicCommands.get(name);
-    if (command === undefined || name.startsWith('eval'))
+    const missing = missingSubcommandIn(name, args);
+    if (missing !== undefined) reportUnsupported(requester, missing);
+    if (command === undefined || name.startsWith('eval')) {
+      if (missing === undefined) reportUnsupported(requester, `${name} in a script`);
       throw new ReplyError('ERR This Redis command is not allowed from script');
+    }
     if (script.isRead && command.access !== 'read') {
       throw new ReplyError('ERR Write commands are not allowed from read-only scripts.');
     }

@@ -3,7 +3,7 @@ import type { Keyspace } from '../execution/keyspace.ts';
 import { ReplyError } from '../protocol/reply.ts';
 import type { Call } from './call.ts';
 import { positiveTimeIn, SYNTAX_ERROR, type TimeUnit, units } from './expiry-options.ts';
-import { UNSUPPORTED_DIGESTS } from './unsupported.ts';
+import { reportUnsupported, UNSUPPORTED_DIGESTS } from './unsupported.ts';
 
 /** The options that a command accepts. The options of one group exclude each other. */
 export type OptionGroups = readonly (readonly string[])[];
@@ -35,7 +35,10 @@ export class StringOptions {
       else if (this.#operand === undefined) this.#operand = call.bytes(at);
       else throw new ReplyError(SYNTAX_ERROR);
     }
-    if (this.has('IFDEQ') || this.has('IFDNE')) throw new ReplyError(`${SYNTAX_ERROR} ${UNSUPPORTED_DIGESTS}`);
+    if (this.has('IFDEQ') || this.has('IFDNE')) {
+      reportUnsupported(call.requester, `${call.command.name}|${this.has('IFDEQ') ? 'ifdeq' : 'ifdne'}`);
+      throw new ReplyError(`${SYNTAX_ERROR} ${UNSUPPORTED_DIGESTS}`);
+    }
     if (expiry !== undefined) this.expiresAt = positiveTimeIn(call, expiry.at, expiry.unit, keyspace.view);
     else this.expiresAt = this.has('KEEPTTL') ? undefined : null;
   }

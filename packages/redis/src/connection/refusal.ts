@@ -3,7 +3,7 @@
 import { fitsArity, wrongArity } from '../commands/call.ts';
 import type { Command } from '../commands/definition.ts';
 import { requireAccess, requireDatabase } from '../commands/permissions.ts';
-import { reportUnsupported, withUnsupportedHint } from '../commands/unsupported.ts';
+import { missingSubcommandIn, reportUnsupported, unknownName, withUnsupportedHint } from '../commands/unsupported.ts';
 import type { ClientSession } from './client-session.ts';
 
 export const NO_AUTH = 'NOAUTH Authentication required.';
@@ -23,6 +23,9 @@ export function refusalOf(
   if (isOnlyListening(session) && own?.isForSubscribers !== true) {
     return `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`;
   }
+  // The command itself replies to a subcommand that it lacks.
+  const missing = missingSubcommandIn(name, args);
+  if (missing !== undefined) report(missing, session);
   return undefined;
 }
 
@@ -60,9 +63,12 @@ export function isOnlyListening({ subscriptions, version }: ClientSession): bool
 }
 
 function refuseUnknown(args: readonly Buffer[], session: ClientSession): string {
-  if (reportUnsupported(session.requester, args[0]))
-    session.server.cluster.reportUnsupported?.(session, String(args[0]));
+  report(unknownName(args), session);
   return withUnsupportedHint(unknownCommand(args), args[0]);
+}
+
+function report(name: string | undefined, session: ClientSession): void {
+  if (reportUnsupported(session.requester, name)) session.server.cluster.reportUnsupported?.(session, name ?? 'other');
 }
 
 /** Uses Redis's exact wording, by which some libraries detect a missing command and fall back. */

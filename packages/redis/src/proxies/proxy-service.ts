@@ -31,7 +31,7 @@ import { audit, requireDatabase } from '../commands/permissions.ts';
 import { bindSha } from '../commands/scripts.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
 import { watchedIn } from '../commands/transactions.ts';
-import { reportUnsupported } from '../commands/unsupported.ts';
+import { reportForProxy } from '../commands/unsupported.ts';
 import type { ClientSession, ServerContext } from '../connection/client-session.ts';
 import { authorize } from '../connection/refusal.ts';
 import { encodeInput, encodeOutput } from '../execution/codec.ts';
@@ -239,7 +239,7 @@ export class ProxyService implements ProxyHandler {
   async #call(requester: Requester, query: RequestOf<'redis-call'>, timeoutMs: number): Promise<Answers['redis-call']> {
     const args = query.args.map((arg) => Buffer.from(arg));
     const command = args[0] && commandOf(args[0]);
-    if (command === undefined) reportUnsupported(requester, args[0], 0);
+    if (command === undefined) reportForProxy(requester, args[0]);
     if (command?.kind !== 'connection' || !callable.has(command.name))
       throw invalid('this command cannot be called', `send one of ${[...callable].join(', ')}`);
     // Catch up before INFO, so that its key counts include writes that the proxy sent to another node.
