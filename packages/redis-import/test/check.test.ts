@@ -44,6 +44,17 @@ describe('import: the check of a source', function () {
     );
   });
 
+  it('names every command and subcommand that Holdfast would refuse, and ignores only those of tools', async () => {
+    const lines = ['DUMP sess:1', 'FUNCTION LOAD x', 'COMMAND GETKEYSANDFLAGS GET a', 'OBJECT IDLETIME a', 'ACL USERS'];
+    for (const line of lines) await t.source.call(...(line.split(' ') as [string])).catch(() => {});
+    const check = await checkSource(from(t.server));
+    assert.match(
+      textOf(check),
+      /^.*functions\. Calls: FUNCTION LOAD \(1\)\.\n.*Calls: COMMAND GETKEYSANDFLAGS \(1\)\.$/,
+    );
+    assert.deepEqual(check.ignoredCommands, ['ACL USERS', 'OBJECT IDLETIME']);
+  });
+
   it('finds sizes that the statistics do not show, within the selected keys', async () => {
     const large = Buffer.alloc(8 * 1_048_576 + 1);
     await t.source.multi().select(2).xadd('s', '*', 'a', 1).pfadd('p', 1).set('l', large).hset('h', 1, large).exec();

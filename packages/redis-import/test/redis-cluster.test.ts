@@ -64,6 +64,29 @@ describe('import: a Redis Cluster', function () {
       'problem unsupported,warning cluster,warning eviction',
     );
     assert.match(findings[0]?.text ?? '', /GEOADD \(2\)/);
+    assert.match(findings[2]?.advice ?? '', /Cluster clients use only database 0.* standalone client/);
+  });
+
+  it('samples the same share of every slot, or says that it cannot', async () => {
+    // Both tags belong to the first shard. A server that scans slot by slot returns {b} before {bull10}.
+    await Promise.all([fill(shard(0), '{b}:', 30_000), fill(shard(0), '{bull10}:q:', 6_000)]);
+    await shard(0).config('RESETSTAT');
+    const { size, sampledKeys } = await checkSource(entry());
+    assert.ok(sampledKeys < 10_000 && Math.abs((size?.keys ?? 0) - 36_060) < 2, `${sampledKeys} of ${size?.keys}`);
+    assert.doesNotMatch(await shard(0).info('commandstats'), /cmdstat_scan/);
+    const jobs = (await checkSource({ ...entry(), prefix: '{bull10}' })).size?.keys ?? 0;
+    assert.ok(Math.abs(jobs - 6_000) < 60, String(jobs));
+    const { findings } = await checkSource(await asUser('+@all -cluster|getkeysinslot'));
+    assert.equal(findings.map(({ code }) => code).join(), 'cluster,slots');
+  });
+
+  it('ignores a stray key on a primary that does not own its slot', async () => {
+    const stray = shard(1);
+    await stray.cluster('SETSLOT', slot('{b}'), 'IMPORTING', cluster.node(0).id);
+    await stray.pipeline().asking().set('{b}stray', 1).cluster('SETSLOT', slot('{b}'), 'STABLE').exec();
+    assert.equal(await stray.dbsize(), 21);
+    const { size, findings } = await checkSource(entry());
+    assert.deepEqual([size?.keys, findings.map(({ level, code }) => `${level} ${code}`)], [60, ['warning cluster']]);
   });
 
   it('names a missing permission, refuses slots without a primary, and refuses an export', async () => {

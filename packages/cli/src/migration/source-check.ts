@@ -24,7 +24,8 @@ export function reportCheck(output: Output, check: SourceCheck, isStrict: boolea
   if (verdict === 'problem' || (isStrict && isDoubtful)) throw new ExitWith(exitCodes.needsAttention);
 }
 
-function* linesOf({ address, uptimeMs, sampledKeys, size, tombstones, findings }: SourceCheck): Generator<string> {
+function* linesOf(check: SourceCheck): Generator<string> {
+  const { address, uptimeMs, sampledKeys, size, tombstones, ignoredCommands, findings } = check;
   const age = uptimeMs === null ? '' : `, started ${formatRelative(0, uptimeMs)}; earlier commands are not seen`;
   yield `server   ${address}${age}`;
   if (size !== null) {
@@ -36,5 +37,7 @@ function* linesOf({ address, uptimeMs, sampledKeys, size, tombstones, findings }
     const { deletionsPerDay, diskBytes, days } = tombstones;
     yield `deletes  about ${deletionsPerDay} keys a day; add ${formatBytes(diskBytes)} of disk for their tombstones, to merge backups of the last ${days} days safely`;
   }
+  if (ignoredCommands.length > 0)
+    yield `ignored  ${ignoredCommands.join(', ')}: unsupported, but usually sent by operators and tools`;
   for (const { level, text, advice } of findings) yield* ['', `${level.toUpperCase()}  ${text}`, `         ${advice}`];
 }

@@ -9,7 +9,7 @@ import { loadTls, type TlsFiles } from '../redis/tls.ts';
 import { isEverything, type Scope, scopeOf } from '../scope.ts';
 import { selectSource } from '../source/source.ts';
 import { type Topology, TopologyFinder } from '../source/topology.ts';
-import { finding, findingsOf, type Observations, type SourceFinding } from './findings.ts';
+import { finding, findingsOf, ignoredCommandsIn, type Observations, type SourceFinding } from './findings.ts';
 import { KeySample } from './key-sample.ts';
 import { estimateTombstones, type TombstoneEstimate } from './tombstones.ts';
 import { totalInfo } from './total-info.ts';
@@ -23,11 +23,13 @@ export interface SourceCheck {
   readonly size: Readonly<Record<'keys' | 'dataBytes' | 'memoryBytes' | 'diskBytes', number>> | null;
   /** What deleted keys need in addition to `size`. Null if unknown. */
   readonly tombstones: TombstoneEstimate | null;
+  /** The commands of operators, replicas and monitoring tools that the server has run, and that Holdfast would refuse. */
+  readonly ignoredCommands: readonly string[];
   /** The most severe first. */
   readonly findings: readonly SourceFinding[];
 }
 
-type ServerSettings = Omit<Observations, 'info' | 'calls' | 'isScoped' | 'databases' | 'notes'>;
+type ServerSettings = Omit<Observations, 'info' | 'calls' | 'isScoped' | 'isCluster' | 'databases' | 'notes'>;
 
 const GiB = 2 ** 30;
 const levels = ['problem', 'warning', 'unknown'];
@@ -49,6 +51,12 @@ const guessedSizes = finding(
   'The server denies MEMORY USAGE, so the sizes of collections are guessed.',
   'Grant the user +memory|usage.',
 );
+const missedSlots = finding(
+  'unknown',
+  'slots',
+  'The server does not list keys by slot, so the sample may cover only the lowest slots.',
+  'Grant the user +cluster|countkeysinslot +cluster|getkeysinslot.',
+);
 
 /** @throws {RequestError | RedisUnavailable} */
 export async function checkSource(options: Pick<ImportOptions, 'source' | 'prefix'> & TlsFiles): Promise<SourceCheck> {
@@ -62,7 +70,8 @@ export async function checkSource(options: Pick<ImportOptions, 'source' | 'prefi
     if (!(error instanceof ClusterUnstable)) throw error;
     const text = `This Redis Cluster cannot be imported now. ${error.message}.`;
     const findings = [finding('problem', 'cluster', text, `The check is incomplete: ${error.hint}.`)];
-    return { address: error.address, uptimeMs: null, sampledKeys: 0, size: null, tombstones: null, findings };
+    const unseen = { uptimeMs: null, sampledKeys: 0, size: null, tombstones: null, ignoredCommands: [] };
+    return { address: error.address, ...unseen, findings };
   }
 }
 
@@ -84,14 +93,15 @@ async function examine(topology: Topology, scope: Scope, isEncrypted: boolean): 
   const databases: number[] = [];
   let size: SourceCheck['size'] = null;
   try {
-    for (const { connection } of servers) {
+    for (const server of topology.servers) {
+      const { connection } = server;
       const counts = await countKeys(connection, scope.database);
       const selected = [...counts.keys()].filter((database) => database === (scope.database ?? database));
       databases.push(...selected.filter((database) => !databases.includes(database)));
       const sampled = selected.filter((database) => database < DATABASES_MAX);
       for (const database of sampled) {
         if (!(await connection.select(database))) throw invalid(`database ${database} is refused`, 'allow SELECT');
-        await sample.add(connection, database, counts.get(database) ?? 0, sampled.length * servers.length);
+        await sample.add(server, database, counts.get(database) ?? 0, sampled.length * servers.length);
       }
     }
     size = sizeOf(sample, Number(info.get('used_memory_dataset')) || undefined, scope);
@@ -101,6 +111,7 @@ async function examine(topology: Topology, scope: Scope, isEncrypted: boolean): 
     findings.push(finding('unknown', 'keys', `The keys cannot be read: ${problem}.`, `To import them, ${hint}.`));
   }
   if (sample.hasGuessedSizes) findings.push(guessedSizes);
+  if (sample.mayMissSlots) findings.push(missedSlots);
   if (size?.keys === 0) {
     const text = sample.isComplete ? 'No key was found.' : 'No key of the sample has the prefix.';
     findings.push(finding('unknown', 'no-keys', text, 'Check the URL, and --prefix, which is literal.'));
@@ -110,6 +121,7 @@ async function examine(topology: Topology, scope: Scope, isEncrypted: boolean): 
   const observations = {
     info,
     calls: callsOf(info),
+    isCluster,
     isScoped: !isEverything(scope),
     databases,
     notes: [...sample.notes.list(), ...sample.backlogs.list()],
@@ -127,6 +139,7 @@ async function examine(topology: Topology, scope: Scope, isEncrypted: boolean): 
     sampledKeys: sample.measuredKeys,
     size,
     tombstones: estimateTombstones(callsOf(info), uptimeMs),
+    ignoredCommands: ignoredCommandsIn(callsOf(info)),
     findings,
   };
 }

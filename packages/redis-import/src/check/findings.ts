@@ -1,5 +1,12 @@
 /** The rules of `import --check`. */
-import { commandOf, missingFeatureOf, missingFeatures, unsentEventOf } from '@holdfast/redis/commands';
+import {
+  isProbe,
+  isSupported,
+  missingFeatureOf,
+  missingFeatures,
+  shownCommand,
+  unsentEventOf,
+} from '@holdfast/redis/commands';
 import { DATABASES_MAX } from '@holdfast/redis/values';
 import type { NotedKeys } from '../key-notes.ts';
 import { FINISHED_JOBS_MAX } from './key-sample.ts';
@@ -19,6 +26,7 @@ export interface Observations {
   /** The fields of INFO. */
   readonly info: ReadonlyMap<string, string>;
   readonly calls: ReadonlyMap<string, number>;
+  readonly isCluster: boolean;
   /** Only some of the server's keys are selected. */
   readonly isScoped: boolean;
   /** The selected databases that have keys. */
@@ -36,15 +44,14 @@ export interface Observations {
 }
 
 /**
- * Commands that are never reported as unsupported. Most are sent by operators, replicas, or libraries that probe the
- * server. The last line lists commands that monitoring tools, key browsers and the import use to inspect keys.
+ * Commands that cause no finding, besides probes. Operators and other servers send most of them. The last line lists
+ * those with which the import itself inspects keys.
  */
-const harmless = new Set(
-  `acl asking bgrewriteaof bgsave commandlog debug dump failover hotkeys lastsave latency lolwut migrate module monitor
-  pfdebug pfselftest psync replconf replicaof restore restore-asking save sentinel shutdown slaveof sync waitaof host: post
-  ft._list ft.config ft.info hpttl httl`.split(/\s+/),
+const administrative = new Set(
+  `acl bgrewriteaof bgsave debug failover migrate monitor pfdebug pfselftest psync replconf replicaof restore-asking save
+  shutdown slaveof sync host: post client|pause client|unpause config|rewrite memory|purge script|debug ft.config
+  cluster hpttl`.split(/\s+/),
 );
-const missingSubcommands = ['client|reply', 'function|load'];
 /** A script that takes this long in Redis causes a warning, because it takes many times as long in Holdfast. */
 const SLOW_SCRIPT_MS = 20;
 
@@ -52,19 +59,30 @@ export function finding(level: SourceFinding['level'], code: string, text: strin
   return { level, code, text, advice };
 }
 
+/** The commands among these that Holdfast would refuse, with their numbers of calls. */
+function refusedIn(calls: Observations['calls']): [name: string, count: number][] {
+  return [...calls].filter(([name, count]) => count > 0 && !isSupported(name));
+}
+
+const baseOf = (name: string): string => name.replace(/\|.*/, '');
+const isIgnored = (name: string): boolean =>
+  isProbe(name) || administrative.has(name) || administrative.has(baseOf(name));
+
+export function ignoredCommandsIn(calls: Observations['calls']): string[] {
+  return refusedIn(calls)
+    .flatMap(([name]) => (isIgnored(name) ? shownCommand(name) : []))
+    .sort();
+}
+
 export function findingsOf(seen: Observations): SourceFinding[] {
   return [features, sizes, eviction, messages, queues, scripts, connections].flatMap((rule) => [...rule(seen)]);
 }
 
 function* features({ info, calls, notes, databases, isScoped }: Observations): Generator<SourceFinding> {
-  const baseOf = (name: string): string => name.replace(/\|.*/, '');
-  const isFine = (name: string): boolean => harmless.has(name) || commandOf(Buffer.from(name)) !== undefined;
-  const used = [...calls].filter(
-    ([name, count]) => count > 0 && (!isFine(baseOf(name)) || missingSubcommands.includes(name)),
-  );
+  const used = refusedIn(calls).filter(([name]) => !isIgnored(name));
   const callsTo = (feature: unknown): string => {
-    const own = used.filter(([name]) => missingFeatureOf(baseOf(name)) === feature).sort((a, b) => b[1] - a[1]);
-    const list = own.map(([name, count]) => `${name.replace('|', ' ').toUpperCase()} (${count})`).join(', ');
+    const own = used.filter(([name]) => missingFeatureOf(name) === feature).sort((a, b) => b[1] - a[1]);
+    const list = own.map(([name, count]) => `${shownCommand(name)} (${count})`).join(', ');
     return list && ` Calls${isScoped ? ' on the whole server, perhaps for other keys' : ''}: ${list}.`;
   };
   const expiring = databases.filter((n) => /(subexpiry|volatile_items)=[1-9]/.test(info.get(`db${n}`) ?? ''));
@@ -100,11 +118,13 @@ function* sizes({ notes, databases }: Observations): Generator<SourceFinding> {
   yield finding('problem', 'databases', text, 'Move them to a lower database, or keep them in Redis.');
 }
 
-function* eviction({ info, policy }: Observations): Generator<SourceFinding> {
+function* eviction({ info, policy, isCluster }: Observations): Generator<SourceFinding> {
   if (policy === 'noeviction') return;
-  const advice =
-    'By default, a full Holdfast refuses writes instead of evicting. Give each cache a database other than 0, and start ' +
-    'the nodes with --redis-cache DB:SIZE.';
+  const remedy = isCluster
+    ? 'Cluster clients use only database 0, which is never evicted: give their keys TTLs and provide room for all, or ' +
+      'connect each cache with a standalone client to a database other than 0'
+    : 'Give each cache a database other than 0';
+  const advice = `By default, a full Holdfast refuses writes instead of evicting. ${remedy}, and start the nodes with --redis-cache DB:SIZE.`;
   const evicted = info.get('evicted_keys');
   const effect = evicted === undefined ? 'may evict' : `has evicted ${evicted}`;
   const text = `The eviction policy is ${policy ?? 'hidden'}, and the server ${effect} keys.`;

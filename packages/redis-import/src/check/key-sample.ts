@@ -1,12 +1,21 @@
-/** Measures some keys of each database. SCAN returns keys in the order of their hashes, so the first are a fair sample. */
+/**
+ * Measures some keys of each database. A standalone server's SCAN returns keys in the order of their hashes, so the
+ * first are a fair sample.
+ */
 import { limits } from '@holdfast/protocol';
+import { slotOf } from '@holdfast/redis/values';
 import { KeyNotes } from '../key-notes.ts';
+import { PAGE_SIZE } from '../migration.ts';
 import type { RedisConnection } from '../redis/connection.ts';
 import { scanKeys } from '../redis/scan.ts';
 import { tryIdOf } from '../scope.ts';
 import { isCollection, measureKeys, type SizedKey } from '../source/key-sizes.ts';
+import type { SourceServer } from '../source/topology.ts';
+import { type KeyPages, sampleSlots } from './slot-sample.ts';
 
 const KEYS_MAX = 20_000;
+/** With a prefix, this many keys are listed from the slots of a Redis Cluster, to find enough that have it. */
+const LISTED_KEYS_MAX = 200_000;
 const DURATION_MS_MAX = 2_000;
 /**
  * Members sampled per collection. The number is small, because Redis's other clients wait while it runs hundreds of
@@ -32,6 +41,8 @@ export class KeySample {
   sizeBytes = 0;
   isComplete = true;
   hasGuessedSizes = false;
+  /** Set if the sample of a Redis Cluster may cover only its lowest slots. */
+  mayMissSlots = false;
   readonly #prefix: Buffer;
 
   constructor(prefix: Buffer) {
@@ -39,20 +50,32 @@ export class KeySample {
   }
 
   /** Samples the selected database. @param databases the number of databases, on all servers, that share the sampling limits */
-  async add(connection: RedisConnection, database: number, totalKeys: number, databases: number): Promise<void> {
-    const deadlineMs = performance.now() + DURATION_MS_MAX / databases;
-    let [scanned, measured, sizeBytes, scale] = [0, 0, 0, 1];
+  async add(server: SourceServer, database: number, keyCount: number, databases: number): Promise<void> {
+    const { connection, slots } = server;
+    const listedMax = Math.ceil((this.#prefix.length === 0 ? KEYS_MAX : LISTED_KEYS_MAX) / databases);
+    const bySlot = slots && keyCount > PAGE_SIZE ? await sampleSlots(connection, [...slots], listedMax) : undefined;
     // Filter here instead of with MATCH, because the extrapolation needs the share of keys that have the prefix.
-    for await (const page of scanKeys(connection, Buffer.alloc(0))) {
-      const keys = page.filter((key) => key.subarray(0, this.#prefix.length).equals(this.#prefix));
+    const { totalKeys, pages }: KeyPages = bySlot ?? {
+      totalKeys: keyCount,
+      pages: scanKeys(connection, Buffer.alloc(0)),
+    };
+    // A primary can hold stray keys of another's slot. No client reaches them, and the import skips them.
+    const isSelected = (key: Buffer): boolean =>
+      key.subarray(0, this.#prefix.length).equals(this.#prefix) && slots?.has(slotOf(key)) !== false;
+    const deadlineMs = performance.now() + DURATION_MS_MAX / databases;
+    let [scanned, measured, sizeBytes, isCut] = [0, 0, 0, false];
+    for await (const page of pages) {
+      const keys = page.filter(isSelected);
       sizeBytes += await this.#measure(connection, database, keys);
       scanned += page.length;
       measured += keys.length;
-      if (scanned >= totalKeys || (measured < KEYS_MAX / databases && performance.now() < deadlineMs)) continue;
-      this.isComplete = false;
-      scale = totalKeys / Math.max(1, scanned);
-      break;
+      isCut = scanned < totalKeys && (measured >= KEYS_MAX / databases || performance.now() >= deadlineMs);
+      if (isCut) break;
     }
+    const isPartial = isCut || (bySlot !== undefined && scanned < totalKeys);
+    const scale = isPartial ? totalKeys / Math.max(1, scanned) : 1;
+    this.isComplete &&= !isPartial;
+    this.mayMissSlots ||= isPartial && slots !== undefined && bySlot === undefined;
     this.measuredKeys += measured;
     this.keys += Math.ceil(measured * scale);
     this.sizeBytes += Math.round(sizeBytes * scale);

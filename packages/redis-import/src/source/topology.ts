@@ -15,6 +15,8 @@ import { inspectServer, type ServerState } from '../redis/server.ts';
 export interface SourceServer {
   readonly address: RedisAddress;
   readonly connection: RedisConnection;
+  /** The slots of a primary in a Redis Cluster. */
+  readonly slots?: ReadonlySet<number>;
 }
 
 export interface Topology {
@@ -98,7 +100,8 @@ export class TopologyFinder {
             connection.address,
             `it disagrees with ${entry.connection.address} about the slots`,
           );
-        servers.push({ address, connection, view });
+        const slots = new Set(owners.flatMap((owner, slot) => (owner === id ? slot : [])));
+        servers.push({ address, connection, slots, view });
       }
     } catch (error) {
       close();
