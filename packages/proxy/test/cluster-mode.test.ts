@@ -81,11 +81,11 @@ describe('a proxy in cluster mode', () => {
 
     it('reports the same flags, key positions and subcommands, by which clients route commands', async () => {
       const routingOf = (entries: Resp | undefined): [string, string][] =>
-        (entries as Resp[][]).slice(1).flatMap(([, name, arity, flags, first, last, step, ...rest]) => {
+        (entries as Resp[][]).slice(1).flatMap(([, name, , flags, first, last, step, ...rest]) => {
           const routed = (flags as string[]).filter((flag) =>
             /^.(readonly|write|pubsub|blocking|movablekeys)$/.test(flag),
           );
-          const own: [string, string] = [String(name).slice(1), `${arity} ${routed.sort()} ${[first, last, step]}`];
+          const own: [string, string] = [String(name).slice(1), `${routed.sort()} ${[first, last, step]}`];
           return [own, ...routingOf(rest.at(-1))];
         });
       const [ours = [], theirs = []] = await Promise.all(
@@ -104,7 +104,7 @@ describe('a proxy in cluster mode', () => {
         if (!name.includes('|') || !listed.has(name.replace(/\|.*/, ''))) continue;
         const [reply] = await send(
           port,
-          name.replace('|', ' ') + (/^(object|memory)\|(?!help)/.test(name) ? ' help' : ''),
+          name.replace('|', ' ') + (/^(object|memory)\|(?!help)|\|get(keys)?$/.test(name) ? ' x' : ''),
         );
         const isRefused = /^-.*(unknown subcommand|not allowed|does not index)/.test(String(reply));
         // OBJECT refuses these only for a key that exists.

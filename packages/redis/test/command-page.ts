@@ -46,7 +46,7 @@ commands work for every type, but the payload has Holdfast's own format: Redis c
 [does not read Redis's](../using/from-redis.md). A damaged or foreign payload changes nothing.
 
 - The payload holds only the value. Unlike \`RENAME\`, the two commands do not carry over a session's user, tags or lifetime.
-- Both refuse a collection of more than 100,000 members, or a payload of about 16 MiB or more. A stream counts its
+- Both refuse a collection of more than 50,000 members, or a payload of about 16 MiB or more. A stream counts its
   entries, groups and consumers, and each pending entry twice.
 - \`IDLETIME\` and \`FREQ\` are accepted and have no effect.
 `;
