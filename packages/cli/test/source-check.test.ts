@@ -8,7 +8,7 @@ describe('import --check --strict', () => {
   function report(...codes: string[]): void {
     const findings = codes.map((code) => ({ level: 'warning' as const, code, text: '', advice: '' }));
     const check = { address: 'redis:6379', uptimeMs: null, sampledKeys: 0, size: null, tombstones: null, findings };
-    reportCheck(new Output(new FakeIo(), false), check, true);
+    reportCheck(new Output(new FakeIo(), false), { ...check, ignoredCommands: ['COMMAND DOCS'] }, true);
   }
 
   it('passes a source whose warnings only name options to set', () => {
