@@ -17,6 +17,10 @@ const fieldTypes = {
   /** The share of their limit that tombstones take, and the wall clock time up to which they were dropped. */
   tombstoneLimitRatio: 'number',
   tombstoneCutoffMs: 'number',
+  /** The size of a snapshot of this node's state. Absent while the node holds temporary data, such as a restore. */
+  snapshotBytes: 'number',
+  /** Why the node has failed to fetch the snapshot that it needs to catch up. */
+  snapshotProblem: 'string',
 
   /** The listener that is closest to its connection limit, and its counts. */
   connectionsListener: 'string',

@@ -16,22 +16,38 @@ describe('a disk that fills beside 8 GiB of tables, whose margin is 512 MiB', ()
   let logBytes: number;
   let isLogBusy: boolean;
   let cutoffs: number;
+  let tableBytes: number;
+  let node: { voters: number[]; versionMax: number; hasTemporaryData: boolean; isSendingState: boolean };
+  let memory: { usedBytes: number; limitBytes: number };
 
   beforeEach(() => {
     [clock, tombstoneBytes, logBytes, isLogBusy, cutoffs] = [new ManualClock(), 4_096 * MIB, 1_024 * MIB, false, 0];
-    const tableBytes = 8_192 * MIB;
+    tableBytes = 8_192 * MIB;
+    node = { voters: [1], versionMax: sinceVersion.tombstoneCutoff, hasTemporaryData: false, isSendingState: false };
+    memory = { usedBytes: 0, limitBytes: 100 * MIB };
     const machine = () => ({
       version: sinceVersion.tombstoneCutoff,
+      versions: { max: node.versionMax },
+      conf: { voters: node.voters, learners: [] },
       revision: 100,
       restores: {},
       tombstoneUsage: { storedBytes: tombstoneBytes },
-      tombstoneSpace: { tableBytes, memoryBytes: 0, median: () => ({ revision: 50, timeMs: 0 }) },
+      tombstoneSpace: {
+        tableBytes,
+        memoryBytes: 20 * MIB,
+        isReclaiming: node.isSendingState,
+        median: () => ({ revision: 50, timeMs: 0 }),
+      },
     });
     const state = {
       notReady: undefined,
       get diskRoom() {
         return { spareBytes, usedBytes: tableBytes + logBytes };
       },
+      get isSendingState() {
+        return node.isSendingState;
+      },
+      hadTemporaryData: () => node.hasTemporaryData,
       requireCheckpoint() {},
       freeSpace() {
         clock.after(2_000, () => {
@@ -49,7 +65,7 @@ describe('a disk that fills beside 8 GiB of tables, whose margin is 512 MiB', ()
       state,
       engine: { kind: 'disk', stats: async () => ({}) },
       log: { sizeBytes: () => logBytes },
-      memory: { usedBytes: 0, limitBytes: Number.POSITIVE_INFINITY },
+      memory,
       report() {},
     });
     keeper.start();
@@ -61,23 +77,31 @@ describe('a disk that fills beside 8 GiB of tables, whose margin is 512 MiB', ()
     for (let passedMs = 0; passedMs < forMs; passedMs += 250) await clock.pass(250);
   }
 
+  /** Adds tombstones, which use up spare space. */
+  function grow(sizeMib: number, forMs?: number): Promise<void> {
+    tombstoneBytes += sizeMib * MIB;
+    tableBytes += sizeMib * MIB;
+    return leave(spareBytes / MIB - sizeMib, forMs);
+  }
+
   it('loses its retained log first, and its tombstones only if it fills again', async () => {
     await leave(800);
     assert.notEqual(logBytes, 0);
     await leave(700);
     assert.deepEqual([logBytes, cutoffs], [0, 0]);
-    await leave(500, 250);
+    await leave(700);
+    await grow(200, 250);
     assert.equal(cutoffs, 1);
   });
 
   it('keeps its tombstones if it is beyond their limit at once, and the log frees enough', async () => {
-    await leave(200);
+    await leave(100);
     assert.deepEqual([logBytes, cutoffs], [0, 0]);
   });
 
   it('does not wait indefinitely for a log that can always shrink', async () => {
     [logBytes, isLogBusy] = [0, true];
-    await leave(200, 5_250);
+    await leave(100, 5_250);
     assert.equal(cutoffs, 1);
   });
 
@@ -85,5 +109,67 @@ describe('a disk that fills beside 8 GiB of tables, whose margin is 512 MiB', ()
     tombstoneBytes = 100 * MIB;
     await leave(200);
     assert.deepEqual([logBytes, cutoffs], [1_024 * MIB, 0]);
+  });
+
+  it('keeps its tombstones while temporary data fills disk and memory, and until that is freed', async () => {
+    [logBytes, node.hasTemporaryData, memory.usedBytes] = [0, true, 90 * MIB];
+    await leave(-10, 120_000);
+    node.hasTemporaryData = false;
+    await leave(-10, 30_000);
+    memory.usedBytes = 0;
+    await leave(400, 120_000);
+    assert.equal(cutoffs, 0);
+    await grow(200, 250);
+    assert.equal(cutoffs, 1);
+  });
+
+  it('drops tombstones if the shortage outlasts the temporary data', async () => {
+    [logBytes, node.hasTemporaryData] = [0, true];
+    await leave(-10);
+    node.hasTemporaryData = false;
+    await leave(-10, 60_000);
+    assert.equal(cutoffs, 1);
+  });
+
+  it('keeps its tombstones while a backup or a snapshot transfer retains obsolete blocks', async () => {
+    [logBytes, node.isSendingState] = [0, true];
+    await leave(-10);
+    assert.equal(cutoffs, 0);
+    node.isSendingState = false;
+    await leave(-10, 2_000);
+    assert.equal(cutoffs, 1);
+  });
+
+  describe('in a cluster', () => {
+    beforeEach(() => {
+      [logBytes, node.voters] = [0, [1, 2, 3]];
+    });
+
+    it('drops tombstones while a snapshot still fits', async () => {
+      await leave(12_000);
+      while (cutoffs === 0) await grow(50, 250);
+      assert.ok(spareBytes > tableBytes && spareBytes < 1.2 * tableBytes, `${spareBytes} beside ${tableBytes}`);
+    });
+
+    it('only warns of tombstones beyond that limit until the upgrade is complete', async () => {
+      node.versionMax += 1;
+      await leave(4_000);
+      await grow(500);
+      assert.deepEqual([keeper.ratio > 1, cutoffs], [true, 0]);
+    });
+
+    it('drops none of those that it starts with, unless the data grows', async () => {
+      await leave(4_000);
+      assert.deepEqual([keeper.ratio > 1, cutoffs], [true, 0]);
+      await grow(500, 250);
+      assert.equal(cutoffs, 1);
+    });
+
+    it('drops none for a snapshot that the sessions alone make too large', async () => {
+      tombstoneBytes = 1_000 * MIB;
+      await leave(4_000);
+      await grow(500);
+      assert.equal(cutoffs, 0);
+    });
   });
 });

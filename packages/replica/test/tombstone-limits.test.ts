@@ -6,13 +6,15 @@ const MIB = 1_048_576;
 /** A volume with the default reserve and ballast, and a full log. Sizes are in MiB. */
 function volume(size: number) {
   const limit = new DiskLimit();
-  return (tombstones: number, sessions: number, others: number) =>
-    limit.judge({
+  return (tombstones: number, sessions: number, others: number) => {
+    const verdict = limit.judge({
       tombstoneBytes: tombstones * MIB,
       tableBytes: (tombstones + sessions) * MIB,
       otherBytes: others * MIB,
       spareBytes: (size - 88 - 1_024 - tombstones - sessions - others) * MIB,
     });
+    return { ...verdict, isDue: verdict.isOutgrown || verdict.isFilled };
+  };
 }
 
 describe('the limit on tombstones', () => {

@@ -75,6 +75,10 @@ export class Maintenance {
       tombstoneLimitRatio: this.tombstones.ratio,
       tombstoneCutoffMs: machine().restores.cutoff?.timeMs,
     }));
+    meters.info.provide('snapshot', () => ({
+      snapshotBytes: this.tombstones.isPaused ? undefined : machine().tombstoneSpace.tableBytes,
+      snapshotProblem: state.snapshotReceiver.problem,
+    }));
     meters.info.provide('downtime', () => this.clockSteps.info);
     meters.info.provide('upgrade', () => ({
       machineVersion: machine().version,

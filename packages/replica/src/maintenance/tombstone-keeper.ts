@@ -3,19 +3,29 @@ import { sinceVersion } from '@holdfast/protocol';
 import type { Engine, Log } from '@holdfast/storage';
 import type { ReplicatedState } from '../state/replicated-state.ts';
 import { type MaintenancePorts, PeriodicTask } from './periodic-task.ts';
-import { DiskLimit, type DiskUsage, memoryRatio } from './tombstone-limits.ts';
+import { DiskLimit, type DiskUsage, memoryRatio, withSnapshot } from './tombstone-limits.ts';
 
 const INTERVAL_MS = 250;
 const COMMAND_TIMEOUT_MS = 5_000;
-/** The runs to skip after a cutoff's blocks are deleted, until the measurements of disk and memory show that. */
+/** After the dropped tombstones are deleted, the keeper skips this many runs, until disk and memory are measured anew. */
 const SETTLING_RUNS = 3;
-/** The runs for which a shortage of disk space causes no cutoff, while the log is compacted. */
+/**
+ * When the disk runs short, the node first compacts its write-ahead log, which may free enough space. A cutoff waits this
+ * many runs of the keeper for that.
+ */
 const COMPACTING_RUNS = 20;
+/** The time that a node gets to free the disk space and memory that a restore or a received snapshot has taken. */
+const cleanupMs = new Threshold('replica.temporaryDataCleanupMs', 60_000, [2_000, 4_000]);
+/** The time that it gets to delete the obsolete blocks that it kept while it was sending a snapshot or a backup. */
+const BLOCK_CLEANUP_MS = 2_000;
 /** The limit on a volume of any size, because a table can have only so many segments. */
 const storedBytesMax = new Threshold('replica.tombstoneBytesMax', 128 * 2 ** 30, [64, 2_048]);
 
 interface TombstoneKeeperPorts extends MaintenancePorts {
-  readonly state: Pick<ReplicatedState, 'diskRoom' | 'freeSpace' | 'notReady' | 'requireCheckpoint'>;
+  readonly state: Pick<
+    ReplicatedState,
+    'diskRoom' | 'freeSpace' | 'hadTemporaryData' | 'isSendingState' | 'notReady' | 'requireCheckpoint'
+  >;
   readonly engine: Pick<Engine, 'kind' | 'stats'>;
   readonly log: Pick<Log, 'sizeBytes'>;
   readonly memory: Parameters<typeof memoryRatio>[1];
@@ -26,12 +36,20 @@ interface TombstoneKeeperPorts extends MaintenancePorts {
  * Proposes to drop the older half of the tombstones when they are about to exhaust this node's disk or memory. It runs
  * on every member, because a follower may have less of either than the leader. Members that propose at the same time
  * name about the same revision, so their cutoffs do not add up.
+ *
+ * A member of a cluster also keeps enough disk space free to receive a snapshot, or it could not catch up after a stop.
  */
 export class TombstoneKeeper extends PeriodicTask {
   /** The share of their limit that the tombstones take. */
   ratio = 0;
+  /** Whether temporary data may distort the measurements of disk and memory. */
+  isPaused = false;
   readonly #ports: TombstoneKeeperPorts;
-  readonly #diskLimit = new DiskLimit();
+  /** For the disk as it is, and as it would be with a received snapshot. */
+  #diskLimits = { now: new DiskLimit(), withSnapshot: new DiskLimit() };
+  /** These times advance with each run, not with the clock, because a suspended process frees nothing. */
+  #sinceTemporaryDataMs = Number.POSITIVE_INFINITY;
+  #sinceObsoleteBlocksMs = Number.POSITIVE_INFINITY;
   #cutoffRevision: number;
   #settlingRuns: number;
   /** Undefined unless the tombstones are near their limit on the disk. */
@@ -47,11 +65,14 @@ export class TombstoneKeeper extends PeriodicTask {
   protected async run(): Promise<void> {
     const { machine, commands, state, memory } = this.#ports;
     const usage = await this.#diskUsage();
+    this.isPaused = this.#pauseForTemporaryData();
+    const { isPaused } = this;
     if (this.isStopped || state.notReady !== undefined) return;
     const { tombstoneSpace, tombstoneUsage, version } = machine();
-    const disk = usage && this.#diskLimit.judge(usage);
-    const ofMemory = memoryRatio(tombstoneSpace.memoryBytes, memory);
-    this.ratio = Math.max(disk?.ratio ?? 0, ofMemory, tombstoneUsage.storedBytes / storedBytesMax.value);
+    const disk = isPaused || usage === undefined ? undefined : this.#judgeDisk(usage);
+    const ofMemory = isPaused ? 0 : memoryRatio(tombstoneSpace.memoryBytes, memory);
+    const ofTable = tombstoneUsage.storedBytes / storedBytesMax.value;
+    this.ratio = Math.max(isPaused ? this.ratio : 0, disk?.ratio ?? 0, ofMemory, ofTable);
     this.#noteCutoff();
     if (version < sinceVersion.tombstoneCutoff) return;
     const awaitsLog = this.#releaseLog(disk?.isNear === true);
@@ -68,6 +89,37 @@ export class TombstoneKeeper extends PeriodicTask {
     if (revision > machine().revision) return;
     await commands.run({ type: 'drop-tombstones', ...cutoff, revision }, { timeoutMs: COMMAND_TIMEOUT_MS });
     this.#noteCutoff();
+  }
+
+  /** Whether the node's disk and memory may hold temporary data. A cutoff is permanent, so it waits until that is gone. */
+  #pauseForTemporaryData(): boolean {
+    const { machine, state } = this.#ports;
+    this.#sinceTemporaryDataMs += INTERVAL_MS;
+    this.#sinceObsoleteBlocksMs += INTERVAL_MS;
+    if (state.hadTemporaryData()) {
+      this.#sinceTemporaryDataMs = 0;
+      this.#diskLimits = { now: new DiskLimit(), withSnapshot: new DiskLimit() };
+    }
+    if (state.isSendingState && machine().tombstoneSpace.isReclaiming) this.#sinceObsoleteBlocksMs = 0;
+    return !cleanupMs.isReachedBy(this.#sinceTemporaryDataMs) || this.#sinceObsoleteBlocksMs < BLOCK_CLEANUP_MS;
+  }
+
+  #judgeDisk(usage: DiskUsage): { ratio: number; isNear: boolean; isDue: boolean } {
+    const { machine, engine } = this.#ports;
+    const { conf, tombstoneSpace, tombstoneUsage, version, versions } = machine();
+    const now = this.#diskLimits.now.judge(usage);
+    // With the memory backend, `usage` already allows for a second snapshot file.
+    const mayReceive = engine.kind !== 'memory' && conf.voters.length + conf.learners.length > 1;
+    const snapshot = { tombstoneBytes: tombstoneUsage.storedBytes, tableBytes: tombstoneSpace.tableBytes };
+    const receiving = mayReceive ? withSnapshot(usage, snapshot) : undefined;
+    const later = receiving && this.#diskLimits.withSnapshot.judge(receiving);
+    // An earlier release may have kept more tombstones. During an upgrade, the ratio only warns the operator of that.
+    const needsRoom = later?.isOutgrown === true && version >= versions.max;
+    return {
+      ratio: Math.max(now.ratio, later?.ratio ?? 0),
+      isNear: now.isNear || needsRoom,
+      isDue: now.isOutgrown || now.isFilled || needsRoom,
+    };
   }
 
   /**

@@ -6,6 +6,8 @@ import type { Clock, Timer } from '../time/clock.ts';
 const POLL_EVERY_MS = 500;
 /** A low disk recovers only once this multiple of the reserve is free, so it does not flap with each log segment. */
 const ENOUGH_FACTOR = 1.25;
+/** The share of the reserve that no temporary file may take. */
+const KEPT_RESERVE_SHARE = 0.25;
 /** Tombstones are dropped when the disk is within this margin of being low, so that no write is refused meanwhile. */
 export const DISK_MARGIN_BYTES = 64 * 1_048_576;
 
@@ -64,6 +66,12 @@ export class DiskSpace {
   /** Whether `sizeBytes` would fit, according to the last poll. */
   hasSpaceFor(sizeBytes: number): boolean {
     return this.#freeBytes >= sizeBytes;
+  }
+
+  /** What a temporary file may take, according to the last poll. The rest is left for the log and the storage engine. */
+  get temporaryBytesMax(): number {
+    const { watched, owedBytes } = this.#ports;
+    return this.#freeBytes - owedBytes() - (watched?.reserveBytes ?? 0) * KEPT_RESERVE_SHARE;
   }
 
   start(): void {

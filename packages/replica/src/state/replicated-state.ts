@@ -39,12 +39,16 @@ export class ReplicatedState {
   readonly #cache: SessionCache;
   readonly #openReplay: () => Promise<ReplayPosition> | undefined;
   #replay: ReplayPosition | 'opening' | undefined;
+  readonly #hasRestore: () => boolean;
+  #hadRestore: boolean;
   #isHalted = false;
 
   constructor({ identity, environment, stored, peers, settings }: ReplicaParts, core: Core, listener: StateListener) {
     const { clock, report } = environment;
     const { log, engine, snapshotFiles } = stored;
     const { raft, driver, machine, onFatal } = core;
+    this.#hasRestore = () => machine().restores.unfinished !== undefined;
+    this.#hadRestore = this.#hasRestore();
     this.waiters = new AppliedWaiters(clock, () => machine().appliedIndex);
     this.#applier = new Applier({
       ...environment,
@@ -55,6 +59,7 @@ export class ReplicatedState {
       isBehind: (lastSliceMs) => this.#replay === 'opening' || this.#keeper.isBehind(lastSliceMs),
       applyConfChange: (change) => raft.applyConfChange(change),
       onApplied: (applied, _timeMs, entryBytes) => {
+        this.#hadRestore ||= this.#hasRestore();
         this.#keeper.onApplied(entryBytes, applied.replies.length);
         this.waiters.onApplied();
         listener.onApplied(applied);
@@ -82,7 +87,7 @@ export class ReplicatedState {
       onLow: () => this.#keeper.freeSpace(),
       onPoll: () => listener.onDiskPoll(),
     });
-    const isSendingState = () => this.backups.isActive || this.snapshotSender.isServing;
+    const isSendingState = () => this.isSendingState;
     this.#scrubber = new Scrubber({ machine, engine, isSendingState, clock, report, onFatal });
     void engine.failed.then(onFatal);
     this.#keeper = new StateKeeper({
@@ -122,6 +127,8 @@ export class ReplicatedState {
       reportSnapshot: (to, delivered) => driver.reportSnapshot(to, delivered),
     });
     this.snapshotReceiver = new SnapshotReceiver({
+      clock,
+      fileBytesMax: () => this.#space.temporaryBytesMax,
       machine,
       replaceMachine: (replaced) => {
         listener.onReplaced(replaced);
@@ -161,6 +168,20 @@ export class ReplicatedState {
 
   get diskRoom(): DiskSpace['room'] {
     return this.#space.room;
+  }
+
+  /** Whether a backup or another member is reading this node's state. */
+  get isSendingState(): boolean {
+    return this.backups.isActive || this.snapshotSender.isServing;
+  }
+
+  /** Whether this node needs a snapshot, or has held the upload of a restore at any time since the last call. */
+  hadTemporaryData(): boolean {
+    const hadRestore = this.#hadRestore;
+    this.#hadRestore = this.#hasRestore();
+    // Only a checkpoint frees the space of a dropped upload, or of the sessions that a restore has replaced.
+    if (hadRestore && !this.#hadRestore) this.#keeper.requireCheckpoint();
+    return hadRestore || this.#hadRestore || this.snapshotReceiver.isNeeded;
   }
 
   freeSpace(): boolean {

@@ -229,7 +229,7 @@ export class StateKeeper {
       if (checkpoint.index < log.firstIndex() - 1) return false;
       await log.checkpoint({ ...checkpoint, data: new Uint8Array(0) });
       await this.#retention.compact(checkpoint.index, urgency === 'forced');
-      await this.#removeSnapshotFiles(checkpoint, urgency);
+      await this.#removeSnapshotFiles(checkpoint, urgency, isDurable);
       return true;
     } finally {
       this.#retention.onAttempt();
@@ -265,11 +265,12 @@ export class StateKeeper {
     return meta;
   }
 
-  async #removeSnapshotFiles({ index }: SnapshotMeta, urgency: Urgency): Promise<void> {
+  async #removeSnapshotFiles({ index }: SnapshotMeta, urgency: Urgency, isEngineDurable: boolean): Promise<void> {
     const { log, machine, snapshotFiles, logKeepBytes } = this.#ports;
     // Keep a small snapshot while the log reaches back to it, because together they can rebuild a damaged engine.
-    const keepsUsable = urgency === 'routine' && machine().info.sizeBytes < logKeepBytes;
-    await snapshotFiles.removeOlderThan(keepsUsable ? Math.min(index, log.firstIndex() - 1) : index);
+    const keepsUsable = urgency === 'routine' && machine().tombstoneSpace.tableBytes < logKeepBytes;
+    const neededFrom = isEngineDurable ? index + 1 : index;
+    await snapshotFiles.removeOlderThan(keepsUsable ? Math.min(index, log.firstIndex() - 1) : neededFrom);
     await snapshotFiles.removeOfOlderKeys(index);
   }
 }
