@@ -64,6 +64,22 @@ describe('health checks', () => {
     assert.match(`${found?.code} ${found?.text}`, /^tombstones-dropped .*safe only for backups after \d{4}-/);
   });
 
+  it('do not count on a voter that cannot catch up', () => {
+    const stuck = { info: { snapshotProblem: 'no space for 1.partial (ENOSPC)' } };
+    assert.deepEqual(codesOf({}, {}, stuck), ['node-stuck']);
+    assert.match(checkOf('members', {}, {}, stuck).findings[0]?.text ?? '', /^n3 needs a snapshot.*ENOSPC/);
+    assert.equal(
+      checkOf('quorum', {}, {}, stuck).summary,
+      '3 of 3 voters up, but 1 cannot catch up: tolerates no failure',
+    );
+  });
+
+  it('count tombstones in the disk space that a snapshot needs', () => {
+    const info = { snapshotBytes: 7 * 2 ** 30 };
+    assert.deepEqual(codesOf({ info, diskFreeBytes: 2 * 2 ** 30 }), ['disk-small']);
+    assert.deepEqual(checkOf('disk', { info, diskFreeBytes: 8 * 2 ** 30 }).findings, []);
+  });
+
   it('name the option of an expired client CA', () => {
     const info = { httpCertificateNotBeforeMs: 0, httpCertificateNotAfterMs: 1, httpCertificateIsClientCa: true };
     assert.match(checkOf('certificates', { info }).findings[0]?.text ?? '', /^A CA in --http-client-ca on n1 expired/);

@@ -105,7 +105,10 @@ function printStatus(
     output.line(
       `cluster ${printable(clusterId)}  ${nodes.length} nodes  leader ${printable(leader ?? 'none')}  term ${term}  commit ${commitIndex}`,
     );
-    output.line(quorumMargin(up, voters.length));
+    const stuck = voters.filter(({ name }) =>
+      findings.some(({ code, text }) => code === 'node-stuck' && text.startsWith(`${name} `)),
+    );
+    output.line(quorumMargin(up, voters.length, stuck.length));
     output.line('');
   }
   output.table(

@@ -13,8 +13,16 @@ export const members: Check = {
     return `${nodes.length - learners} voting, ${learners} non-voting`;
   },
   findings: (cluster) =>
-    [lag, learner, drained].flatMap((rule) => perNode(cluster.nodes.filter(isUp), (node) => rule(node, cluster))),
+    [stuck, lag, learner, drained].flatMap((rule) =>
+      perNode(cluster.nodes.filter(isUp), (node) => rule(node, cluster)),
+    ),
 };
+
+function stuck({ name, info }: JudgedNode): TitledFinding[] {
+  if (info?.snapshotProblem === undefined) return [];
+  const text = `${name} needs a snapshot, but has failed to fetch one: ${info.snapshotProblem}. Until it has, it does not count toward a quorum for writes. Check its disk space and network.`;
+  return [warning('node-stuck', 'a node cannot catch up', text)];
+}
 
 function lag({ name, fallsBehindSinceMs: sinceMs }: JudgedNode, { atMs }: JudgedCluster): TitledFinding[] {
   if (sinceMs === null || atMs - sinceMs < FALLS_BEHIND_AFTER_MS) return [];

@@ -11,7 +11,8 @@ export const quorum: Check = {
   name: 'quorum',
   summary({ nodes }) {
     const voters = nodes.filter(isVoter);
-    return quorumMargin(voters.filter(isUp).length, voters.length);
+    const up = voters.filter(isUp);
+    return quorumMargin(up.length, voters.length, up.filter(({ info }) => info?.snapshotProblem !== undefined).length);
   },
   findings(cluster) {
     const { atMs, nodes } = cluster;
@@ -26,10 +27,12 @@ export const quorum: Check = {
   },
 };
 
-export function quorumMargin(up: number, voters: number): string {
-  const spare = up - quorumOf(voters);
+/** @param stuck the voters that are up, but cannot catch up, and therefore acknowledge no write */
+export function quorumMargin(up: number, voters: number, stuck = 0): string {
+  const spare = up - stuck - quorumOf(voters);
+  const but = stuck === 0 ? '' : `, but ${stuck} cannot catch up`;
   const tolerance = spare === 0 ? 'no failure' : `${spare} ${spare === 1 ? 'failure' : 'failures'}`;
-  return `${up} of ${voters} voters up: ${spare < 0 ? 'no quorum' : `tolerates ${tolerance}`}`;
+  return `${up} of ${voters} voters up${but}: ${spare < 0 ? 'no quorum' : `tolerates ${tolerance}`}`;
 }
 
 function hasQuorum({ leader, nodes }: JudgedCluster): boolean {

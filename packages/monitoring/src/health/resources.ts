@@ -29,15 +29,21 @@ function noSpace({ leader, nodes }: JudgedCluster): TitledFinding[] {
   return [bad('no-space', 'Out of disk space: sessions cannot be stored', text)];
 }
 
-function diskSpace({ name, disk: state, diskFreeBytes }: JudgedNode, { sessionBytes }: JudgedCluster): TitledFinding[] {
+function diskSpace(node: JudgedNode, { sessionBytes, nodes }: JudgedCluster): TitledFinding[] {
+  const { name, disk: state, diskFreeBytes, info } = node;
   const advice = 'Free space or grow the volume; do not delete files in the data directory.';
   if (state === 'full') return [warning('disk-full', 'a disk is full', `The disk on ${name} is full. ${advice}`)];
   if (state === 'low') {
     return [warning('disk-low', 'a disk is nearly full', `The disk on ${name} is nearly full. ${advice}`)];
   }
   // Installing a snapshot or restoring a backup temporarily needs further copies of the data.
-  const wantedBytes = Math.max(DISK_HEADROOM_BYTES_MIN, 2 * sessionBytes);
+  const snapshotBytes = nodes.length > 1 ? (info?.snapshotBytes ?? 0) : 0;
+  const wantedBytes = Math.max(DISK_HEADROOM_BYTES_MIN, sessionBytes + Math.max(sessionBytes, snapshotBytes));
   if (diskFreeBytes === null || diskFreeBytes >= wantedBytes) return [];
+  if (diskFreeBytes < snapshotBytes) {
+    const text = `${name} has ${formatBytes(diskFreeBytes)} of free disk space, but a snapshot of the sessions and tombstones takes ${formatBytes(snapshotBytes)}. If it falls behind, it cannot catch up. ${advice}`;
+    return [warning('disk-small', 'a disk has no room for a snapshot', text)];
+  }
   const text = `${name} has ${formatBytes(diskFreeBytes)} of free disk space. Keep ${formatBytes(wantedBytes)} free for snapshots and the log.`;
   return [notice('disk-headroom', text)];
 }
