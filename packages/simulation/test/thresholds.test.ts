@@ -93,6 +93,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'sessions.keptTouches': { workload: 'sessions', nodes: 1 },
   'sessions.missedDeletionBytes': RESTORES,
   'replica.tombstoneBytesMax': RESTORES,
+  'replica.tombstoneBytesMin': RESTORES,
   'sessions.segmentSweepDelayMs': {
     ...RESTORES,
     thresholds: ['sessions.segmentSweepDelayMs', 'sessions.tombstoneKeptMs'],

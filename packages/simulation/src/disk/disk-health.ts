@@ -10,6 +10,13 @@ const SLOW_SYNC_MS = 20;
 /** The space that a node keeps free on its disk. */
 export const RESERVE_BYTES = 1_048_576;
 
+export interface SmallVolume {
+  /** Whether temporary data has made the disk low on space. */
+  isCrowded(): boolean;
+  /** Whether a write to this file fails with `ENOSPC`. */
+  refuses(path: string): boolean;
+}
+
 /** The active faults of one machine's disk. */
 export class DiskHealth {
   readonly #random: Random;
@@ -18,6 +25,8 @@ export class DiskHealth {
   /** Free space is below the reserve. */
   isLow = false;
   isFull = false;
+  /** Set while the volume has no room for temporary data. */
+  smallVolume: SmallVolume | undefined;
   /** Each asynchronous operation under `slowPath` takes up to this long; 0 means normal speed. */
   slowMs = 0;
   /** Only paths with this prefix are slow, as on a volume of their own. */
@@ -67,6 +76,7 @@ export class DiskHealth {
     this.onEngineWrite = undefined;
     this.isLow = false;
     this.isFull = false;
+    this.smallVolume = undefined;
     this.slowMs = 0;
     this.syncMs = undefined;
     this.failsNextSync = false;
@@ -83,11 +93,14 @@ export class DiskHealth {
         this.hasRefused ||= this.isFull;
         return this.isFull;
       },
-      freeBytes: () => (this.isFull ? 0 : this.isLow ? RESERVE_BYTES / 2 : 1_000 * RESERVE_BYTES),
+      freeBytes: () =>
+        this.isFull ? 0 : this.isLow || this.smallVolume?.isCrowded() ? RESERVE_BYTES / 2 : 1_000 * RESERVE_BYTES,
+      // A crowded volume holds no other program's files, which could be to blame for the shortage.
+      usedBytes: () => (this.smallVolume?.isCrowded() ? 0 : Number.POSITIVE_INFINITY),
       fault: (operation, path) => {
         // Writes are synchronous and never reach `delay` below, so report them here.
         if (operation === 'write') this.onStep?.(operation, path);
-        return this.#fault(operation);
+        return this.#fault(operation, path);
       },
       delay: (operation, path) => {
         const delay = this.#delay(operation, path);
@@ -98,8 +111,9 @@ export class DiskHealth {
     };
   }
 
-  #fault(operation: DiskOperation): string | undefined {
+  #fault(operation: DiskOperation, path: string): string | undefined {
     if (this.incarnation?.effect() === false) return undefined;
+    if (operation === 'write' && this.smallVolume?.refuses(path)) return 'ENOSPC';
     if (operation !== 'sync' || !this.failsNextSync) return undefined;
     this.failsNextSync = false;
     this.hasRefused = true;

@@ -1,6 +1,7 @@
 import type { Machine } from '../cluster/machine.ts';
 import { DATA_DIRECTORY } from '../cluster/platform.ts';
 import { type Fault, type Target, victim } from './fault.ts';
+import { smallVolume } from './small-volume.ts';
 
 /** After this time, peers have durably recorded the last acknowledgements of a stopped node. */
 const MEMORY_MS = 7_000;
@@ -30,6 +31,8 @@ export const diskFaults = {
       }
     };
   },
+
+  'small-volume': smallVolume,
 
   'slow-disk': (target) => {
     const { nemesis } = target.world.random;

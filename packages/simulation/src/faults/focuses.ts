@@ -277,6 +277,14 @@ const focuses: readonly Focus[] = [
     someThresholds: ['replica.tombstoneBytesMax'],
     fixed: { ...quick(120), hasPolicies: true },
   },
+  {
+    ...three,
+    workload: 'restores',
+    seconds: 10,
+    faults: ['small-volume', 'isolation'],
+    thresholds: ['replica.tombstoneBytesMin', 'replica.temporaryDataCleanupMs'],
+    fixed: small(60),
+  },
 ];
 
 /** Seeds are grouped into blocks of this size. A block has one seed per focus, plus nine entirely random seeds. */

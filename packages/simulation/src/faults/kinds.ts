@@ -47,6 +47,7 @@ export const faultKinds = [
   'uptime-jump',
   'fsync-error',
   'disk-full',
+  'small-volume',
   'slow-disk',
   'hung-disk',
   'bit-flip',

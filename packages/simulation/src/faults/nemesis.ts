@@ -161,7 +161,7 @@ function isRecurring(kind: FaultKind): kind is RecurringKind {
 
 /** Most faults are short, so that clients get responses between them. Some outlast several election timeouts. */
 function lengthMs(kind: FaultKind, random: Random, { faultMs: runMs, hasLastingFaults }: Profile): number {
-  if (kind in slowFaults) return random.between(0.2, 0.6) * runMs;
+  if (kind in slowFaults || kind === 'small-volume') return random.between(0.2, 0.6) * runMs;
   if (kind === 'sleep') return random.between(0.1, 0.7) * runMs;
   if (kind === 'forwarding' || kind === 'lag') return random.between(300, 2_500);
   if (kind === 'lost-reply') return random.between(5, random.pick([30, 30, 100, 700]));

@@ -213,4 +213,24 @@ export const storageBugs: readonly PlantedBug[] = [
     options: { workload: 'population', nodes: 1, seconds: 3, faults: ['lost-quorum'] },
     foundBy: ['a merge after a salvage undoes nothing'],
   },
+  {
+    name: 'cutoff for temporary data',
+    source: 'a restore that fails changes nothing',
+    breaks: 'a restore or a snapshot transfer that runs out of space drops tombstones',
+    patches: [
+      {
+        file: 'packages/replica/src/maintenance/tombstone-keeper.ts',
+        find: 'if (state.hadTemporaryData()) {',
+        replace: 'if (false) {',
+      },
+    ],
+    options: {
+      workload: 'restores',
+      nodes: 1,
+      seconds: 10,
+      faults: ['small-volume'],
+      thresholds: ['replica.tombstoneBytesMin'],
+    },
+    foundBy: ['temporary data causes no cutoff'],
+  },
 ];

@@ -8,6 +8,7 @@ import type { World } from '../world/world.ts';
 /** A full disk forces a compaction, damage can cost old log files, and a wrong clock can make a hold expire. */
 const releasingFaults: readonly FaultKind[] = [
   'disk-full',
+  'small-volume',
   'bit-flip',
   'rollback',
   'clock-jump',

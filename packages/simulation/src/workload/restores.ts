@@ -211,6 +211,7 @@ export class RestoreWorkload implements Scenario {
     if (ended === 'killed' || (isRequestError(ended) && ended.code === 'OUTCOME_UNKNOWN')) return;
     // The `history` getter is called for its side effect: it sets `restore.outcome` if a node has finished the restore.
     const isCommitted = model.history.position > 0 && restore.outcome !== undefined;
+    if (isRequestError(ended) && ended.code === 'NO_SPACE') counts.restoresWithoutSpace += 1;
     if (ended instanceof Error) restore.failure = problemOf(ended);
     else if (ended.isInDoubt && RECORD_BOUND in profile.thresholds) restore.failure = 'a merge in doubt';
     else if (ended.cutoffMs !== undefined && position <= model.oracle.cutoff)

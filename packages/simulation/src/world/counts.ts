@@ -115,6 +115,9 @@ export function newCounts() {
     refusedCreations: 0,
     /** Deletions under a policy whose tombstones a cutoff dropped. */
     forgottenDeletions: 0,
+    /** Restores that were refused, and snapshot transfers that failed, for lack of disk space. */
+    restoresWithoutSpace: 0,
+    snapshotsWithoutSpace: 0,
     quotaRefusals: 0,
     quotaEvictions: 0,
     cacheShrinks: 0,

@@ -26,6 +26,8 @@ export interface MemoryDiskOptions {
   readonly isFull?: (sizeBytes: number) => boolean;
   /** Default: practically unlimited, or 0 while the disk is full. */
   readonly freeBytes?: () => number;
+  /** The size of the volume's files. Default: unknown. */
+  readonly usedBytes?: () => number;
 }
 
 /** Everything on a disk at one moment. */
@@ -141,7 +143,7 @@ export class MemoryDisk implements Disk {
         this.#run(incarnation, 'makeDirectory', directory, () => void this.#directories.add(directory)),
       rename: (from, to) => this.#run(incarnation, 'rename', from, () => this.#rename(from, to)),
       remove: (path) => this.#run(incarnation, 'remove', path, () => this.#remove(path)),
-      space: (directory) => this.#run(incarnation, 'space', directory, () => ({ freeBytes: this.#freeBytes() })),
+      space: (directory) => this.#run(incarnation, 'space', directory, () => this.#space()),
       syncDirectory: (directory) => {
         // A sync covers only the changes made before the call.
         const covered = new Set(this.#changes);
@@ -279,6 +281,11 @@ export class MemoryDisk implements Disk {
 
   #requireSpace(path: string, sizeBytes: number): void {
     if (this.#options.isFull?.(sizeBytes) === true) throw errno('ENOSPC', path);
+  }
+
+  #space(): DiskSpace {
+    const { usedBytes } = this.#options;
+    return { freeBytes: this.#freeBytes(), ...(usedBytes && { usedBytes: usedBytes() }) };
   }
 
   #freeBytes(): number {
