@@ -52,6 +52,11 @@ export class Mount implements AsyncDisposable {
     await run('mount', ['-o', 'loop', image, this.path]);
   }
 
+  /** Changes the size of a tmpfs. */
+  async resize(sizeBytes: number): Promise<void> {
+    await run('mount', ['-o', `remount,size=${sizeBytes}`, this.path]);
+  }
+
   /** Uses up disk space with a file of that size. What does not fit is left out. */
   async fill(sizeBytes: number): Promise<void> {
     await writeFile(join(this.path, 'others'), new Uint8Array(sizeBytes)).catch((error: NodeJS.ErrnoException) => {

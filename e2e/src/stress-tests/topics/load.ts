@@ -47,6 +47,13 @@ export const loadTests: StressTests = {
     minutes: 5,
     program: 'e2e/src/tombstones/small-volume.ts',
   },
+  'temporary-data': {
+    does: 'Restores a backup and transfers snapshots on small volumes that hold tombstones. Needs root. Name restore, transfer, limit or upgrade to run one case. The last needs --previous DIR, a built clone of 0.8.0.',
+    passesIf:
+      'no restore, transfer or upgrade drops a tombstone; a follower near the limit catches up; doctor names one that cannot',
+    minutes: 8,
+    program: 'e2e/src/tombstones/temporary-data.ts',
+  },
   'bot-flood': {
     does: 'Sends SIZE anonymous sessions through two followers, against a quota of a tenth of that with eviction.',
     passesIf: '1,000 users lose nothing, every new login succeeds, usage is exact and at most 120% of the quota',

@@ -1,0 +1,168 @@
+/** A restore and a snapshot transfer on volumes that have little room for either. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { statfsSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { Client } from '../../../packages/client/src/index.ts';
+import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
+import { ClusterProcess, command, commandIn, holdfast, type NodeProcess } from '../cluster-process.ts';
+import { Mount, NodeDisks } from '../mounts.ts';
+import { mebibytes, print } from '../stress-tests/output.ts';
+
+const MIB = 1_048_576;
+const KEYS_PER_BATCH = 500;
+const ID_BYTES = 2_000;
+const SESSION_BYTES = MIB / 4;
+const CUTOFF = 'dropped the oldest tombstones';
+const flags = ['--log-keep-size', '1M', '--disk-reserve', '8M'];
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { previous: { type: 'string' }, wait: { type: 'string', default: '70' } },
+});
+const cases = { restore: failedRestore, transfer: failedTransfer, limit: catchUpAtLimit, upgrade };
+
+/** Nodes with a volume each, and a client. */
+async function start(nodes: number, volumeMib: number, executable = command) {
+  const disks = await NodeDisks.create((path) => Mount.tmpfs(path, volumeMib * MIB));
+  const cluster = await ClusterProcess.start(0, [], disks.directory);
+  const dispose = async (): Promise<void> => {
+    await cluster[Symbol.asyncDispose]();
+    await disks[Symbol.asyncDispose]();
+  };
+  try {
+    for (let count = 0; count < nodes; count += 1) await cluster.add(flags, [], executable);
+  } catch (error) {
+    await dispose();
+    throw error;
+  }
+  const client = new Client({ nodes: cluster.addresses, timeoutMs: 60_000 });
+  const ask = (...args: string[]) => holdfast([...args, '--node', cluster.addresses.join(), '--timeout', '30s']);
+  return {
+    cluster,
+    client,
+    disks,
+    ask,
+    doctor: async () => (await ask('doctor', '--json')).stdout,
+    cutoffs: () => cluster.nodes.reduce((sum, { stderr }) => sum + stderr.split(CUTOFF).length - 1, 0),
+    /** Leaves tombstones of about this size. Random IDs hardly compress. */
+    async churn(sizeMib: number): Promise<void> {
+      for (let sizeBytes = 0; sizeBytes < sizeMib * MIB; sizeBytes += KEYS_PER_BATCH * ID_BYTES) {
+        const ids = Array.from({ length: KEYS_PER_BATCH }, () => randomBytes(0.75 * ID_BYTES).toString('base64'));
+        await Promise.all(ids.map((id) => client.store(id, 1)));
+        await client.execute({ type: 'delete', ids });
+      }
+    },
+    async catchUp(node: NodeProcess): Promise<void> {
+      await client.store('last', {});
+      const { commitIndex } = await client.status();
+      await until(`${node.name} catches up`, async () => {
+        assert.ok(!node.hasEnded, node.stderr);
+        const applied = (await client.status()).nodes.find(({ name }) => name === node.name)?.appliedIndex ?? 0;
+        return applied >= commitIndex || undefined;
+      });
+    },
+    [Symbol.asyncDispose]: () => client.close().finally(dispose),
+  };
+}
+
+function freeBytesOf({ path }: Mount): number {
+  const { bavail, bsize } = statfsSync(path);
+  return bavail * bsize;
+}
+
+/** Outlasts the time for which a node postpones cutoffs after temporary data. */
+function awaitCleanup(): Promise<void> {
+  return sleep(1_000 * Number(values.wait));
+}
+
+async function failedRestore(): Promise<void> {
+  await using test = await start(1, 560);
+  const { cluster, client, disks } = test;
+  const [volume, backup] = [disks.mounts[0] as Mount, join(disks.directory, 'backup')];
+  await inParallel((90 * MIB) / SESSION_BYTES, 16, (i) => client.store(`s:${i}`, randomBytes(SESSION_BYTES)));
+  await client.store('ann', {}, { user: 'ann' });
+  await cluster.run('backup', 'create', backup);
+  await client.delete('ann');
+  await test.churn(20);
+  await volume.resize(210 * MIB);
+  const failed = await test.ask('restore', backup, '--replace', '--yes');
+  print(`the first restore: ${failed.stderr.trim().split('\n').slice(-2).join(' ')}`);
+  assert.match(failed.stderr, /free disk space/);
+  await awaitCleanup();
+  assert.equal(test.cutoffs(), 0, 'a restore that failed has dropped tombstones');
+  await client.store('bob', {});
+  await volume.resize(1_024 * MIB);
+  assert.equal(JSON.parse(await cluster.run('restore', backup, '--replace', '--yes', '--json')).skippedDeleted, 1);
+  assert.equal(await client.count({ prefix: 'ann' }), 0);
+  print('no tombstone was dropped, and Ann stays logged out after the second restore');
+}
+
+async function failedTransfer(): Promise<void> {
+  await using test = await start(3, 400);
+  const [follower, volume] = [test.cluster.nodes[2] as NodeProcess, test.disks.mounts[2] as Mount];
+  await test.churn(20);
+  await follower.stop();
+  await test.churn(22);
+  await volume.resize(70 * MIB);
+  await follower.start();
+  await until('a transfer fails', async () => follower.stderr.includes('failed to fetch a snapshot'));
+  await until('doctor names the follower', async () => (await test.doctor()).includes('node-stuck') || undefined);
+  const { stdout } = await test.ask('doctor');
+  print(stdout);
+  assert.doesNotMatch(stdout, /tolerates 1/);
+  await volume.resize(400 * MIB);
+  await test.catchUp(follower);
+  await until('the snapshot file is removed', async () => freeBytesOf(volume) > 310 * MIB || undefined);
+  await until('doctor counts the follower', async () => (await test.doctor()).includes('tolerates 1') || undefined);
+  await awaitCleanup();
+  assert.equal(test.cutoffs(), 0, 'a snapshot transfer has dropped tombstones');
+  print('the follower has caught up with more space, and no tombstone was dropped');
+}
+
+async function catchUpAtLimit(): Promise<void> {
+  await using test = await start(3, 180);
+  const follower = test.cluster.nodes[2] as NodeProcess;
+  const storedMib = async () => Number((await test.client.stats()).backendStats.tombstoneStoredBytes) / MIB;
+  let limitMib = 0;
+  while (test.cutoffs() === 0) {
+    limitMib = Math.max(limitMib, await storedMib());
+    await test.churn(2);
+  }
+  print(`the first cutoff came at ${mebibytes(limitMib * MIB)} of tombstones`);
+  await until('the space is freed', async () => (await storedMib()) < 0.75 * limitMib || undefined);
+  while ((await storedMib()) < limitMib - 12) await test.churn(1);
+  await follower.stop();
+  await test.churn(6);
+  const cutoffs = test.cluster.nodes[0]?.stderr.split(CUTOFF).length;
+  await follower.start();
+  await test.catchUp(follower);
+  assert.doesNotMatch(follower.stderr, /failed to fetch a snapshot/);
+  await awaitCleanup();
+  assert.equal(test.cluster.nodes[0]?.stderr.split(CUTOFF).length, cutoffs, 'its return has dropped tombstones');
+  print(`a follower has caught up with ${mebibytes((await storedMib()) * MIB)} of tombstones`);
+}
+
+async function upgrade(): Promise<void> {
+  if (values.previous === undefined) return print('the upgrade is skipped without --previous');
+  await using test = await start(3, 180, commandIn(values.previous));
+  await test.churn(55);
+  for (const node of test.cluster.nodes) {
+    await node.stop();
+    await node.start();
+    await test.catchUp(node);
+    const warns = async () => (await holdfast(['doctor', '--json', '--node', node.address])).stdout;
+    await until('doctor warns', async () => /tombstones-high.*take 100%/s.test(await warns()) || undefined);
+  }
+  await awaitCleanup();
+  assert.equal(test.cutoffs(), 0, 'the upgrade has dropped tombstones');
+  print((await test.ask('doctor')).stdout);
+  await test.churn(12);
+  await until('more deletions cause a cutoff', async () => test.cutoffs() > 0 || undefined);
+  print('the upgrade has dropped no tombstone, and doctor warned from the first upgraded node on');
+}
+
+for (const name of positionals.length > 0 ? positionals : Object.keys(cases)) {
+  assert.ok(name in cases, `the cases are ${Object.keys(cases).join(', ')}`);
+  await cases[name as keyof typeof cases]();
+}
