@@ -107,6 +107,21 @@ describe('the state keeper', () => {
     await keeper.exclusively(settled);
   }
 
+  it('removes an installed snapshot once the engine is durable, unless sessions and tombstones are small', async () => {
+    engine.checkpoint = async () => true;
+    await write(100);
+    const { meta, chunks, release } = await machine.snapshotChunks();
+    await files.keep(meta, chunks).finally(release);
+    const filesAfterCheckpoint = async (): Promise<number> => {
+      keeper.flushSoon();
+      await pass(0);
+      return files.list().length;
+    };
+    assert.equal(await filesAfterCheckpoint(), 1);
+    Object.defineProperty(machine.tombstoneSpace, 'tableBytes', { value: 2 * MEBIBYTE });
+    assert.equal(await filesAfterCheckpoint(), 0);
+  });
+
   it('checkpoints by the work to replay, at a randomized threshold', async () => {
     engine.checkpoint = async () => true;
     const checkpointsAfter = async (mebibytes: number, commands = 0) => {
