@@ -68,6 +68,11 @@ const timeouts = { ...alone, seconds: 60, faults: ['timeout'], faultEveryMs: 2_0
 const chunks = ['sessions.snapshotChunkBytes'];
 const steps = [...chunks, 'sessions.restoreCopyBytes'];
 const failovers = ['node.localAttemptMs'];
+const smallVolumes = {
+  seconds: 6,
+  thresholds: ['replica.tombstoneBytesMin', 'replica.temporaryDataCleanupMs'],
+  fixed: small(100),
+} as const;
 const caching = { workload: 'caching', thresholds: ['redis.changeLagMs'] } as const;
 const proxied = { ...three, proxies: 2, seconds: 10, faultEveryMs: 4_000 } as const;
 const outages = ['proxy-crash', 'proxy-partition', 'kill', 'pause'] as const;
@@ -277,13 +282,13 @@ const focuses: readonly Focus[] = [
     someThresholds: ['replica.tombstoneBytesMax'],
     fixed: { ...quick(120), hasPolicies: true },
   },
+  { ...smallVolumes, workload: 'restores', nodes: 1, faults: ['small-volume'], faultEveryMs: 3_000 },
   {
-    ...three,
-    workload: 'restores',
-    seconds: 10,
-    faults: ['small-volume', 'isolation'],
-    thresholds: ['replica.tombstoneBytesMin', 'replica.temporaryDataCleanupMs'],
-    fixed: small(60),
+    ...smallVolumes,
+    workload: 'sessions',
+    nodes: 3,
+    faults: ['small-volume', 'isolation', 'kill'],
+    faultEveryMs: 1_500,
   },
 ];
 
