@@ -11,11 +11,11 @@ import { Mount, NodeDisks } from '../mounts.ts';
 import { mebibytes, print } from '../stress-tests/output.ts';
 
 const MIB = 1_048_576;
-const KEYS_PER_BATCH = 500;
+const KEYS_PER_BATCH = 200;
 const ID_BYTES = 2_000;
 const SESSION_BYTES = MIB / 4;
 const CUTOFF = 'dropped the oldest tombstones';
-const flags = ['--log-keep-size', '1M', '--disk-reserve', '8M'];
+const flags = ['--log-keep-size', '1M', '--disk-reserve', '8M', '--election-timeout', '3s'];
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { previous: { type: 'string' }, wait: { type: 'string', default: '70' } },
