@@ -116,8 +116,11 @@ export interface ExecutionScheduler {
    * @param pauseMs how long such work should wait because of earlier slow work; 0 if it need not
    */
   mustYield(pauseMs: number): boolean;
-  /** For how long the request should start further commands. Infinite unless interactive requests are arriving. */
-  sliceMs(): number;
+  /**
+   * For how long the request should start further commands. Infinite unless interactive requests are arriving.
+   * @param exemptMs the request gets at least this long, and uses up no slice if it ends sooner
+   */
+  sliceMs(exemptMs: number): number;
   /** Declares the request as interactive. */
   noteInteractive(): void;
 }

@@ -4,6 +4,7 @@ import { withThresholds } from '@holdfast/base';
 import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { RemoteAccess } from '../../redis/src/access/remote-access.ts';
 import { lua } from '../../redis/src/lua/engine.ts';
+import { TimeSlices } from '../../replica/src/writes/time-slices.ts';
 import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import type { Resp, RespClient } from '../src/redis/resp-client.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
@@ -186,6 +187,27 @@ describe('sessions beside bulk work, through a proxy', function () {
     const pausedAtMs = cluster.nowMs;
     await cluster.complete(script(limiter, 0, 'limit'));
     assert.ok(cluster.nowMs - pausedAtMs < 35);
+  });
+
+  /** Sends 16 scripts at once, ten times, beside sessions. Each takes 0.4 ms. Returns how many were sent to a node. */
+  async function sentOfBursts(source: string): Promise<number> {
+    const encode = mock.method(RemoteAccess.prototype, 'encode');
+    const client = connectRedis(proxy);
+    const bursts = async (): Promise<void> => {
+      for (const _ of range(10)) await Promise.all(range(16).map(() => client.send('EVAL', source, '1', 'n', '0.4')));
+    };
+    await beside(bursts(), sessions.SET);
+    return encode.mock.calls.reduce((sum, call) => sum + call.arguments[1].length, 0);
+  }
+
+  it("neither splits a few of a rate limiter's scripts, nor pauses after them", async () => {
+    const spend = mock.method(TimeSlices.prototype, 'spend');
+    assert.equal(await sentOfBursts("return redis.call('incr', KEYS[1])"), 160);
+    assert.deepEqual(new Set(spend.mock.calls.map((call) => call.arguments[0])), new Set([0]));
+  });
+
+  it("splits as many of a job queue's long scripts", async () => {
+    assert.ok((await sentOfBursts(`return redis.call('incr', KEYS[1]) -- ${'x'.repeat(4_096)}`)) > 160);
   });
 
   it('executes slow scripts that arrive together once each, and serves writes in between', async () => {

@@ -63,6 +63,8 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.sliceMsMin': { workload: 'strings' },
   'replica.slowRequestMs': { workload: 'strings', thresholds: ['replica.sliceMsMin', 'replica.slowRequestMs'] },
   'replica.interactiveMs': { workload: 'strings' },
+  'redis.shortScriptBytes': { workload: 'strings' },
+  'redis.shortRunCalls': { workload: 'strings' },
   'redis.sentScriptBytes': { workload: 'strings' },
   'redis.slowRunBudgetMs': { workload: 'strings', thresholds: ['redis.slowRunMs', 'redis.slowRunBudgetMs'] },
   'redis.proxyHoldMs': {

@@ -12,6 +12,7 @@ import { LapTimer } from './lap-timer.ts';
 import type { OnGrowth } from './memory-use.ts';
 import { paced, waivePause } from './pacing.ts';
 import { pastByteLimit, pastKeyLimit, replyErrorOf } from './problems.ts';
+import { exemptMs } from './short-scripts.ts';
 import { type Execution, isPastLimit, recordExecution } from './slow-units.ts';
 import { bulkArguments, LOCAL_STALL_MS, requestStall, STALL_TICKS_MAX, StallNoticePending } from './stalls.ts';
 import { isRead, type Outcome, type Unit } from './unit.ts';
@@ -111,7 +112,7 @@ function executeSlice(
 ): void {
   let startMs = clock.monotonicMs();
   const untilMs = startMs + SLICE_MS;
-  const yieldAtMs = startMs + (keyspace.view.leader?.scheduler?.sliceMs() ?? SLICE_MS);
+  const yieldAtMs = startMs + (keyspace.view.leader?.scheduler?.sliceMs(exemptMs(units)) ?? SLICE_MS);
   let firstBytes: number | undefined;
   let repliesBytes = 0;
   for (const unit of units) {

@@ -77,7 +77,7 @@ export class ExecutionRound {
   readonly #slices: TimeSlices;
   readonly #startedAtMs: number;
   /** What the executor has declared the current request to be, and whether it was told to yield. */
-  #request = { isBulk: false, yields: false };
+  #request = { isBulk: false, yields: false, exemptMs: 0 };
   /** The current batch has executed bulk work, which would be lost if the batch waited for a pause. */
   #hasRunBulk = false;
   #batches = 0;
@@ -129,7 +129,10 @@ export class ExecutionRound {
         [...raft.status().progress].filter(([id, { match }]) => id !== raft.id && match >= index).length,
       scheduler: {
         mustYield: (pauseMs) => this.#mustYield(pauseMs),
-        sliceMs: () => (this.#request.isBulk ? slices.leftMs : slices.sliceMs),
+        sliceMs: (exemptMs) => {
+          this.#request.exemptMs = exemptMs;
+          return Math.max(exemptMs, this.#request.isBulk ? slices.leftMs : slices.sliceMs);
+        },
         noteInteractive: () => slices.noteInteractive(),
       },
       ...(pending && { whenKept: (count: () => void) => void this.#counts.push(count) }),
@@ -165,7 +168,7 @@ export class ExecutionRound {
     this.#slices.requestPause(pauseMs);
     // A batch that has begun runs past the end of a slice, because deferring its requests would cost more.
     const yields = this.#hasRunBulk ? pauseMs > 0 : this.#slices.isPaused;
-    this.#request = { isBulk: true, yields };
+    this.#request = { isBulk: true, yields, exemptMs: 0 };
     return yields;
   }
 
@@ -196,7 +199,7 @@ export class ExecutionRound {
         const { input } = decodeCommandBody(operationCodes.execute, request) as ExecuteCommand;
         this.#applyLastEffects();
         pipelined?.begin();
-        this.#request = { isBulk: false, yields: false };
+        this.#request = { isBulk: false, yields: false, exemptMs: 0 };
         const result = this.#ports.executor(input, pipelined ?? this.#view);
         if (this.#request.yields) {
           // The whole batch waits. A deferred request would lose its place, and could arrive in a pause each time.
@@ -252,7 +255,7 @@ export class ExecutionRound {
     this.#executedAtMs = nowMs;
     if (!this.#request.isBulk) return;
     this.#hasRunBulk = true;
-    this.#slices.spend(tookMs);
+    this.#slices.spend(tookMs < this.#request.exemptMs ? 0 : tookMs);
   }
 
   /**
