@@ -44,7 +44,7 @@ const VERSION = 1;
 const HEADER_BYTES = magic.length + 2;
 const CHECKSUM_BYTES = 4;
 /** Leaves room in a request for the longest key and for RESTORE's other arguments. */
-export const PAYLOAD_BYTES_MAX = REQUEST_BYTES_MAX - 2 * KEY_BYTES_MAX;
+const PAYLOAD_BYTES_MAX = REQUEST_BYTES_MAX - 2 * KEY_BYTES_MAX;
 /** RESTORE writes this many members, or rows of a stream, within the time limit of a command. */
 export const DUMPED_MEMBERS_MAX = 50_000;
 /** Redis's exact messages, which programs match. */
