@@ -45,7 +45,7 @@ export const policyBugs: readonly PlantedBug[] = [
     find: '  admitCreation(context, newId, idHash, true);\n',
     replace: '',
   }),
-  trap('the pages of a dropped collection are written', 'pages that no key refers to fill the disk', {
+  trap('loading a collection does not ask', 'an import is told that it has stored the members of a deleted key', {
     file: `${commands}/load-members-command.ts`,
     find: '  admitCreation(context, id, hashId(id), true);\n',
     replace: '',
