@@ -265,7 +265,8 @@ const focuses: readonly Focus[] = [
     fixed: small(1),
   },
   { ...three, proxies: 2, workload: 'scripts', faults: ['lost-reply', 'transfer'] },
-  { ...busy, workload: 'policies', seconds: 5, fixed: quick(300) },
+  { ...alone, workload: 'policies', seconds: 6, fixed: quick(300) },
+  { ...busy, workload: 'policies', thresholds: ['replica.tombstoneBytesMax'], fixed: quick(200) },
   { ...three, proxies: 2, workload: 'policies', faults: ['kill', 'transfer', 'wipe'], fixed: small(80) },
   {
     ...three,
