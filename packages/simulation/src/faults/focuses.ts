@@ -93,6 +93,9 @@ const timed = { workload: 'counters', nodes: 3, seconds: 1, fixed: quick(10) } a
 /** Long enough for the stores' sessions to expire. Without CPU stalls, their deadlines are checked too. */
 const stores = { workload: 'stores', seconds: 16, faultEveryMs: 5_000, fixed: { ...quick(1), stallMsMax: 0 } } as const;
 
+/** Other workloads would use up the log entries, on keys that no policy covers. */
+const policies = { workload: 'policies', companions: [] } as const;
+
 const focuses: readonly Focus[] = [
   { ...alone, workload: 'sessions', faults: ['stream-reset', 'slow-disk'], faultEveryMs: 1_000 },
   { ...raft, faults: ['split-vote', 'deposal'] },
@@ -265,17 +268,17 @@ const focuses: readonly Focus[] = [
     fixed: small(1),
   },
   { ...three, proxies: 2, workload: 'scripts', faults: ['lost-reply', 'transfer'] },
-  { ...alone, workload: 'policies', seconds: 6, fixed: quick(300) },
-  { ...busy, workload: 'policies', thresholds: ['replica.tombstoneBytesMax'], fixed: quick(200) },
-  { ...three, proxies: 2, workload: 'policies', faults: ['kill', 'transfer', 'wipe'], fixed: small(80) },
+  { ...alone, ...policies, proxies: 0, seconds: 5, fixed: quick(250) },
+  { ...alone, ...policies, proxies: 0, thresholds: ['replica.tombstoneBytesMax'], fixed: quick(200) },
+  { ...three, ...policies, proxies: 2, faults: ['kill', 'transfer', 'wipe'], fixed: small(80) },
   {
     ...three,
-    workload: 'policies',
+    ...policies,
     faults: ['upgrade', 'transfer'],
     faultEveryMs: 500,
     fixed: { ...quick(60), firstVersion: sinceVersion.policies - 1 },
   },
-  { ...alone, workload: 'policies', faults: ['lost-quorum'], fixed: small(100) },
+  { ...alone, ...policies, faults: ['lost-quorum'], fixed: small(100) },
   {
     ...alone,
     workload: 'restores',

@@ -9,6 +9,7 @@ import type { World } from '../world/world.ts';
 const LARGE_INPUTS = 4;
 const NAME_BYTES_MAX = 70_000;
 const DRAWS_PER_HOT_KEY = 12;
+const MS_PER_HOT_KEY = 100;
 
 /** The keys, names and values of one seed. There are few of each, so that commands conflict. */
 export class Inputs {
@@ -131,10 +132,10 @@ export class Inputs {
     return this.random.pick(['ann', 'ann', 'bob']);
   }
 
-  /** Two keys that change slowly, so that one burst creates and deletes them repeatedly, and one that stays deleted. */
+  /** A key that one burst uses repeatedly, a key that all callers use at this time, and one that stays deleted. */
   #hotKeys(): string[] {
-    const first = Math.floor(this.#hotDraws++ / DRAWS_PER_HOT_KEY);
-    const hot = [0, 1].map((offset) => this.keys[(first + offset) % this.keys.length] as string);
+    const turns = [this.#hotDraws++ / DRAWS_PER_HOT_KEY, this.#world.scheduler.nowMs / MS_PER_HOT_KEY];
+    const hot = turns.map((turn) => this.keys[Math.floor(turn) % this.keys.length] as string);
     const { state } = this;
     const deleted = this.keys.filter((key) => staysDeleted(state, key));
     return deleted.length === 0 ? hot : [...hot, this.random.pick(deleted)];

@@ -14,6 +14,7 @@ import { idOf } from '@holdfast/redis/values';
 import type { Machine } from '../cluster/machine.ts';
 import { rootSecret } from '../cluster/platform.ts';
 import { asViolation, Violation } from '../invariants/violation.ts';
+import { staysDeleted } from '../model/policies.ts';
 import type { Scenario } from '../workload/scenario.ts';
 import { WorkloadClient } from '../workload/workload-client.ts';
 import type { Random } from '../world/random.ts';
@@ -28,6 +29,7 @@ import { RecordedCaller } from './recorded-caller.ts';
 import { RedisCaller } from './redis-caller.ts';
 import { SessionCaller } from './session-caller.ts';
 import { drawHabits, type Shape } from './shape.ts';
+import { runVisitors } from './visitors.ts';
 
 type Identity = Pick<CallerPorts, 'principal' | 'token'>;
 
@@ -106,10 +108,13 @@ export class Mix implements Scenario {
       this.#world.profile.workload === 'restores' || commands.some(({ name }) => name.startsWith('flush'));
     const recorded = changesAll ? [] : (['recorded', 'recorded'] as const);
     const callers = [...this.#shape.callers, ...recorded];
+    const isOver = (): boolean => this.#isOver;
     await Promise.all([
       ...callers.map((kind, i) => this.#runCaller(kind, i)),
       hasQuota && this.#setQuota(),
-      this.#policies?.run(() => this.#isOver),
+      this.#policies?.run(isOver),
+      this.#world.profile.workload === 'policies' &&
+        runVisitors(this.#portsOf(this.#machines, root, 'visitor'), isOver),
     ]);
     await Promise.all(this.#readBacks);
   }
@@ -164,6 +169,13 @@ export class Mix implements Scenario {
     const id = this.#random.pick(this.#inputs.keys);
     const userLimit = { sessions: 1, whenFull: 'drop-oldest', prefix: [...id].slice(0, 2).join('') } as const;
     await this.#auditor().run([storeCommand(id, encodeValue({}), { user: this.#inputs.user(), userLimit })]);
+  }
+
+  /** Stores the sessions that stay deleted, as requests do that have outlasted their logouts. */
+  async saveLate(): Promise<void> {
+    const { state } = this.#inputs;
+    const ids = this.#inputs.keys.filter((id) => staysDeleted(state, id));
+    await this.#auditor().run(ids.map((id) => storeCommand(id, encodeValue({}), {})));
   }
 
   #auditor(machines = this.#machines): SessionCaller {

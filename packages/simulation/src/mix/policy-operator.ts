@@ -6,6 +6,7 @@ import { show } from '../model/compare.ts';
 import { WorkloadClient } from '../workload/workload-client.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
+import { VISITOR_PREFIX } from './visitors.ts';
 
 /** The patterns overlap, and match only keys of the mixed workload. */
 const widePatterns = ['a/*', '[ab]/*', '[ab]/*'];
@@ -31,11 +32,18 @@ export class PolicyOperator {
     const { scheduler, model, profile } = this.#world;
     const random = this.#random;
     const client = new WorkloadClient(this.#world, this.#machines, 2);
+    if (profile.workload === 'policies')
+      await client.submit({
+        type: 'set-policy',
+        pattern: `${VISITOR_PREFIX}*`,
+        db: 0,
+        stayDeletedMs: tombstoneRetention.value,
+      });
     for (let dueMs = 0; !isOver(); await scheduler.sleep(RETRY_MS)) {
       if (scheduler.nowMs < dueMs) continue;
       const { policies } = model.history.at();
-      const isFirst = policies.every(({ db }) => db !== 0);
-      const isNew = isFirst || (policies.length < 4 && random.chance(0.4));
+      const isFirst = !policies.some(({ pattern, db }) => db === 0 && widePatterns.includes(pattern));
+      const isNew = isFirst || (policies.length < 5 && random.chance(0.4));
       const { pattern, db }: PolicyKeys = isNew
         ? { pattern: random.pick(isFirst ? widePatterns : patterns), db: Number(!isFirst && random.chance(0.4)) }
         : random.pick(policies);

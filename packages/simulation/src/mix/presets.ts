@@ -59,18 +59,21 @@ const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
     burstMax: 4,
   },
   policies: {
-    callers: mixed,
+    callers: ['native', 'http', ...times(5, 'redis' as const)],
     operations: [
       ...(Object.keys(sessionRequests) as SessionOperation[]),
       ...times(3, ['store', 'store', 'delete', 'increment', 'regenerate', 'txn', 'set-user'] as const).flat(),
+      ...times(3, ['load-members', 'txn'] as const).flat(),
     ],
     commands: [
       ...named(/ (Strings|Keys|Expiry)$|^\w+store |^(sort|zadd|hsetnx|xadd|lmove|smove|[lr]pop|hdel) /),
-      ...times(3, named(/^(get|rename|copy|rpush|hset|sadd|session\.\w+) /)).flat(),
-      ...times(8, named(/^(set|setex|del|session\.setuser) /)).flat(),
+      ...times(3, named(/^(get|copy|rpush|hset|sadd|session\.\w+) /)).flat(),
+      ...times(10, named(/^(set|setex|del|rename|session\.setuser) /)).flat(),
     ],
     forms: ['command', 'command', 'command', 'command', 'transaction', 'watch', 'script'],
     keys: 24,
+    spreadMs: 0,
+    burstMax: 30,
   },
   queues: {
     callers: times(5, 'redis'),

@@ -105,7 +105,15 @@ export class RedisCaller implements Caller {
     return 2 * completed > sent.length;
   }
 
-  async #connect(): Promise<Session | undefined> {
+  /** Pipelines these commands on a new connection, and checks their replies. */
+  async run(commands: readonly Words[]): Promise<void> {
+    const session = await this.#connect(0);
+    if (session === undefined) return;
+    await Promise.all(commands.map((words) => this.#send(session, 'command', [words])));
+    session.client.end();
+  }
+
+  async #connect(givenDatabase?: number): Promise<Session | undefined> {
     const { world, machines, inputs, principal, token, name } = this.#ports;
     const server = world.proxies.route(
       chooseMachine(machines, inputs.random),
@@ -116,7 +124,7 @@ export class RedisCaller implements Caller {
     world.trace.line(name, () => `connects to ${server.who}`);
     const client = connectRedis(server);
     const isUnchecked = isProxy(server) && server.isCompromised;
-    const database = principal.scope?.db ?? Number(inputs.random.chance(0.1));
+    const database = givenDatabase ?? principal.scope?.db ?? Number(inputs.random.chance(0.1));
     const replies = await Promise.all([client.send('AUTH', token), client.send('SELECT', String(database))]);
     if (replies.every((reply) => reply === 'OK'))
       return { client, isProxied: isProxy(server), isUnchecked, database, position: 0, unknown: [] };

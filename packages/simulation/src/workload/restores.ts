@@ -66,7 +66,7 @@ export class RestoreWorkload implements Scenario {
       () => (random.chance(0.2) ? this.#extendChains() : undefined),
       () => (random.chance(0.6) ? this.#mix.flush() : undefined),
       () => Promise.all([this.#block(), this.#restore()]),
-      () => Promise.all([this.#mix.list(), this.#awaitPop(() => this.#isOver)]),
+      () => Promise.all([this.#mix.saveLate(), this.#mix.list(), this.#awaitPop(() => this.#isOver)]),
     ];
     for (let at = 0; !this.#isOver; at = (at + 1) % steps.length) {
       await steps[at]?.();
@@ -179,6 +179,7 @@ export class RestoreWorkload implements Scenario {
     const logOut = async (): Promise<void> => {
       if (random.chance(LOGOUT_CHANCE / parts.length)) await this.#mix.logOutUser();
       else if (random.chance(LOGIN_CHANCE / parts.length)) await this.#mix.logInUser();
+      if (profile.hasPolicies && random.chance(0.5)) await this.#mix.saveLate();
     };
     async function* read(part: BackupPart): AsyncGenerator<Uint8Array> {
       onRegistered();
