@@ -16,6 +16,7 @@ import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { print } from '../stress-tests/output.ts';
 import { refusesLimitPrefix, servesLimitPrefix } from './limit-prefix.ts';
 import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
+import { refusesPolicies, servesPolicies } from './policies.ts';
 import { isPrevious, released } from './release.ts';
 import { refusesStreams, servesStreams } from './streams.ts';
 import { upgradesWithProxies } from './with-proxies.ts';
@@ -47,6 +48,7 @@ async function checkVersion(cluster: LoadedCluster, processes: ClusterProcess, v
   if (version >= sinceVersion.streams) await servesStreams(listeners);
   else for (const address of listeners) await refusesStreams(address);
   await (version >= sinceVersion.limitPrefix ? servesLimitPrefix : refusesLimitPrefix)(processes.addresses);
+  await (version >= sinceVersion.policies ? servesPolicies : refusesPolicies)(processes.addresses, listeners);
 }
 
 /** Initial members of both releases must compute the same first state. */

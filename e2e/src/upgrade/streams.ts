@@ -6,7 +6,7 @@ import { TIMEOUT_MS } from './loaded-cluster.ts';
 const KEY = 'events';
 const reason = /upgrade/;
 
-function connect(address: string): Redis & Disposable {
+export function connect(address: string): Redis & Disposable {
   const redis = new Redis(`redis://${address}`, { commandTimeout: TIMEOUT_MS });
   return Object.assign(redis, { [Symbol.dispose]: () => redis.disconnect() });
 }

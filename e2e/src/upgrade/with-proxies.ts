@@ -9,6 +9,7 @@ import { Program } from '../program.ts';
 import { requires } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
 import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
+import { servesPolicies } from './policies.ts';
 import { released, runReleased } from './release.ts';
 import { servesStreams } from './streams.ts';
 
@@ -105,6 +106,7 @@ export async function upgradesWithProxies(): Promise<void> {
     await cluster.start(node, []);
   }
   await untilSwitched(processes.nodes);
+  await servesPolicies(processes.addresses, [late.address, early.address]);
   await servesStreams([late.address, early.address]);
   await cluster.settle();
   print(`proxies, switch with a proxy of each release: ${await cluster.verify()}`);
