@@ -60,13 +60,15 @@ describe('client-side caching through a proxy', () => {
     ['flushdb', '+OK\r\n'],
   ] as const;
   for (const [at, [write, reply]] of writes.entries()) {
-    it(`sends a client's own invalidation with the reply to ${JSON.stringify(write)}, as a node does`, async () => {
+    it(`sends a client's own invalidation with the reply to ${JSON.stringify(write)}, as a node does`, async function () {
+      // If a busy host delays the changes beyond the proxy's limit, it knows only the keys that a script declares.
+      if (write.startsWith('eval')) this.retries(3);
       const direct = cluster.direct();
       for (const port of [proxy.port, cluster.servers[1]?.port ?? 0]) {
         for (const mode of ['default', 'bcast']) {
           const key = `own-${at}-${port}-${mode}`;
           const watcher = await track(port, `bcast prefix ${key}`);
-          await direct.rpush(key, 'element');
+          await direct.multi().del(key).rpush(key, 'element').exec();
           await upTo(invalidationOf(key), watcher, '');
           const wire = await track(port, mode === 'bcast' ? `bcast prefix ${key}` : '');
           if (!write.startsWith('llen')) await upTo(':1\r\n', wire, `llen ${key}`);

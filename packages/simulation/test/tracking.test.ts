@@ -3,6 +3,7 @@ import { withThresholds } from '@holdfast/base';
 import { formatToken, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
+import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import type { Resp, RespClient } from '../src/redis/resp-client.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 import { checkUntil } from './run-seeds.ts';
@@ -15,7 +16,7 @@ class Reader {
   readonly received: Resp[] = [];
   #invalidated: Resp[] = [];
 
-  constructor(machine: Machine) {
+  constructor(machine: Machine | ProxyMachine) {
     this.client = connectRedis(machine);
     this.client.onPush = ([kind, keys]) =>
       queueMicrotask(() => {
@@ -298,6 +299,24 @@ describe('client-side caching', function () {
       for (const reader of readers) assert.deepEqual(await invalidatedBy(reader, 'INCR a'), []);
       assert.equal(follower.node?.replica.machine.recent.journal, undefined);
     });
+  });
+
+  it("invalidates the other connections of a client's pool before a proxy replies to its write", async () => {
+    await start();
+    const proxy = new ProxyMachine(cluster.world, 'p', [follower.hostAddress]);
+    proxy.start();
+    await cluster.until(() => proxy.redisListener !== undefined);
+    const [reader, deleter] = [new Reader(proxy), new Reader(proxy)];
+    for (const each of [reader, deleter]) await send(each, 'HELLO 3', 'CLIENT TRACKING ON');
+    for (let round = 0; round < 10; round += 1) {
+      await send(writer, 'SET a 1');
+      await cluster.run(50);
+      await send(reader, 'GET a');
+      // The other change ends the poll that is waiting.
+      void writer.send('SET other 1');
+      const seen = deleter.send('DEL a').then(() => reader.takeInvalidated());
+      assert.deepEqual(await cluster.complete(seen), ['a']);
+    }
   });
 
   describe('under faults', () => {

@@ -15,7 +15,7 @@ import { Push, type Reply } from '../protocol/reply.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
 import { type Invalidation, Invalidations } from './invalidations.ts';
-import { type CatchUp, OwnWrites } from './own-writes.ts';
+import { type Caches, OwnWrites } from './own-writes.ts';
 import type { TrackingTable } from './tracking-table.ts';
 
 /** NOLOOP omits the invalidations for this many of the connection's latest writes. Sending older ones is harmless. */
@@ -59,7 +59,7 @@ export interface TrackerPorts {
    * lagging.
    */
   readonly isStale: (id: string, revision: number) => boolean;
-  readonly catchUp: CatchUp;
+  readonly caches: Caches;
 }
 
 export class ClientTracker {
@@ -89,7 +89,7 @@ export class ClientTracker {
     this.session = session;
     this.options = options;
     this.#ports = ports;
-    this.ownWrites = new OwnWrites(this, ports.catchUp);
+    this.ownWrites = new OwnWrites(this, ports.caches);
   }
 
   /** The tracker's memory, excluding its tracked keys, which `TrackingTable` counts. */

@@ -4,6 +4,8 @@
  * A node learns of a change before it replies, but a proxy polls for changes. So there, the reply to a write that may have
  * changed a cached key waits until the poll has caught up. Invalidating the write's keys at once would be quicker, but
  * would also report writes that changed nothing. A lock that retries on each invalidation would then never rest.
+ *
+ * All caches at the proxy count, because libraries spread one client's commands over several connections.
  */
 import type { Requester } from '@holdfast/frontend';
 import type { Call } from '../commands/call.ts';
@@ -13,17 +15,21 @@ import { namesScript } from '../execution/slow-units.ts';
 interface Tracker {
   readonly session: { wake(): void };
   readonly options: { readonly isNoLoop: boolean };
-  readonly mayHaveCached: boolean;
   mayHaveCachedKey(id: string): boolean;
   invalidate(id: string, invalidation: object): void;
   invalidateAll(): void;
 }
 
-/**
- * Whether all changes that were committed before the call have been passed to the trackers. The wait is short, and the
- * promise never rejects.
- */
-export type CatchUp = (requester: Requester) => boolean | Promise<boolean>;
+/** The client-side caches at this node or proxy. */
+export interface Caches {
+  isAnyInUse(): boolean;
+  mayHold(id: string): boolean;
+  /**
+   * Whether all changes that were committed before the call have been passed to the trackers. The wait is short, and the
+   * promise never rejects.
+   */
+  catchUp(requester: Requester): boolean | Promise<boolean>;
+}
 
 /** An attempt to catch up. */
 interface Attempt {
@@ -35,13 +41,13 @@ interface Attempt {
 
 export class OwnWrites {
   readonly #tracker: Tracker;
-  readonly #catchUp: CatchUp;
+  readonly #caches: Caches;
   #completed = 0;
   #attempt: Attempt = { writes: 0, hasSucceeded: true };
 
-  constructor(tracker: Tracker, catchUp: CatchUp) {
+  constructor(tracker: Tracker, caches: Caches) {
     this.#tracker = tracker;
-    this.#catchUp = catchUp;
+    this.#caches = caches;
   }
 
   /**
@@ -50,21 +56,21 @@ export class OwnWrites {
    * @param name of the command
    */
   conditionFor(requester: Requester, name: string, calls: readonly Call[]): (() => boolean) | undefined {
-    const tracker = this.#tracker;
+    const [tracker, caches] = [this.#tracker, this.#caches];
     const writes = calls.filter(({ isRead }) => !isRead);
     const hasFlush = isFlush(name) || writes.some(({ command }) => isFlush(command.name));
     if (tracker.options.isNoLoop || (writes.length === 0 && !hasFlush)) return undefined;
     const hasUnnamedKeys = hasFlush || writes.some(namesScript);
     const position = ++this.#completed;
     return () => {
-      const cachedIds = writes.flatMap(({ keys }) => keys.filter((id) => tracker.mayHaveCachedKey(id)));
-      if (hasUnnamedKeys ? !tracker.mayHaveCached : cachedIds.length === 0) return true;
+      const cachedIds = writes.flatMap(({ keys }) => keys.filter((id) => caches.mayHold(id)));
+      if (hasUnnamedKeys ? !caches.isAnyInUse() : cachedIds.length === 0) return true;
       if (this.#attempt.writes < position) this.#begin(requester);
       const { hasSucceeded } = this.#attempt;
       if (hasSucceeded !== false) return hasSucceeded === true;
-      // The changes are late, so assume the worst.
+      // The changes are late, so assume the worst. Other connections are left out, because keys times readers could stall the node.
       if (hasFlush) tracker.invalidateAll();
-      else for (const id of cachedIds) tracker.invalidate(id, {});
+      else for (const id of cachedIds) if (tracker.mayHaveCachedKey(id)) tracker.invalidate(id, {});
       return true;
     };
   }
@@ -72,7 +78,7 @@ export class OwnWrites {
   #begin(requester: Requester): void {
     const attempt: Attempt = { writes: this.#completed };
     this.#attempt = attempt;
-    const result = this.#catchUp(requester);
+    const result = this.#caches.catchUp(requester);
     if (typeof result === 'boolean') attempt.hasSucceeded = result;
     else
       void result.then((hasSucceeded) => {

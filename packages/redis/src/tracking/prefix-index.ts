@@ -23,6 +23,11 @@ export class PrefixIndex<Reader> {
     if (prefixes?.size === 0) this.#byLength.delete(prefix.length);
   }
 
+  hasMatch(key: string): boolean {
+    for (const [length, prefixes] of this.#byLength) if (prefixes.has(key.slice(0, length))) return true;
+    return false;
+  }
+
   forEachMatch(key: string, visit: (reader: Reader, prefix: string) => void): void {
     for (const [length, prefixes] of this.#byLength) {
       const prefix = key.slice(0, length);

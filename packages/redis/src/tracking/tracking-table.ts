@@ -50,8 +50,9 @@ export class TrackingTable<Reader> implements Cache {
     return (this.#ids.get(reader)?.size ?? 0) > 0;
   }
 
-  has(id: string, reader: Reader): boolean {
-    return this.#ids.get(reader)?.has(id) === true;
+  /** Whether this reader, or by default any, may have cached the key. */
+  has(id: string, reader?: Reader): boolean {
+    return (reader === undefined ? this.#readers : this.#ids.get(reader))?.has(id) === true;
   }
 
   add(id: string, reader: Reader): void {

@@ -6,7 +6,7 @@ import type { ChangeListener, ChangeSource, Gap } from '../messages/change-feed.
 import type { Push } from '../protocol/reply.ts';
 import { databaseOf, keyOf } from '../values/ids.ts';
 import { ClientTracker, invalidationsFor, type TrackedClient, type TrackingOptions } from './client-tracker.ts';
-import type { CatchUp } from './own-writes.ts';
+import type { Caches } from './own-writes.ts';
 import { PrefixIndex } from './prefix-index.ts';
 import { RecentRevisions } from './recent-revisions.ts';
 import { TrackingTable } from './tracking-table.ts';
@@ -50,7 +50,7 @@ export class Tracking implements ChangeListener {
       const leaveBudget = resources.memory.addCache(this.table, this.#tableBytes);
       this.#active = { recent: new RecentRevisions(this.#feed.revision), leaveBudget };
     }
-    const ports = { clock, table: this.table, isStale: this.#isStale, catchUp: this.#catchUp };
+    const ports = { clock, table: this.table, isStale: this.#isStale, caches: this.#caches };
     const tracker = session.tracker ?? new ClientTracker(session, options, ports);
     session.tracker = tracker;
     this.trackers.add(tracker);
@@ -169,9 +169,16 @@ export class Tracking implements ChangeListener {
     return matches;
   }
 
-  readonly #catchUp: CatchUp = (requester) =>
-    this.#feed.catchUp?.(requester, 'all').then((isCurrent) => isCurrent && this.#backlog.length === 0) ??
-    this.#backlog.length === 0;
+  readonly #caches: Caches = {
+    isAnyInUse: () => this.table.keys > 0 || !this.prefixes.isEmpty,
+    mayHold: (id) => {
+      const key = this.prefixes.isEmpty ? undefined : keyOf(databaseOf(id), id);
+      return this.table.has(id) || (key !== undefined && this.prefixes.hasMatch(key.toString('latin1')));
+    },
+    catchUp: (requester) =>
+      this.#feed.catchUp?.(requester, 'all').then((isCurrent) => isCurrent && this.#backlog.length === 0) ??
+      this.#backlog.length === 0,
+  };
 
   readonly #isStale = (id: string, revision: number): boolean =>
     this.#feed.isBehind || this.#active?.recent.mayHaveChangedAfter(id, revision) !== false;
