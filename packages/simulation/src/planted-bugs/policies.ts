@@ -9,7 +9,12 @@ const keyspace = 'packages/redis/src/execution/keyspace.ts';
 const guard = 'packages/redis/src/execution/policy-guard.ts';
 
 function trap(name: string, breaks: string, ...patches: SourcePatch[]): PlantedBug {
-  const foundBy = [...wrongReplies, 'dropped writes are counted', 'no lock on a deleted key'];
+  const foundBy = [
+    ...wrongReplies,
+    'dropped writes are counted',
+    'no lock on a deleted key',
+    'a node stops only for its disk',
+  ];
   return { name: `policy: ${name}`, source: 'a trap in the design of policies', breaks, patches, foundBy };
 }
 
