@@ -47,7 +47,8 @@ describe('a session that is deleted under a policy', () => {
     });
   }
 
-  const push = encodeMemberChanges([{ type: 'insert', rank: 0, value: encodeValue('x') }]);
+  // These members need several pages, which must not be left behind.
+  const push = encodeMemberChanges(Array(20).fill({ type: 'insert', rank: 0, value: encodeValue('x'.repeat(50)) }));
   const creations: Record<string, Command> = {
     store: set('s:1', { keepTtl: true }),
     'a counter': incrementCommand('s:1', 'hits', { create: true }),

@@ -138,9 +138,8 @@ export const storageBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/sessions/src/restore/missed-writes.ts',
-        find: 'misses.addMany(user, { scope, prefix, isLogin })',
-        replace:
-          "misses.addMany(user, { scope: scope?.db === 0 && scope.prefix === '' ? null : scope, prefix, isLogin })",
+        find: 'misses.addMany(user, reach)',
+        replace: "misses.addMany(user, scope?.db === 0 && scope.prefix === '' ? { ...reach, scope: null } : reach)",
       },
     ],
     foundBy: ['a restore brings back the rest'],
