@@ -1,8 +1,10 @@
-/** The settings that users copy from the manual are those that `npm run prove -- applications` runs. */
+/** The settings that users copy from the manual are those that `npm run prove -- applications` and `logouts` run. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
-import { blockNames, readFromClone, recipe } from '../src/applications/recipes.ts';
+import { blockNames, frameworkPages, readFromClone, recipe } from '../src/applications/recipes.ts';
 import { routesOf, type Stack, stacks } from '../src/applications/stacks.ts';
+import { blocksOf } from '../src/logouts/framework.ts';
+import { frameworks } from '../src/logouts/frameworks.ts';
 
 describe('the recipes', () => {
   it('configure every application of the stress test, on each of its routes', () => {
@@ -17,19 +19,17 @@ describe('the recipes', () => {
     }
   });
 
-  it('have no code block that the stress test does not run', () => {
+  it('have no code block that no stress test runs', () => {
     const used = Object.values<Stack>(stacks).flatMap(({ blocks }) => blocks);
+    used.push(...Object.values(frameworks).flatMap(blocksOf));
     // Symfony and Laravel write these blocks to further files.
     assert.deepEqual(
       blockNames,
       new Set([...used, 'symfony-front', 'symfony-handler', 'laravel-boot', 'laravel-register', 'laravel-database']),
     );
-    for (const page of ['redis-applications', 'redis-other-routes', 'redis-cluster-mode']) {
-      assert.deepEqual(
-        readFromClone(`docs/using/${page}.md`).match(/^```(?!sh$)\w+$/gm),
-        null,
-        `${page}: unnamed blocks`,
-      );
+    const others = ['redis-applications', 'redis-other-routes', 'redis-cluster-mode'];
+    for (const page of [...frameworkPages, ...others.map((name) => `docs/using/${name}.md`)]) {
+      assert.deepEqual(readFromClone(page).match(/^```(?!sh$)\w+$/gm), null, `${page}: unnamed blocks`);
     }
   });
 

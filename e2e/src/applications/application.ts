@@ -16,6 +16,8 @@ interface Setting {
   readonly replacements: Replacements;
   /** Of a session. */
   readonly lifetimeS?: number;
+  /** By default the application yields to the store, whose CPU time it would not share in production. */
+  readonly niceness?: number;
   /** The address of the application's proxy, if it is not the recipe's. */
   readonly proxyHost?: string;
 }
@@ -33,7 +35,7 @@ export class Application extends Program {
     await writeFile(join(directory, stack.file), stack.file.endsWith('.php') ? `<?php\n${code}` : code);
     await symlink(join(cache, 'node_modules'), join(directory, 'node_modules'));
     await stack.prepare?.(directory, route);
-    const application = new Application(stack, directory, port ?? (await freePort()), heldUrl, setting.lifetimeS);
+    const application = new Application(stack, directory, port ?? (await freePort()), heldUrl, setting);
     let errors = 0;
     const isReady = () =>
       application.site.read(new CookieJar()).catch(async (error: unknown) => {
@@ -59,11 +61,10 @@ export class Application extends Program {
     return Promise.all(frontHosts.slice(0, stack.isSingleInstance ? 1 : undefined).map(start));
   }
 
-  private constructor(stack: Stack, cwd: string, port: number, heldUrl: string, sessionS = lifetimeS) {
-    // In production, applications do not take the store's CPU time.
-    super(['nice', ...stack.command(port)], {
+  private constructor(stack: Stack, cwd: string, port: number, heldUrl: string, setting: Setting) {
+    super(['nice', '-n', `${setting.niceness ?? 10}`, ...stack.command(port)], {
       cwd,
-      env: { PATH, PORT: `${port}`, LIFETIME_S: `${sessionS}`, HELD_URL: heldUrl },
+      env: { PATH, PORT: `${port}`, LIFETIME_S: `${setting.lifetimeS ?? lifetimeS}`, HELD_URL: heldUrl },
     });
     this.origin = `http://127.0.0.1:${port}`;
     this.site = (stack.site ?? plainSite)(this.origin);

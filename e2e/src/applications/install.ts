@@ -29,7 +29,7 @@ export const java = ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xm
 const debian = {
   hosts: 'haproxy iproute2 nftables systemd',
   java: 'default-jdk-headless maven',
-  php: 'mediawiki php-cgi php-cli php-laravel-framework php-predis php-redis php-sqlite3 php-symfony-framework-bundle php-symfony-yaml',
+  php: 'mediawiki php-cgi php-cli php-laravel-framework php-predis php-redis php-sqlite3 php-symfony-framework-bundle php-symfony-security-bundle php-symfony-yaml',
   rails: 'ruby-rack-attack ruby-railties ruby-redis-actionpack ruby-redis-rack ruby-webrick',
   sidekiq: 'ruby-sidekiq',
 };
@@ -51,7 +51,9 @@ export const recipeNeeds: readonly Need[] = [
 
 const pypi =
   `celery[redis]==5.7.0 channels==4.3.2 channels-redis==4.3.0 Django==6.1.4 django-redis==7.0.0 Flask-Session==0.8.0
-  kombu==5.7.0 python-redis-lock==4.0.1 redis==8.2.1 rq==3.1.0 taskiq==0.13.0 taskiq-redis==1.2.4`.split(/\s+/);
+  Flask-Login==0.6.3 kombu==5.7.0 python-redis-lock==4.0.1 redis==8.2.1 rq==3.1.0 taskiq==0.13.0 taskiq-redis==1.2.4`.split(
+    /\s+/,
+  );
 const scs = 'github.com/alexedwards/scs';
 const npm = [
   ...['socket.io@4.8.4', 'socket.io-client@4.8.4', '@socket.io/redis-adapter@8.3.0'],

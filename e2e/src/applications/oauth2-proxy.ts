@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { clientId, issuer } from './identity-provider.ts';
+import { clientId, defaultIssuer } from './identity-provider.ts';
 import type { Site } from './site.ts';
 
 /** Shared by all instances. */
 const cookieSecret = randomBytes(16).toString('hex');
 
 /** oauth2-proxy in front of a static page. */
-export function oauth2ProxyCommand(address: string, lifetimeS: number): string[] {
+export function oauth2ProxyCommand(address: string, lifetimeS: number, issuer = defaultIssuer): string[] {
   const options = {
     config: 'recipe.toml',
     'http-address': address,

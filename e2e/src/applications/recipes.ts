@@ -1,6 +1,6 @@
 /** The settings that users are given. The runner changes only their addresses and tokens. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 /** For each route, what listens on 127.0.0.1:6379, and the label of the workarounds that the application uses. */
 export const routes = {
@@ -52,7 +52,11 @@ function blocksOf(path: string): Block[] {
   });
 }
 
-const plain = blocksOf('docs/using/redis-applications.md');
+const frameworks = 'docs/using/frameworks';
+export const frameworkPages = readdirSync(new URL(`../../../${frameworks}`, import.meta.url)).map(
+  (file) => `${frameworks}/${file}`,
+);
+const plain = frameworkPages.flatMap(blocksOf);
 const workarounds = blocksOf('docs/using/redis-other-routes.md');
 const clusterMode = blocksOf('docs/using/redis-cluster-mode.md');
 

@@ -79,9 +79,9 @@ const python = (name: string, ...blocks: string[]): Stack => ({
   hasCounter: true,
 });
 
-const phpServer = (program: string) => (port: number) => [
+export const phpServer = (program: string) => (port: number) => [
   ...['env', 'PHP_CLI_SERVER_WORKERS=6'],
-  ...['php', '-S', `127.0.0.1:${port}`, join(programs, program)],
+  ...['php', '-S', `127.0.0.1:${port}`, resolve(programs, program)],
 ];
 
 const php = (...blocks: string[]): Stack => ({
@@ -90,9 +90,9 @@ const php = (...blocks: string[]): Stack => ({
   command: phpServer('sessions.php'),
 });
 
-const rackup = (program: string) => (port: number) => [
+export const rackup = (program: string) => (port: number) => [
   ...['rackup', '--env', 'production', '--host', '127.0.0.1', '--port', `${port}`],
-  join(programs, program),
+  resolve(programs, program),
 ];
 
 const rails = (block: string): Stack => ({

@@ -9,6 +9,13 @@ export const applicationTests: StressTests = {
     minutes: 32,
     program: 'e2e/src/applications/main.ts',
   },
+  logouts: {
+    does: "Runs the recipes' policies and users with real logins, through two proxies, while requests race logouts and the leader is killed. Installs its programs. Options: --only, --scenarios, --rounds, --store.",
+    passesIf:
+      'no logout is undone under a policy, although some are without one; ordinary use keeps working; no cookie works after a deletion by user; and racing logins keep a limit of two devices',
+    minutes: 20,
+    program: 'e2e/src/logouts/main.ts',
+  },
   'proxy-restarts': {
     does: 'Restarts a proxy ten times behind a held socket, beside a blocked BRPOP: under a client that never pauses, under all recipes, and under Django with eight times the users. Shows the faults of libraries on Valkey too. Needs root, and installs its programs. Options: --only, --cases, --restarts.',
     passesIf:

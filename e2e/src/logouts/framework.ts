@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { Application } from '../applications/application.ts';
+import type { Need } from '../applications/install.ts';
+import { movedTo, type Replacements, recipe, replaced } from '../applications/recipes.ts';
+import { plainSite, type Site } from '../applications/site.ts';
+import type { Stack } from '../applications/stacks.ts';
+import type { Gates } from './gates.ts';
+import type { Pair, Race } from './races.ts';
+import { plainShop, type Shop } from './shop.ts';
+import type { Store } from './stores.ts';
+
+/** For each file of an application, the names of the manual's code blocks that make it up. */
+type Files = Readonly<Record<string, readonly string[]>>;
+
+export interface Framework {
+  readonly needs: readonly Need[];
+  /** The name of the block with its policy line. */
+  readonly policy: string;
+  readonly files: Files;
+  readonly replacements?: Replacements;
+  /** The recipe that ties sessions to users. */
+  readonly users?: {
+    /** Appended to files of the same name. */
+    readonly files: Files;
+    /** What the manual says in prose. */
+    readonly replacements?: Replacements;
+    /** Adds a limit of two devices. */
+    readonly limit: Replacements;
+    /** A running request that changes the session's ID cannot carry the login past a deletion. */
+    readonly hasNoWindow?: boolean;
+  };
+  /** @param sibling the directory of the first instance, when the second is prepared */
+  readonly prepare?: (directory: string, sibling: string | undefined) => Promise<void>;
+  readonly command: Stack['command'];
+  readonly shop?: (origin: string) => Shop;
+  /** Starts a server that the application depends on. */
+  readonly startService?: () => Promise<Disposable>;
+  /** How many rounds run at once, unless the default suits it. */
+  readonly concurrency?: number;
+  /** The races that it loses without a policy, which shows that the test can fail. */
+  readonly loses: readonly Race[];
+  readonly lacks?: readonly ('cart' | 'flash' | 'slow requests')[];
+  /** Checks that the policy leaves its locks, cache or indexes alone. */
+  readonly checkOtherKeys?: (pair: Pair) => Promise<void>;
+}
+
+/** How much of the framework's page an application follows. Each includes the one before it. */
+export type Extent = 'logouts' | 'users' | 'limit';
+
+export function blocksOf({ policy, files, users }: Framework): string[] {
+  return [policy, ...Object.values(files).flat(), ...Object.values(users?.files ?? {}).flat()];
+}
+
+function sourcesOf(
+  { files, replacements, users }: Framework,
+  extent: Extent,
+  setting: Replacements,
+): Map<string, string> {
+  const added = extent === 'logouts' ? undefined : users;
+  const sources = new Map<string, string>();
+  for (const file of Object.keys({ ...files, ...added?.files })) {
+    const code = recipe([...(files[file] ?? []), ...(added?.files[file] ?? [])], 'proxy');
+    const changes = { ...setting, ...replacements, ...added?.replacements, ...(extent === 'limit' && added?.limit) };
+    const opening = { php: '<?php\n', java: 'package shop;\n' }[file.split('.').at(-1) ?? ''] ?? '';
+    sources.set(file, opening + replaced(code, changes));
+  }
+  return sources;
+}
+
+/** An instance is ready once it responds at all, so that a broken recipe fails at once. */
+const listening = (origin: string): Site => ({ ...plainSite(origin), read: () => fetch(origin).then(() => ({})) });
+
+export interface RunningPair extends Pair, AsyncDisposable {
+  readonly applications: readonly Application[];
+}
+
+/** Starts an instance on each of the store's addresses. */
+export async function startPair(
+  framework: Framework,
+  extent: Extent,
+  { hosts, token }: Store,
+  gates: Gates,
+  directory: string,
+): Promise<RunningPair> {
+  const { command, prepare, shop = plainShop } = framework;
+  const [applications, directories]: [Application[], string[]] = [[], []];
+  const service = await framework.startService?.();
+  const stop = async (): Promise<void> => {
+    await Promise.all(applications.map((application) => application.kill()));
+    service?.[Symbol.dispose]();
+  };
+  try {
+    for (const host of hosts) {
+      const sources = sourcesOf(framework, extent, { ...movedTo(host), TOKEN: token });
+      assert.ok([...sources.values()].join().includes(host), 'the recipe would connect to another server');
+      const write = async (own: string): Promise<void> => {
+        for (const [file, code] of sources) {
+          await mkdir(dirname(join(own, file)), { recursive: true });
+          await writeFile(join(own, file), code);
+        }
+        await prepare?.(own, directories[0]);
+        directories.push(own);
+      };
+      const stack: Stack = { blocks: [], file: 'empty', prepare: write, command, site: listening };
+      applications.push(await Application.start(stack, 'proxy', { directory, replacements: {}, niceness: 0 }));
+    }
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+  const [first, second] = applications.map(({ origin }) => shop(origin)) as [Shop, Shop];
+  return { first, second, gates, applications, [Symbol.asyncDispose]: stop };
+}

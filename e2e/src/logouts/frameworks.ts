@@ -1,0 +1,210 @@
+/** Applications with real logins, and the parts of the manual that each follows. */
+
+import { existsSync } from 'node:fs';
+import { appendFile, copyFile, cp, mkdir, rm, symlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { cache, java, programs as otherPrograms, PATH } from '../applications/install.ts';
+import { installMediaWiki, mediaWikiRoot, mediaWikiSite } from '../applications/mediawiki.ts';
+import { phpServer, rackup } from '../applications/stacks.ts';
+import { Program } from '../program.ts';
+import type { Framework } from './framework.ts';
+import { oauth2Proxy } from './oauth2-proxy.ts';
+import { checkLocksAndCache, checkSpringIndex } from './ordinary.ts';
+import { plainShop } from './shop.ts';
+
+const program = (name: string): string => fileURLToPath(new URL(`programs/${name}`, import.meta.url));
+const run = (command: readonly string[], cwd: string): Promise<void> =>
+  new Program(command, { cwd, env: { ...process.env, PATH } }).succeeded();
+const everyRace = ['slow write', 'slow read', 'old ID', 'busy'] as const;
+
+const python = (name: string) => () => ['env', 'PYTHONPATH=.', 'python', '-B', program(name)];
+
+/** On the versions of Express, node-redis and connect-redis that this repository depends on. */
+const express: Framework = {
+  needs: [],
+  policy: 'express-policy',
+  files: { 'recipe.mjs': ['node-redis', 'express'] },
+  users: { files: { 'recipe.mjs': ['express-users'] }, limit: { 'id, user)': "id, user, 'LIMIT', 2)" } },
+  async prepare(directory) {
+    await rm(join(directory, 'node_modules'));
+    await symlink(fileURLToPath(new URL('../../node_modules', import.meta.url)), join(directory, 'node_modules'));
+  },
+  command: () => ['env', 'RESAVE=true', process.execPath, program('express.mjs')],
+  loses: everyRace,
+};
+
+const php = (policy: string, ...blocks: string[]): Framework => ({
+  needs: ['php'],
+  policy,
+  files: { 'recipe.php': [...blocks, 'php-logouts', 'php'] },
+  command: phpServer(program('sessions.php')),
+  loses: ['slow write', 'old ID', 'busy'],
+});
+
+const rails = (block: string): Framework => ({
+  needs: ['rails'],
+  policy: `${block}-policy`,
+  files: { 'recipe.rb': [block] },
+  command: rackup(program('rails.ru')),
+  loses: ['slow write', 'slow read', 'old ID'],
+});
+
+const spring = (...blocks: string[]): Framework => ({
+  needs: ['java'],
+  policy: 'spring-policy',
+  files: { 'application.properties': ['spring', ...blocks] },
+  users: {
+    files: { 'SessionUsers.java': ['spring-users'] },
+    limit: { 'getId(), user)': 'getId(), user, "LIMIT", "2")' },
+    hasNoWindow: true,
+  },
+  async prepare(directory, sibling) {
+    if (sibling !== undefined) return symlink(join(sibling, 'classes'), join(directory, 'classes'));
+    const users = existsSync(join(directory, 'SessionUsers.java'))
+      ? ['SessionUsers.java', program('Devices.java')]
+      : [];
+    await run(['javac', '-parameters', '-d', 'classes', ...java.slice(-2), program('Shop.java'), ...users], directory);
+  },
+  command: (port) => [
+    ...[...java.slice(0, -1), `classes:${java.at(-1)}`, 'shop.Shop'],
+    ...[`--server.port=${port}`, '--spring.data.redis.repositories.enabled=false'],
+  ],
+  shop: (origin) => ({
+    ...plainShop(origin),
+    logIn: (jar, username) => jar.fetch(`${origin}/login`, { form: { username, password: 'unchecked' } }),
+  }),
+  loses: [],
+});
+
+export const frameworks = {
+  Express: express,
+  'Express on ioredis': {
+    needs: ['node'],
+    policy: 'express-policy',
+    files: { 'recipe.mjs': ['ioredis', 'express'] },
+    replacements: { "'connect-redis'": "'connect-redis8'", "'ioredis'": "'ioredis6'" },
+    users: {
+      files: { 'recipe.mjs': ['express-users'] },
+      replacements: { 'sendCommand(command.map(String))': 'call(...command)' },
+      limit: { 'id, user)': "id, user, 'LIMIT', 2)" },
+    },
+    command: () => [process.execPath, program('express.mjs')],
+    loses: ['slow write', 'old ID', 'busy'],
+  },
+  Django: {
+    needs: ['python'],
+    policy: 'django-policy',
+    files: { 'recipe.py': ['django'] },
+    users: { files: { 'session_users.py': ['django-users'] }, limit: { 'key, user)': 'key, user, "LIMIT", 2)' } },
+    command: python('django_shop.py'),
+    loses: ['busy'],
+    checkOtherKeys: checkLocksAndCache,
+  },
+  Flask: {
+    needs: ['python'],
+    policy: 'flask-policy',
+    files: { 'recipe.py': ['flask-client', 'flask', 'flask-logouts'] },
+    users: { files: { 'recipe.py': ['flask-users'] }, limit: { '", user)': '", user, "LIMIT", 2)' } },
+    command: python('flask_shop.py'),
+    loses: everyRace,
+    checkOtherKeys: checkLocksAndCache,
+  },
+  Rails: {
+    ...rails('rails'),
+    users: {
+      files: { 'config/initializers/session_users.rb': ['rails-users'] },
+      limit: { '", user)': '", user, "LIMIT", 2)' },
+    },
+  },
+  // It checks that a session exists before it saves it, so only a busy loop can win, and rarely.
+  'Rails on its cache store': { ...rails('rails-cache'), loses: [] },
+  Rack: {
+    needs: ['rails'],
+    policy: 'rack-policy',
+    files: { 'recipe.ru': ['rack-options', 'rack'] },
+    command: rackup(program('rack.ru')),
+    loses: ['slow write', 'slow read', 'old ID'],
+    checkOtherKeys: checkLocksAndCache,
+  },
+  Laravel: {
+    needs: ['php'],
+    policy: 'laravel-policy',
+    files: {
+      '.env': ['laravel', 'laravel-logouts'],
+      'store.txt': ['laravel-store'],
+      'register.php': ['laravel-register'],
+      'boot.php': ['laravel-boot'],
+    },
+    users: {
+      files: { 'users.php': ['laravel-users'], 'boot.php': ['laravel-users-boot'] },
+      limit: { 'key(), $user)': "key(), $user, 'LIMIT', 2)" },
+    },
+    async prepare(directory) {
+      await cp(join(otherPrograms, 'laravel/config'), join(directory, 'config'), { recursive: true });
+      await mkdir(join(directory, 'bootstrap/cache'), { recursive: true });
+    },
+    command: phpServer(program('laravel.php')),
+    loses: everyRace,
+    checkOtherKeys: checkLocksAndCache,
+  },
+  Symfony: {
+    needs: ['php'],
+    policy: 'symfony-policy',
+    files: { 'framework.yaml': ['symfony'], 'handler.php': ['symfony-handler'], 'front.php': ['symfony-front'] },
+    users: {
+      files: { 'users.php': ['symfony-users'] },
+      replacements: { 'App\\CheckedSessionHandler': 'App\\UserSessionHandler' },
+      limit: { 'session_id(), $user)': "session_id(), $user, 'LIMIT', 2)" },
+    },
+    command: phpServer(program('symfony.php')),
+    loses: ['slow write', 'old ID', 'busy'],
+  },
+  phpredis: php('phpredis-policy', 'phpredis'),
+  // A logout waits for the lock of a slow request.
+  'phpredis with locks': {
+    ...php('phpredis-policy', 'phpredis', 'phpredis-locks'),
+    loses: [],
+    lacks: ['slow requests'],
+  },
+  Predis: php('predis-policy', 'predis-logouts'),
+  MediaWiki: {
+    needs: ['php'],
+    policy: 'mediawiki-policy',
+    files: { 'recipe.php': ['mediawiki'] },
+    async prepare(directory, sibling) {
+      const settings = join(directory, 'LocalSettings.php');
+      if (sibling !== undefined) return copyFile(join(sibling, 'LocalSettings.php'), settings);
+      await installMediaWiki(directory);
+      // The first login replaces the password's hash with a cheap one.
+      await appendFile(settings, "\n$wgPasswordConfig['pbkdf2']['cost'] = '10';");
+    },
+    command: (port) => [
+      ...['sh', '-c', 'MW_CONFIG_FILE=$PWD/LocalSettings.php PHP_CLI_SERVER_WORKERS=6 exec php "$@"', 'sh'],
+      ...['-S', `127.0.0.1:${port}`, '-t', mediaWikiRoot, program('mediawiki.php')],
+    ],
+    shop(origin) {
+      const { logIn, logOut } = mediaWikiSite(origin);
+      return { ...plainShop(origin), logIn, logOut };
+    },
+    loses: ['slow write', 'old ID'],
+    lacks: ['flash'],
+    // Concurrent logins would wait for SQLite.
+    concurrency: 1,
+  },
+  Spring: spring(),
+  'Spring indexed on Jedis': { ...spring('indexed', 'jedis'), checkOtherKeys: checkSpringIndex },
+  SCS: {
+    needs: ['go', 'go-libraries'],
+    policy: 'scs-policy',
+    files: { 'recipe.go': ['scs', 'go-redis'] },
+    async prepare(directory) {
+      await copyFile(program('scs.go'), join(directory, 'main.go'));
+      const paths = ['scs', 'main.go', 'recipe.go'].map((file) => join(directory, file));
+      await run(['go', 'build', '-mod=mod', '-o', ...paths], join(cache, 'go'));
+    },
+    command: () => ['./scs'],
+    loses: everyRace,
+  },
+  'oauth2-proxy': oauth2Proxy,
+} satisfies Record<string, Framework>;

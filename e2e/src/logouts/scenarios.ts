@@ -1,0 +1,172 @@
+/** Runs one framework's scenarios, and judges them. */
+import assert from 'node:assert/strict';
+import { inParallel } from '../../../test-kit/src/waiting.ts';
+import { recipe } from '../applications/recipes.ts';
+import { type Extent, type Framework, type RunningPair, startPair } from './framework.ts';
+import type { Gates } from './gates.ts';
+import { checkOrdinaryUse, checkOutage } from './ordinary.ts';
+import { type Pair, type Race, races } from './races.ts';
+import { Holdfast, type Store } from './stores.ts';
+import {
+  checkOlderSession,
+  checkOtherDevices,
+  checkStolenCookie,
+  DEVICES_MAX,
+  hasWindow,
+  raceLogins,
+  survivesDeletion,
+  writesPerPage,
+} from './users.ts';
+
+export const scenarios = ['control', 'ordinary', 'races', 'failover', 'users', 'outage', 'limit'] as const;
+export type Scenario = (typeof scenarios)[number];
+
+/** Fewer than a PHP server's workers, of which each held request occupies one. */
+const CONCURRENCY = 5;
+/** The control repeats a race that it expects to lose until it does, or up to this many rounds. */
+const CONTROL_ROUNDS_MAX = 300;
+
+export interface Run {
+  readonly store: Store;
+  readonly gates: Gates;
+  readonly directory: string;
+  readonly scenarios: readonly Scenario[];
+  readonly rounds: number;
+  /** Gets each scenario's figures, or the error with which it failed. */
+  readonly report: (scenario: Scenario, result: string | Error) => void;
+}
+
+function racesOf({ lacks = [] }: Framework): Race[] {
+  if (lacks.includes('slow requests')) return ['busy'];
+  return (Object.keys(races) as Race[]).filter((race) => race !== 'old ID' || !lacks.includes('cart'));
+}
+
+/** Resolves to the number of rounds that resolved to true. If one throws, it first waits for those that are running. */
+async function count(
+  framework: Framework,
+  rounds: number,
+  round: (index: number) => Promise<boolean>,
+): Promise<number> {
+  const errors: unknown[] = [];
+  let found = 0;
+  await inParallel(rounds, framework.concurrency ?? CONCURRENCY, async (index) => {
+    if (errors.length === 0 && (await round(index).catch((error) => void errors.push(error)))) found += 1;
+  });
+  if (errors.length > 0) throw errors[0];
+  return found;
+}
+
+async function control(pair: Pair, framework: Framework, rounds: number): Promise<string> {
+  const figures: string[] = [];
+  for (const race of racesOf(framework)) {
+    const isExpected = framework.loses.includes(race);
+    let [undone, failed, total] = [0, 0, 0];
+    // Spring fails a request that finds part of a session, which a racing save has left.
+    const fail = (): boolean => {
+      failed += 1;
+      return false;
+    };
+    do {
+      undone += await count(framework, rounds, () => races[race](pair).catch(fail));
+      total += rounds;
+    } while (isExpected && undone === 0 && total < CONTROL_ROUNDS_MAX);
+    assert.ok(undone > 0 || !isExpected, `${race}: no session came back without a policy, so the test shows nothing`);
+    figures.push(`${race} ${undone} of ${total}${failed > 0 ? ` (${failed} failed)` : ''}`);
+  }
+  return `undone without a policy: ${figures.join(', ')}`;
+}
+
+async function finalLogouts(
+  pair: Pair,
+  framework: Framework,
+  rounds: number,
+  some = racesOf(framework),
+): Promise<string> {
+  for (const race of some) {
+    const undone = await count(framework, rounds, () => races[race](pair));
+    assert.equal(undone, 0, `${race}: ${undone} of ${rounds} sessions came back`);
+  }
+  return `none of ${rounds} undone: ${some.join(', ')}`;
+}
+
+/** Each race runs for its rounds, and for at least one whole failover. */
+async function failover(pair: Pair, framework: Framework, rounds: number, store: Holdfast): Promise<string> {
+  const figures: string[] = [];
+  for (const race of racesOf(framework).filter((one) => one === 'slow write' || one === 'busy')) {
+    let [kills, total, isOver] = [0, 0, false];
+    const killing = (async () => {
+      for (; !isOver; kills += 1) await store.killLeader();
+    })().finally(() => {
+      isOver = true;
+    });
+    const racing = (async () => {
+      for (; !isOver && (total < rounds || kills === 0); total += rounds)
+        await finalLogouts(pair, framework, rounds, [race]);
+    })().finally(() => {
+      isOver = true;
+    });
+    await Promise.allSettled([killing, racing]);
+    await Promise.all([killing, racing]);
+    figures.push(`${race} ${total} rounds with ${kills} kills`);
+  }
+  return `none undone: ${figures.join(', ')}`;
+}
+
+async function users(pair: Pair, framework: Framework, rounds: number, store: Holdfast): Promise<string> {
+  await checkStolenCookie(pair);
+  // The command is slow to start, so the other rounds send its request directly.
+  const logOut = (index: number) => (user: string) =>
+    index === 0 ? store.cluster.run('delete', '--user', user) : store.client.deleteByUser(user);
+  const survived = await count(framework, rounds, (index) => survivesDeletion(pair, logOut(index)));
+  assert.equal(survived, 0, `a cookie worked after ${survived} of ${rounds} deletions by user`);
+  await checkOtherDevices(pair);
+  await checkOlderSession(pair, store);
+  const isOpen = await hasWindow(pair, store);
+  assert.equal(isOpen, !framework.users?.hasNoWindow, 'the manual is wrong about a running change of the ID');
+  return `no cookie works after ${rounds} deletions; a running change of the ID ${isOpen ? 'needs a second one' : 'fails'}`;
+}
+
+async function limit(pair: Pair, logins: number): Promise<string> {
+  const counts = await raceLogins(pair, logins);
+  assert.deepEqual(new Set(counts), new Set([DEVICES_MAX]), `usable sessions after each wave: ${counts}`);
+  return `${DEVICES_MAX} sessions are usable after ${logins} racing logins`;
+}
+
+export async function runScenarios(framework: Framework, run: Run): Promise<void> {
+  const { store, gates, directory, rounds, report } = run;
+  const wants = (...some: Scenario[]): boolean => some.some((one) => run.scenarios.includes(one));
+  const start = (extent: Extent) => startPair(framework, extent, store, gates, directory);
+  const step = async (scenario: Scenario, pair: RunningPair, work: () => Promise<string>): Promise<void> => {
+    if (!wants(scenario)) return;
+    const output = () => pair.applications.map((application) => application.output.slice(-1_500)).join('\n');
+    report(scenario, await work().catch((cause) => new Error(`${cause.stack}\n${output()}`)));
+  };
+
+  await using pair = await start('logouts');
+  const isHoldfast = store instanceof Holdfast;
+  await step('control', pair, () => control(pair, framework, isHoldfast ? Math.min(rounds, 10) : rounds));
+  if (!isHoldfast || !wants(...scenarios.slice(1))) return;
+  await using policy = await store.setPolicy(recipe([framework.policy], 'proxy'));
+  const ordinary = (some: Pair) =>
+    checkOrdinaryUse(some, framework, store, policy.pattern).then(() => 'nothing breaks');
+  const outage = (some: Pair) => checkOutage(some, store).then(() => 'nobody is logged out');
+  await step('ordinary', pair, () => ordinary(pair));
+  await step('races', pair, () => finalLogouts(pair, framework, rounds));
+  await step('failover', pair, () => failover(pair, framework, rounds, store));
+  if (framework.users === undefined) return await step('outage', pair, () => outage(pair));
+
+  if (wants('users', 'outage')) {
+    const writes = await writesPerPage(pair, store);
+    await using withUsers = await start('users');
+    await step('users', withUsers, async () => {
+      assert.ok((await writesPerPage(withUsers, store)) <= writes, 'the recipe costs a page a further write');
+      await ordinary(withUsers);
+      return users(withUsers, framework, rounds, store);
+    });
+    await step('outage', withUsers, () => outage(withUsers));
+  }
+  if (wants('limit')) {
+    await using limited = await start('limit');
+    await step('limit', limited, () => limit(limited, 2 * rounds));
+  }
+}
