@@ -236,7 +236,7 @@ export class RedisCaller implements Caller {
     if (status === 'answered') {
       const ordered = { ...window, from: Math.max(window.from, session.position) };
       session.position = isUserCommand(unit)
-        ? checkUserReply(world.model, unit, reply, ordered, account)
+        ? checkUserReply(world.model, unit, reply, ordered, account, session.isUnchecked)
         : checkReply(world.model, unit, reply, ordered, account, watched);
       world.model.oracle.acknowledged(acknowledgedByReply(unit, reply), window);
       const isWrite = !(reply instanceof Error) && commands.some(([command = '']) => writeNames.has(command));

@@ -10,8 +10,19 @@ import type { Unit } from './redis-units.ts';
 import { checkResponse, firstFit, unexplained, type Window } from './replies.ts';
 import { keysOf, resultOf, userWriteOf } from './user-commands.ts';
 
-/** Like `checkReply`. @throws {Violation} */
-export function checkUserReply(model: Model, unit: Unit, reply: Resp, window: Window, account: Account): Position {
+/**
+ * Like `checkReply`.
+ * @param isUnchecked the server is a proxy that skips permission checks
+ * @throws {Violation}
+ */
+export function checkUserReply(
+  model: Model,
+  unit: Unit,
+  reply: Resp,
+  window: Window,
+  account: Account,
+  isUnchecked: boolean,
+): Position {
   const { name, role, scope } = unit.principal;
   const write = userWriteOf(unit);
   if (write === undefined) {
@@ -19,9 +30,11 @@ export function checkUserReply(model: Model, unit: Unit, reply: Resp, window: Wi
     account.end(false, () => show(reply));
     return window.from;
   }
-  if (role === 'read' || (write.type === 'set-user' && !isWithin(scope, write.id)))
+  // Such a proxy lets a reader's SESSION.SETUSER through, as long as it only reads.
+  const isRead = write.type === 'set-user' && account.applications.length === 0;
+  if ((role === 'read' && !(isRead && isUnchecked)) || (write.type === 'set-user' && !isWithin(scope, write.id)))
     throw new Violation('scopes hold', `${name} gets ${show(reply)} for ${show(unit.commands)}`);
-  if (write.type === 'set-user' && account.applications.length === 0) {
+  if (isRead) {
     // If the key is missing or has the user already, SESSION.SETUSER only reads, and needs no policy.
     const position = firstFit(model, window, (state) => {
       const session = state.get(write.id);
