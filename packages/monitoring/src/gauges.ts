@@ -1,4 +1,4 @@
-import type { BackupStatus, DiskState, QuotaInfo } from '@holdfast/protocol';
+import type { BackupStatus, DiskState, PolicyInfo, QuotaInfo } from '@holdfast/protocol';
 import type { TokenLifetime } from './health/cluster.ts';
 
 /** A node's state at one moment, computed on demand. */
@@ -84,6 +84,7 @@ export interface MemberGauges extends ReplicaGauges {
   /** The access tokens that have an expiry time. */
   readonly tokens: readonly TokenLifetime[];
   readonly quotas: readonly QuotaInfo[];
+  readonly policies: readonly PolicyInfo[];
   /** All other members. If two share a name, only the newer is listed. */
   readonly peers: readonly PeerGauges[];
 }

@@ -42,7 +42,15 @@ export const backup = { timeMs: atMs - 60_000, runningMs: null, problem: null, w
 /** Three nodes; `more` is how each differs from a healthy one. */
 export function clusterOf(more: readonly Partial<JudgedNode>[], leader: string | null = 'n1'): JudgedCluster {
   const names = ['n1', 'n2', 'n3', ...more.slice(3).map((_, i) => `n${i + 4}`)];
-  return { atMs, leader, sessionBytes: 0, tokens: [], quotas: [], nodes: names.map((name, i) => node(name, more[i])) };
+  return {
+    atMs,
+    leader,
+    sessionBytes: 0,
+    tokens: [],
+    quotas: [],
+    policies: [],
+    nodes: names.map((name, i) => node(name, more[i])),
+  };
 }
 
 export function codesOf(...more: readonly Partial<JudgedNode>[]): string[] {

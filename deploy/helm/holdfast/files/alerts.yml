@@ -281,6 +281,13 @@ groups:
           summary: 'Prefix "{{ $labels.prefix }}" in database {{ $labels.db }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}.'
           command: holdfast quota list
 
+      - alert: HoldfastPolicyLateDrops
+        expr: min by (cluster, namespace, job, pattern, db) (holdfast_policy_late_drop_age_seconds) < 3600
+        labels: { severity: warning, finding: policy-late-drops }
+        annotations:
+          summary: 'The policy for "{{ $labels.pattern }}" in database {{ $labels.db }} drops writes long after a deletion. An application probably reuses IDs.'
+          command: holdfast policy list
+
       # The alerts on memory, certificates, connections and disconnected clients above cover proxies too.
       - alert: HoldfastProxyDown
         expr: up{job=~"holdfast-proxy(-.+)?"} == 0 and on (cluster, namespace, job) job:holdfast_unrelated:group

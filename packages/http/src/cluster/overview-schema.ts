@@ -8,6 +8,7 @@ import type {
   NodeOverview,
   OffsiteBackup,
   Overview,
+  PolicyInfo,
   Reporter,
   TokenTraffic,
   Verdict,
@@ -129,6 +130,14 @@ const reporter = object({
   links: is(listOf(link), 'The members that it is connected to'),
 } satisfies Record<keyof Reporter, Schema>);
 
+const policy = object({
+  pattern: is(text, 'Redis glob pattern of the keys'),
+  db: is(integer, 'Redis database of the keys'),
+  stayDeletedMs: is(integer, 'How long a deleted key cannot be created again'),
+  droppedTotal: is(integer, 'Writes that had no effect, because their key was deleted'),
+  lateDropAgeMs: maybe(number, 'Time since a write was last dropped long after the deletion of its key'),
+} satisfies Record<keyof PolicyInfo, Schema>);
+
 export const overview = object({
   atMs: is(number, 'Time of this report, in Unix milliseconds'),
   clusterId: is(text, 'Id of the cluster'),
@@ -151,4 +160,5 @@ export const overview = object({
   clients: is(listOf(object(clientTraffic)), 'The busiest clients, by token and host'),
   offsiteBackup: maybe(offsiteBackup, 'What the off-site backup job has reported'),
   reporter: is(reporter, 'The state of the reporting node'),
+  policies: is(listOf(policy), 'Policies, in order of precedence'),
 } satisfies Record<keyof Overview, Schema>);

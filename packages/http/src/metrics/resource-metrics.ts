@@ -1,6 +1,6 @@
-/** The memory budget, connection limits and quotas. */
+/** The memory budget, connection limits, quotas and policies. */
 import type { ListenerCounts, MemoryMeter, MemoryStep } from '@holdfast/monitoring';
-import type { QuotaInfo } from '@holdfast/protocol';
+import type { PolicyInfo, QuotaInfo } from '@holdfast/protocol';
 import { counter, type Metric, metric, nodeGauge, type Reading, sample } from './metric.ts';
 
 const memorySteps: readonly MemoryStep[] = ['ok', 'shrinking-caches', 'disconnecting-clients', 'refusing-writes'];
@@ -50,6 +50,18 @@ export const resourceMetrics: readonly Metric[] = [
   quotas('holdfast_quota_evicted_total', 'counter', 'Sessions evicted from the scope, cluster-wide.', (quota, labels) =>
     sample(quota.evictedTotal, labels),
   ),
+  policies(
+    'holdfast_policy_dropped_writes_total',
+    'counter',
+    'Writes that a policy dropped because their key was deleted, cluster-wide.',
+    ({ droppedTotal }) => droppedTotal,
+  ),
+  policies(
+    'holdfast_policy_late_drop_age_seconds',
+    'gauge',
+    'Time since a policy last dropped a write long after the deletion of its key.',
+    ({ lateDropAgeMs }) => (lateDropAgeMs === null ? undefined : lateDropAgeMs / 1_000),
+  ),
 ];
 
 /** Defines a gauge that has no samples on a node without a memory budget. */
@@ -71,5 +83,16 @@ function quotas(
 ): Metric {
   return metric(type, name, help, ({ gauges }) =>
     gauges.member?.quotas.flatMap((quota) => read(quota, { prefix: quota.prefix, db: quota.db })),
+  );
+}
+
+function policies(
+  name: string,
+  type: Metric['type'],
+  help: string,
+  read: (policy: PolicyInfo) => number | undefined,
+): Metric {
+  return metric(type, name, help, ({ gauges }) =>
+    gauges.member?.policies.flatMap((policy) => sample(read(policy), { pattern: policy.pattern, db: policy.db })),
   );
 }

@@ -1,5 +1,12 @@
 /** The input of the health rules. */
-import type { BackupStatus, ClusterStatus, NodeOverview, OffsiteBackup, QuotaInfo } from '@holdfast/protocol';
+import type {
+  BackupStatus,
+  ClusterStatus,
+  NodeOverview,
+  OffsiteBackup,
+  PolicyInfo,
+  QuotaInfo,
+} from '@holdfast/protocol';
 import type { NodeInfo } from '../node-info.ts';
 
 export interface JudgedCluster {
@@ -13,6 +20,7 @@ export interface JudgedCluster {
   /** The access tokens that expire; undefined if unknown. */
   readonly tokens?: readonly TokenLifetime[];
   readonly quotas?: readonly QuotaInfo[];
+  readonly policies?: readonly PolicyInfo[];
   readonly offsiteBackup?: OffsiteBackup | null;
 }
 

@@ -11,6 +11,7 @@ import { cpu } from './cpu.ts';
 import { members } from './members.ts';
 import { memory } from './memory.ts';
 import { network } from './network.ts';
+import { policies } from './policies.ts';
 import { quorum } from './quorum.ts';
 import { quotas } from './quotas.ts';
 import { disk, fsync } from './resources.ts';
@@ -31,6 +32,7 @@ const allChecks: readonly Check[] = [
   memory,
   writes,
   quotas,
+  policies,
   connections,
   certificates,
   tokens,

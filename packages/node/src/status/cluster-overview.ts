@@ -115,6 +115,7 @@ export class ClusterOverview {
       storeRefusal: storeRefusal && describe(storeRefusal),
       tokens: tokenLifetimes(replica, clock),
       quotas: replica.machine.quotas.list(),
+      policies: replica.machine.policies.list(replica.clusterClock.nowMs()),
       offsiteBackup: this.#ports.meters.offsite.current,
       leader: this.#leader(nodes),
       sessionBytes: replica.machine.stats().totalSizeBytes,
@@ -141,6 +142,7 @@ export class ClusterOverview {
       history: this.#history.history,
       happened: clusterEvents.list,
       offsiteBackup: this.#ports.meters.offsite.current,
+      policies: replica.machine.policies.list(replica.clusterClock.nowMs()),
       writeParts: writePartsOf(nodes.find(({ role }) => role === 'leader')?.report),
       ...mergeTraffic(nodes.flatMap(({ info }) => info?.traffic ?? [])),
     };

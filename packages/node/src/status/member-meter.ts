@@ -74,6 +74,7 @@ export class MemberMeter {
       clockErrorMs: this.#clockErrorMs(),
       tokens: tokenLifetimes(replica, this.#ports.clock),
       quotas: replica.machine.quotas.list(),
+      policies: replica.machine.policies.list(replica.clusterClock.nowMs()),
       peers: [...this.#newestOfNames.values()].map((member) => this.#peer(member)),
     };
   }

@@ -21,8 +21,8 @@ describe('the Grafana dashboard', () => {
     try {
       const page = await scrape(nodes.first.http);
       const told = new Set([...page.matchAll(/^[a-z_]+/gm)].map(([name]) => name));
-      // These have no series before the first Redis command, or without a memory budget or a quota.
-      const optional = /^# TYPE (holdfast_(?:redis_commands|memory|quota)_[a-z_]+) /gm;
+      // These have no series before the first Redis command, or without a memory budget, a quota or a policy.
+      const optional = /^# TYPE (holdfast_(?:redis_commands|memory|quota|policy)_[a-z_]+) /gm;
       for (const [, name = ''] of page.matchAll(optional)) told.add(name);
       assert.ok(queries.length > 20);
       // The proxy's tests check the other queries.

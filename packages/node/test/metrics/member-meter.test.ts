@@ -19,8 +19,8 @@ describe('the metrics of a member', () => {
       replica: {
         gauges: () => ({}),
         raft: { lead: 0 },
-        machine: { tokens: none, quotas: none, tombstoneUsage: {} },
-        clusterClock: { peerOffsetMs: () => undefined },
+        machine: { tokens: none, quotas: none, policies: none, tombstoneUsage: {} },
+        clusterClock: { peerOffsetMs: () => undefined, nowMs: () => 0 },
       },
       view: { members: () => ({ items }) },
       isPeerConnected: (nodeId: number) => nodeId === 4,

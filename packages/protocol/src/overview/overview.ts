@@ -1,3 +1,5 @@
+import type { PolicyInfo } from '../operations/cluster/policies.ts';
+
 /** A summary of the cluster as one node sees it, for the dashboard, `top`, alerts and readiness checks. */
 export interface Overview {
   /** When the overview was taken, by the reporting node's wall clock. */
@@ -28,6 +30,8 @@ export interface Overview {
   readonly offsiteBackup?: OffsiteBackup | null;
   /** Absent before version 0.8.0. */
   readonly reporter?: Reporter;
+  /** In order of precedence. Absent before version 0.9.0. */
+  readonly policies?: readonly PolicyInfo[];
 }
 
 /** The reporting node's own state at this moment, from which `drain` decides whether it can rely on the node. */
