@@ -41,6 +41,12 @@ export async function findSessions(conditions: URLSearchParams, cursor: string |
   return (await (await callApi(`v1/sessions?${query}`)).json()) as SessionPage;
 }
 
+/** Judges by one page of the sessions that the token may see. False if that cannot be read. */
+export async function hasSessionsWithoutUser(): Promise<boolean> {
+  const page = await findSessions(new URLSearchParams({ limit: '1000' }), null).catch(() => undefined);
+  return page?.items.some(({ metadata }) => metadata.user === null) === true;
+}
+
 /** Parses a size as the CLI accepts it (`2000`, `500k`) or this page shows it (`1.5 MiB`). @throws {ApiError} */
 function bytesIn(size: string): number {
   const [, amount, unit = ''] = /^\s*(\d+(?:\.\d+)?)\s*([kmg]?)(?:i?b)?\s*$/i.exec(size) ?? [];

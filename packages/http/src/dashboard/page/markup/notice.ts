@@ -1,4 +1,6 @@
 const SHOWN_MS = 4_000;
+/** A long message stays until it can have been read. */
+const MS_PER_CHARACTER = 70;
 let timer = 0;
 
 /** Briefly shows a status message, which screen readers announce. */
@@ -7,7 +9,10 @@ export function notice(text: string): void {
   if (box === null) return;
   box.textContent = text;
   clearTimeout(timer);
-  timer = setTimeout(() => {
-    box.textContent = '';
-  }, SHOWN_MS);
+  timer = setTimeout(
+    () => {
+      box.textContent = '';
+    },
+    Math.max(SHOWN_MS, text.length * MS_PER_CHARACTER),
+  );
 }

@@ -6,8 +6,9 @@ import { redraw } from '../markup/redraw.ts';
 import { button, vnode } from '../markup/vnode.ts';
 import { refused } from '../parts/refused.ts';
 import { searchForm } from '../parts/search-form.ts';
+import { sessionLink } from '../parts/session-link.ts';
 import { type Row, table } from '../parts/table.ts';
-import { listAddress, sessionAddress } from './address.ts';
+import { listAddress } from './address.ts';
 import type { Page } from './page.ts';
 
 const KEPT = 100;
@@ -97,7 +98,7 @@ function rowOf({ type, id, next, time: at, metadata }: SessionEvent, nowMs: numb
     cells: [
       { shown: time(Date.parse(at), nowMs), hint: exactTime(Date.parse(at)) },
       { shown: type },
-      { shown: vnode('a', { class: 'id', href: sessionAddress(id) }, id) },
+      sessionLink(id),
       { shown: user === null ? '' : vnode('a', { href: listAddress({ user }) }, user) },
       { shown: String(revision) },
     ],

@@ -7,6 +7,7 @@ import { eventList } from '../parts/event-list.ts';
 import { unknown } from '../parts/exact.ts';
 import { nodes } from '../parts/nodes.ts';
 import { panel } from '../parts/panel.ts';
+import { policies } from '../parts/policies.ts';
 import { clientTraffic, tokenTraffic } from '../parts/traffic.ts';
 import type { Page } from './page.ts';
 
@@ -26,6 +27,7 @@ export const overviewPage: Page = {
         panel('Traffic by token, last minute', tokenTraffic(overview.tokens ?? [])),
         panel('Busiest clients, last minute', clientTraffic(overview.clients ?? [])),
       ),
+      policies(overview.policies ?? []),
       vnode(
         'div',
         { class: 'columns' },

@@ -9,6 +9,7 @@ import { logOutButton } from '../parts/log-out.ts';
 import { members } from '../parts/members.ts';
 import { panel } from '../parts/panel.ts';
 import { refused } from '../parts/refused.ts';
+import { keyOf } from '../parts/session-link.ts';
 import { tags } from '../parts/tags.ts';
 import { listAddress } from './address.ts';
 import type { Page } from './page.ts';
@@ -61,11 +62,13 @@ export function sessionPage(id: string): Page {
   };
   void load();
 
+  const { key, database } = keyOf(id);
   return {
-    title: `Session ${id}`,
+    title: `Session ${key}`,
     draw: ({ nowMs }) => [
       vnode('p', { class: 'path' }, vnode('a', { href: '#/sessions' }, 'Sessions')),
-      vnode('h1', { tabindex: -1, class: 'id' }, id),
+      vnode('h1', { tabindex: -1, class: 'id' }, key),
+      database !== undefined && vnode('p', { class: 'below' }, database),
       refusal !== undefined && refused(refusal),
       known?.isStale === true &&
         vnode('p', { role: 'status' }, 'No quorum: showing the local copy, which may be stale.'),

@@ -1,11 +1,12 @@
 import { type ApiError, apiErrorOf } from '../feeds/call-api.ts';
-import { findSessions, type SessionItem, type SessionPage } from '../feeds/sessions.ts';
+import { findSessions, hasSessionsWithoutUser, type SessionItem, type SessionPage } from '../feeds/sessions.ts';
 import { bytes, count, duration, exactTime, many } from '../markup/format.ts';
 import { redraw } from '../markup/redraw.ts';
 import { button, vnode } from '../markup/vnode.ts';
-import { logOutButton } from '../parts/log-out.ts';
+import { logOutButton, USERS_NOT_SET } from '../parts/log-out.ts';
 import { refused } from '../parts/refused.ts';
 import { searchForm } from '../parts/search-form.ts';
+import { sessionLink } from '../parts/session-link.ts';
 import { type Row, table } from '../parts/table.ts';
 import { tags } from '../parts/tags.ts';
 import { listAddress, sessionAddress } from './address.ts';
@@ -26,6 +27,7 @@ export function sessionsPage(conditions: URLSearchParams): Page {
   let cursor: SessionPage['cursor'] = null;
   let refusal: ApiError | undefined;
   let isLoading = false;
+  let mayLackUsers = false;
 
   const load = async (from: SessionPage['cursor']) => {
     isLoading = true;
@@ -41,9 +43,13 @@ export function sessionsPage(conditions: URLSearchParams): Page {
     isLoading = false;
     redraw();
   };
-  void load(null);
-
   const [user, prefix] = [conditions.get('user'), conditions.get('prefix')];
+  void load(null).then(async () => {
+    if (user === null || items.length > 0 || refusal !== undefined) return;
+    mayLackUsers = await hasSessionsWithoutUser();
+    redraw();
+  });
+
   return {
     title: 'Sessions',
     draw: ({ nowMs }) => [
@@ -65,6 +71,7 @@ export function sessionsPage(conditions: URLSearchParams): Page {
         ),
         user !== null && items.length > 0 && logOutButton(user, () => load(null)),
       ),
+      mayLackUsers && vnode('p', { role: 'status' }, USERS_NOT_SET),
       items.length > 0 &&
         vnode(
           'section',
@@ -91,7 +98,7 @@ function rowOf({ id, metadata }: SessionItem, nowMs: number): Row {
   return {
     key: id,
     cells: [
-      { shown: vnode('a', { class: 'id', href: sessionAddress(id) }, id) },
+      sessionLink(id),
       { shown: user === null ? '' : vnode('a', { href: listAddress({ user }) }, user) },
       { shown: tags(metadata.tags) },
       { shown: bytes(sizeBytes), hint: `${count(sizeBytes)} bytes` },
