@@ -80,6 +80,8 @@ describe('the Helm chart', function () {
       [{ offsiteBackup: { ...offsiteBackup, keysSecret: '' } }, /set offsiteBackup\.keysSecret/],
       [{ offsiteBackup: { ...offsiteBackup, remote: 'my-bucket' } }, /offsiteBackup.remote/],
       [{ offsiteBackup, fullnameOverride: 'a'.repeat(38) }, /that a CronJob allows/],
+      [{ policies: [{ pattern: 'a*' }, { pattern: 'a*', db: 0 }] }, /policies lists a\* in database 0 twice/],
+      [{ policies: [{ pattern: 'a*', stayDeleted: 'long' }] }, /policies.0.stayDeleted/],
       [{ tokens: [token, token] }, /tokens lists a twice/],
       [{ tokens: [{ ...token, maxSessions: 5 }] }, /needs a scope: add prefix or db/],
       [{ podLabels: { 'app.kubernetes.io/name': 'a' } }, /podLabels cannot set app\.kubernetes\.io\/name/],
@@ -199,7 +201,7 @@ describe('the Helm chart', function () {
   });
 
   it('has the same defaults when the values of 0.5.0 are reused', () => {
-    const added = ['tokens', 'awaitRestore', 'offsiteBackup', 'platformAssignsIds', 'podLabels', 'jobs'];
+    const added = ['tokens', 'policies', 'awaitRestore', 'offsiteBackup', 'platformAssignsIds', 'podLabels', 'jobs'];
     const old = { ...Object.fromEntries(added.map((key) => [key, null])), networkPolicy: { extraIngress: null } };
     assert.equal(render(old).text, render({}).text);
     const { offsiteBackup } = parse(block('Back up off site', 2));
@@ -211,6 +213,27 @@ describe('the Helm chart', function () {
     assert.equal(
       render({ ...values, offsiteBackup: { ...Object.fromEntries(unset), ...offsiteBackup } }).text,
       render(values).text,
+    );
+  });
+
+  it('sets the declared policies before it creates a token', async () => {
+    const scriptOf = (values: object): string =>
+      render(values).named('Job', 'holdfast-tokens').spec.template.spec.containers[0].command[2];
+    assert.match(scriptOf(EVERY_OPTION), /policy set .*token create /s);
+    const policies = [...parse(block('Declare policies')).policies, ...EVERY_OPTION.policies];
+    // Kubernetes turns $$ into $ before the shell reads the script.
+    const script = `holdfast() { printf '%s\\t' "$@"; echo; }\n${scriptOf({ policies }).replaceAll('$$', '$')}`;
+    const io = new FakeIo();
+    io.respond = () => ({ existed: false, items: [], cursor: null });
+    for (const line of spawnSync('sh', ['-ec', script], options).stdout.trimEnd().split('\t\n'))
+      assert.equal((await io.run(line.split('\t'))).exitCode, 0, line);
+    assert.deepEqual(
+      io.requests.map(({ request }) => request).filter(({ type }) => type === 'set-policy'),
+      [
+        { type: 'set-policy', pattern: 'sess:*', db: 0, stayDeletedMs: 3_600_000 },
+        { type: 'set-policy', pattern: 'scs:session:*', db: 2, stayDeletedMs: 4 * 3_600_000 },
+        { type: 'set-policy', pattern: "-o'$(NAMESPACE) $$:*", db: 2, stayDeletedMs: 2 * 3_600_000 },
+      ],
     );
   });
 

@@ -36,7 +36,13 @@ auth:
 # and evictAfter.
 tokens: []
 
-# Withholds the tokens and the off-site backup job until you have restored a backup. See docs/operating/lost-site.md.
+# The Redis keys that are sessions, so that logouts are final. Every install and upgrade sets them, before it creates the
+# tokens. Removing one here does not remove it from the cluster.
+#   - pattern: "sess:*"
+# Optional: the options of `holdfast policy set`: db and stayDeleted.
+policies: []
+
+# Withholds the policies, the tokens and the off-site backup job until you have restored a backup. See docs/operating/lost-site.md.
 awaitRestore: false
 
 # TLS for HTTP, Redis and Sentinel. Native and peer connections are always encrypted.

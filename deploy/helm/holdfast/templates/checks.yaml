@@ -27,6 +27,14 @@
 {{- fail (printf "the quota of the token %s needs a scope: add prefix or db" .name) -}}
 {{- end -}}
 {{- end -}}
+{{- $policies := list -}}
+{{- range .Values.policies -}}
+{{- $keys := printf "%s in database %v" .pattern (.db | default 0) -}}
+{{- if has $keys $policies -}}
+{{- fail (printf "policies lists %s twice: remove one" $keys) -}}
+{{- end -}}
+{{- $policies = append $policies $keys -}}
+{{- end -}}
 
 {{- /* Volumes outlive a release. A tool that only renders finds none. */ -}}
 {{- $isRunning := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) -}}

@@ -2,10 +2,11 @@
 {{- define "holdfast.word" -}}
 '{{ kindIs "float64" . | ternary (int64 .) . | toString | replace "'" "'\\''" | replace "$" "$$" }}'
 {{- end -}}
-{{- if and .Values.tokens (not .Values.awaitRestore) -}}
+{{- if and (or .Values.tokens .Values.policies) (not .Values.awaitRestore) -}}
 {{- $part := dict "root" . "part" "tokens" -}}
 {{- $options := dict "role" "role" "prefix" "prefix" "db" "db" "expires" "expires" "maxSessions" "max-sessions" "maxBytes" "max-bytes" "evictAfter" "evict-after" -}}
-# Creates the declared tokens. It does not run after a rollback, whose list may hold tokens that were revoked since.
+# Sets the declared policies, and then creates the declared tokens, so that no application starts without its policy.
+# It does not run after a rollback, whose list may hold tokens that were revoked since.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -43,6 +44,11 @@ spec:
                 echo 'error: the Secret {{ .existingSecret }} is missing or has no key {{ $key }}; put the output of "holdfast token generate {{ .name }}" there' >&2
                 exit 2
               fi
+              {{- end }}
+              {{- range .Values.policies }}
+              holdfast policy set --timeout 5m --db {{ .db | default 0 }}
+              {{- with .stayDeleted }} --stay-deleted {{ . }}{{ end }} -- {{ include "holdfast.word" .pattern }} &
+              wait $!
               {{- end }}
               {{- range $token := .Values.tokens }}
               holdfast token create --timeout 5m --from-file /etc/holdfast-tokens/{{ .existingSecret }}/{{ .key | default "token" }}

@@ -156,10 +156,12 @@ function printOutcome(
     output.hint(`nothing was restored: ${whyDeclined(isInDoubt, isOtherCluster, pendingSalvage, cutoffMs)}`);
     return;
   }
-  if (isOtherCluster)
+  if (isOtherCluster) {
     output.hint(
       "the backup is from another cluster: restart that cluster's applications, or they will fail with WRONG_CLUSTER",
     );
+    output.hint('a backup restores no policies, quotas or tokens: set them before the applications start');
+  }
   const others = skipped - skippedDeleted;
   if (others > 0)
     output.hint(`sessions skipped because they have expired${replace ? '' : ' or already exist'}: ${others}`);
