@@ -9,10 +9,12 @@ export async function healthOf(
   client: SessionClient,
   status: ClusterStatus,
   nowMs: number,
-): Promise<Health & Pick<Overview, 'offsiteBackup'>> {
+): Promise<Health & Pick<Overview, 'offsiteBackup' | 'policies'>> {
   const overview = await overviewOf(client);
-  if (overview?.checks !== undefined)
-    return { verdict: overview.verdict, checks: overview.checks, offsiteBackup: overview.offsiteBackup ?? null };
+  if (overview?.checks !== undefined) {
+    const { verdict, checks, offsiteBackup = null, policies } = overview;
+    return { verdict, checks, offsiteBackup, ...(policies && { policies }) };
+  }
   const { verdict, checks } = judge(judgedStatus(status, nowMs));
   // The title reports a quorum instead of full health, because `status` does not show whether writes are accepted.
   const title =

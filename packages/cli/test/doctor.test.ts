@@ -22,7 +22,10 @@ describe('doctor', () => {
     ] as const;
     for (const [cluster, plain, strict] of cases) {
       const { exitCode, stdout } = await ioFor(cluster).run('doctor --json');
-      assert.deepEqual([exitCode, JSON.parse(stdout)], [plain, { clusterId: 'c1', ...judge(cluster) }]);
+      assert.deepEqual(
+        [exitCode, JSON.parse(stdout)],
+        [plain, { clusterId: 'c1', ...judge(cluster), suggestions: [] }],
+      );
       assert.equal((await ioFor(cluster).run('doctor --strict')).exitCode, strict);
     }
   });

@@ -2,7 +2,7 @@
 import { checkCommand, checkQuery, type ListFilter, limits } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
-import type { Io } from '../io.ts';
+import type { Io, SessionClient } from '../io.ts';
 import type { Output } from '../output.ts';
 import { usageError } from '../parse.ts';
 
@@ -73,7 +73,18 @@ async function deleteMany(io: Io, options: DeleteOptions): Promise<void> {
         ? await client.deleteMatching(filter, { onProgress })
         : await client.deleteByUser(user, { onProgress });
     print(output, deleted, '');
+    if (user !== undefined && deleted === 0 && !output.json && (await hasSessionsWithoutUser(client)))
+      output.hint(
+        'some sessions have no user: if the application does not set users, this user may still be logged in. See docs/using/redis-users.md',
+      );
   });
+}
+
+/** Judges by one page of the sessions that the token may see. False if that cannot be read quickly. */
+async function hasSessionsWithoutUser(client: SessionClient): Promise<boolean> {
+  const query = { type: 'list', filter: {}, limit: 1_000, cursor: null } as const;
+  const page = await client.execute<'list'>(query, { timeoutMs: 2_000 }).catch(() => undefined);
+  return page?.items.some(({ metadata }) => metadata.user === null) === true;
 }
 
 function print(output: Output, deleted: number, ofHowMany: string): void {
