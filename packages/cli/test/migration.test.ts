@@ -74,6 +74,18 @@ describe('import and export against a node', () => {
     assert.match(`${imported.exitCode} ${imported.stderr}`, /^0 .*warning: Holdfast does not support geospatial/s);
   });
 
+  it('suggests a policy for the sessions that it recognizes, without changing its verdict', async () => {
+    await t.source.set('k', '1');
+    const check = (flag: string) => new FakeIo().run(`import ${url()} --check --strict${flag}`);
+    const before = await check(' --json');
+    await t.source.set(`sess:${'Zk3v'.repeat(8)}`, '{}');
+    const after = await check(' --json');
+    const { findings, suggestions } = JSON.parse(after.stdout);
+    assert.deepEqual([after.exitCode, findings], [before.exitCode, JSON.parse(before.stdout).findings]);
+    assert.equal(suggestions[0].command, "holdfast policy set 'sess:*'");
+    assert.match((await check('')).stdout, /^TIP .* Express .*express\.md.*\n +holdfast policy set 'sess:\*'$/m);
+  });
+
   it('exits with 10 under --strict if a key is skipped', async () => {
     await t.source.multi().set('k', '1').setrange('large', 9_000_000, 'x').exec();
     assert.equal((await connected().run(`import ${url()}`)).exitCode, 0);

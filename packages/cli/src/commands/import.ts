@@ -19,6 +19,7 @@ import {
 import { reportCheck } from '../migration/source-check.ts';
 import { Output, text } from '../output.ts';
 import { usageError } from '../parse.ts';
+import { PolicySuggestions } from '../policies/suggestions.ts';
 
 interface ImportFlags extends MigrationFlags {
   readonly check?: true;
@@ -56,8 +57,10 @@ async function importRedis(io: Io, url: string, flags: ImportFlags): Promise<voi
   if (flags.check === true) {
     if (flags.follow === true)
       throw usageError('--check copies nothing, so it cannot follow', 'omit one of the two options');
-    const check = await migration.run((options) => checkSource({ ...options, source }));
-    return reportCheck(new Output(io, flags.json === true), check, flags.strict === true);
+    const suggestions = new PolicySuggestions();
+    const onKey = (database: number, key: Buffer) => suggestions.add(database, key.toString());
+    const check = await migration.run((options) => checkSource({ ...options, source }, onKey));
+    return reportCheck(new Output(io, flags.json === true), check, flags.strict === true, suggestions.list());
   }
   if (flags.follow === true) migration.handleSignals();
   await withClient(io, flags, async (client, output) => {

@@ -4,6 +4,7 @@ import type { SourceCheck } from '@holdfast/redis-import';
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import { formatRelative, printable } from '../format.ts';
 import type { Output } from '../output.ts';
+import { type PolicySuggestion, suggestionLines } from '../policies/suggestions.ts';
 
 const verdicts = {
   problem: 'Some of what uses this server will not work with Holdfast.',
@@ -15,11 +16,18 @@ const verdicts = {
 /** These findings do not fail `--strict`: they report Redis settings for which Holdfast has equivalent options. */
 const advisoryCodes = ['idle-timeout', 'client-certificates', 'cluster'];
 
-export function reportCheck(output: Output, check: SourceCheck, isStrict: boolean): void {
+export function reportCheck(
+  output: Output,
+  check: SourceCheck,
+  isStrict: boolean,
+  suggestions: readonly PolicySuggestion[] = [],
+): void {
   const levels = check.findings.map(({ level }) => level);
   const verdict = (['problem', 'unknown', 'warning'] as const).find((level) => levels.includes(level)) ?? 'good';
-  if (output.json) output.document({ verdict, ...check });
-  else for (const line of [...linesOf(check), '', verdicts[verdict]]) output.line(printable(line));
+  if (output.json) output.document({ verdict, ...check, suggestions });
+  else
+    for (const line of [...linesOf(check), ...suggestionLines(suggestions), '', verdicts[verdict]])
+      output.line(printable(line));
   const isDoubtful = check.findings.some(({ code }) => !advisoryCodes.includes(code));
   if (verdict === 'problem' || (isStrict && isDoubtful)) throw new ExitWith(exitCodes.needsAttention);
 }

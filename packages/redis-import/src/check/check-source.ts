@@ -10,7 +10,7 @@ import { isEverything, type Scope, scopeOf } from '../scope.ts';
 import { selectSource } from '../source/source.ts';
 import { type Topology, TopologyFinder } from '../source/topology.ts';
 import { finding, findingsOf, ignoredCommandsIn, type Observations, type SourceFinding } from './findings.ts';
-import { KeySample } from './key-sample.ts';
+import { KeySample, type KeyVisitor } from './key-sample.ts';
 import { estimateTombstones, type TombstoneEstimate } from './tombstones.ts';
 import { totalInfo } from './total-info.ts';
 
@@ -58,14 +58,20 @@ const missedSlots = finding(
   'Grant the user +cluster|countkeysinslot +cluster|getkeysinslot.',
 );
 
-/** @throws {RequestError | RedisUnavailable} */
-export async function checkSource(options: Pick<ImportOptions, 'source' | 'prefix'> & TlsFiles): Promise<SourceCheck> {
+/**
+ * @param onKey called for each sampled key
+ * @throws {RequestError | RedisUnavailable}
+ */
+export async function checkSource(
+  options: Pick<ImportOptions, 'source' | 'prefix'> & TlsFiles,
+  onKey?: KeyVisitor,
+): Promise<SourceCheck> {
   const { source, prefix } = options;
   const scope = scopeOf(source.database, prefix);
   const finder = new TopologyFinder(source, await loadTls(source.isEncrypted, options));
   try {
     const topology = await finder.connect();
-    return await examine(topology, scope, source.isEncrypted).finally(topology.close);
+    return await examine(topology, scope, source.isEncrypted, onKey).finally(topology.close);
   } catch (error) {
     if (!(error instanceof ClusterUnstable)) throw error;
     const text = `This Redis Cluster cannot be imported now. ${error.message}.`;
@@ -75,7 +81,12 @@ export async function checkSource(options: Pick<ImportOptions, 'source' | 'prefi
   }
 }
 
-async function examine(topology: Topology, scope: Scope, isEncrypted: boolean): Promise<SourceCheck> {
+async function examine(
+  topology: Topology,
+  scope: Scope,
+  isEncrypted: boolean,
+  onKey?: KeyVisitor,
+): Promise<SourceCheck> {
   const sections = ['server', 'memory', 'stats', 'commandstats', 'keyspace'];
   const servers = await Promise.all(
     topology.servers.map(async ({ connection }) => {
@@ -89,7 +100,7 @@ async function examine(topology: Topology, scope: Scope, isEncrypted: boolean): 
   if (isCluster) findings.push(cluster);
   if (isReplica) findings.push(replica);
 
-  const sample = new KeySample(scope.prefix);
+  const sample = new KeySample(scope.prefix, onKey);
   const databases: number[] = [];
   let size: SourceCheck['size'] = null;
   try {

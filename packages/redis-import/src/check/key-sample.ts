@@ -31,6 +31,8 @@ const MEMBER_BYTES = 64;
  */
 export const FINISHED_JOBS_MAX = 5_000;
 
+export type KeyVisitor = (database: number, key: Buffer) => void;
+
 export class KeySample {
   /** Sampled keys that may not be importable, with the reason: `too-large`, `maybe-too-large` or `module`. */
   readonly notes = new KeyNotes();
@@ -44,9 +46,11 @@ export class KeySample {
   /** Set if the sample of a Redis Cluster may cover only its lowest slots. */
   mayMissSlots = false;
   readonly #prefix: Buffer;
+  readonly #onKey: KeyVisitor | undefined;
 
-  constructor(prefix: Buffer) {
+  constructor(prefix: Buffer, onKey?: KeyVisitor) {
     this.#prefix = prefix;
+    this.#onKey = onKey;
   }
 
   /** Samples the selected database. @param databases the number of databases, on all servers, that share the sampling limits */
@@ -67,6 +71,7 @@ export class KeySample {
     for await (const page of pages) {
       const keys = page.filter(isSelected);
       sizeBytes += await this.#measure(connection, database, keys);
+      for (const key of keys) this.#onKey?.(database, key);
       scanned += page.length;
       measured += keys.length;
       isCut = scanned < totalKeys && (measured >= KEYS_MAX / databases || performance.now() >= deadlineMs);
