@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { KeyPattern } from '@holdfast/protocol';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { PolicySuggestions } from '../src/policies/suggestions.ts';
 import { connectedIo } from './properties/commands.ts';
 
@@ -51,7 +55,7 @@ describe('policy suggestions', () => {
 });
 
 describe('advice on Redis applications', () => {
-  const server = useRedisNode();
+  const server = useRedisNode({ token: randomBytes(32) });
   const redis = server.connect();
   const second = server.connect({ db: 2 });
   const run = (line: string) =>
@@ -85,5 +89,19 @@ describe('advice on Redis applications', () => {
     const json = await run('delete --user ann --json');
     assert.deepEqual([json.stdout, json.stderr], ['{"deleted":0}\n', '']);
     assert.equal((await run('delete --user bob')).stderr, '');
+  });
+
+  it("reveals nothing about keys outside the token's scope or role", async () => {
+    await using directory = await temporaryDirectory();
+    const file = join(directory.path, 'token');
+    const runAs = async (token: string, line: string) => {
+      writeFileSync(file, (await run(`token create ${token}`)).stdout, { mode: 0o600 });
+      const { exitCode, stdout, stderr } = await run(`${line} --token-file ${file}`);
+      assert.ok(exitCode === 0 || exitCode === 10, stderr);
+      return stdout + stderr;
+    };
+    assert.equal(await runAs('shop --role app --prefix shop:', 'delete --user ann'), '0\n');
+    assert.match(await runAs('second --role app --db 2', 'delete --user ann'), /some sessions have no user/);
+    assert.doesNotMatch(await runAs('ops --role monitor', 'doctor'), /TIP/);
   });
 });

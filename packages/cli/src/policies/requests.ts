@@ -13,9 +13,14 @@ export async function listPolicies(client: SessionClient): Promise<readonly Poli
   }
 }
 
-/** Rewords an older node's error, which names only the unknown operation code. */
+/** Completes the advice of a cluster that is not upgraded. An older node's error names only the unknown operation code. */
 export function failWithRelease(error: unknown): never {
-  if (reasonOf(failureOf(error)) !== 'unknown-operation') throw error;
-  const problem = 'this needs release 0.9.0 or later: upgrade every member first, and remove --hold-upgrade';
-  throw new RequestError({ code: 'NOT_SUPPORTED', problem }, { cause: error });
+  const failure = failureOf(error);
+  if (failure.code !== 'NOT_SUPPORTED') throw error;
+  const isOlder = reasonOf(failure) === 'unknown-operation';
+  const cause = isOlder ? 'this needs release 0.9.0 or later: upgrade every member first' : failure.problem;
+  throw new RequestError(
+    { code: 'NOT_SUPPORTED', problem: `${cause}, and remove any --hold-upgrade` },
+    { cause: error },
+  );
 }
