@@ -17,12 +17,15 @@ describe('a disk that fills beside 8 GiB of tables, whose margin is 512 MiB', ()
   let isLogBusy: boolean;
   let cutoffs: number;
   let tableBytes: number;
+  let cutoff: { revision: number; timeMs: number } | undefined;
+  let reported: string;
   let node: { voters: number[]; versionMax: number; hasTemporaryData: boolean; isSendingState: boolean };
   let memory: { usedBytes: number; limitBytes: number };
 
   beforeEach(() => {
     [clock, tombstoneBytes, logBytes, isLogBusy, cutoffs] = [new ManualClock(), 4_096 * MIB, 1_024 * MIB, false, 0];
     tableBytes = 8_192 * MIB;
+    [cutoff, reported] = [undefined, ''];
     node = { voters: [1], versionMax: sinceVersion.tombstoneCutoff, hasTemporaryData: false, isSendingState: false };
     memory = { usedBytes: 0, limitBytes: 100 * MIB };
     const machine = () => ({
@@ -30,7 +33,10 @@ describe('a disk that fills beside 8 GiB of tables, whose margin is 512 MiB', ()
       versions: { max: node.versionMax },
       conf: { voters: node.voters, learners: [] },
       revision: 100,
-      restores: {},
+      restores: { cutoff },
+      logTimeMs: 90_000,
+      wallOffsetMs: 10_000,
+      policies: { all: [{ settings: { stayDeletedMs: 60_000 } }] },
       tombstoneUsage: { storedBytes: tombstoneBytes },
       tombstoneSpace: {
         tableBytes,
@@ -66,7 +72,9 @@ describe('a disk that fills beside 8 GiB of tables, whose margin is 512 MiB', ()
       engine: { kind: 'disk', stats: async () => ({}) },
       log: { sizeBytes: () => logBytes },
       memory,
-      report() {},
+      report(_level, message) {
+        reported = message;
+      },
     });
     keeper.start();
   });
@@ -92,6 +100,15 @@ describe('a disk that fills beside 8 GiB of tables, whose margin is 512 MiB', ()
     await leave(700);
     await grow(200, 250);
     assert.equal(cutoffs, 1);
+  });
+
+  it("logs whether a cutoff ends a policy's protection early", async () => {
+    cutoff = { revision: 1, timeMs: 40_000 };
+    await leave(800);
+    assert.match(reported, /are in doubt$/);
+    cutoff = { revision: 2, timeMs: 40_001 };
+    await leave(800);
+    assert.match(reported, /can be created again despite their policy$/);
   });
 
   it('keeps its tombstones if it is beyond their limit at once, and the log frees enough', async () => {

@@ -143,7 +143,12 @@ export class TombstoneKeeper extends PeriodicTask {
     this.#cutoffRevision = cutoff.revision;
     this.#settlingRuns = SETTLING_RUNS;
     state.requireCheckpoint();
-    report('warn', 'dropped the oldest tombstones to free space: backups from before the cutoff are in doubt', {
+    const { policies, logTimeMs, wallOffsetMs } = machine();
+    const ageMs = logTimeMs + wallOffsetMs - cutoff.timeMs;
+    const endsProtection = policies.all.some(({ settings }) => ageMs < settings.stayDeletedMs);
+    const message = 'dropped the oldest tombstones to free space: backups from before the cutoff are in doubt';
+    const addition = ', and keys that were deleted before it can be created again despite their policy';
+    report('warn', endsProtection ? message + addition : message, {
       cutoff: formatTime(cutoff.timeMs),
       revision: cutoff.revision,
     });
