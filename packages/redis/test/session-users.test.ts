@@ -92,8 +92,12 @@ describe("the commands on sessions' users", () => {
     await inDb3.set(keyOf('other'), 'login');
     await inDb3.call('SESSION.SETUSER', keyOf('other'), user, 'LIMIT', 1);
     assert.equal((await listed()).length, 1_500);
+    await assert.rejects(logIn('new', 'LIMIT', 5), /USERLIMIT the user has over 1000 sessions/);
     assert.equal(await redis.call('SESSION.DELUSER', user, 'EXCEPT', keyOf(1_499)), 1_499);
     assert.deepEqual([await listed(), await listed(inDb3), await logIn(1_498)], [['1499'], ['other'], 0]);
+    // The remaining session is one that the index does not list.
+    assert.deepEqual([await logIn('a', 'LIMIT', 2), await logIn('b', 'LIMIT', 2), await listed()], [1, 1, ['a', 'b']]);
+    assert.deepEqual(await listed(inDb3), ['other']);
   });
 
   it('name the mistake in bad input, and change nothing', async () => {
@@ -121,5 +125,9 @@ describe("the commands on sessions' users", () => {
     const script = "redis.call('set', KEYS[1], 1) redis.pcall('session.deluser', 'ann')";
     await assert.rejects(redis.eval(script, 1, keyOf('a')), refusal);
     assert.equal(await redis.exists(keyOf('a')), 0);
+    const slowLog = await server.node
+      .client()
+      .execute<'slowlog'>({ type: 'slowlog', limit: 100, token: null, reset: false });
+    assert.doesNotMatch(JSON.stringify(slowLog), /"outcome\\?":\\?"aborted/);
   });
 });

@@ -105,8 +105,10 @@ describe("a key's user", () => {
     node.done(2, set('s:1'));
     const limit = { sessions: 2, whenFull: 'drop-oldest' } as const;
     assert.equal(node.failed(2, setUser('s:1', 'ann', { ...limit, prefix: 's:' })).code, 'OVERLOADED');
+    assert.equal(node.failed(2, setUser('s:1', 'ann', limit)).code, 'OVERLOADED');
     assert.deepEqual(existing(node, 's:1'), ['s:1'], 'the node retries with a list');
-    assert.deepEqual(node.done(2, setUser('s:1', 'ann', limit)), { outcome: 'rejected' });
+    const listed = scopedWrite('', setUser('s:1', 'ann', limit), [{ user: 'ann', ids: [], isComplete: false }]);
+    assert.deepEqual(node.done(2, listed), { outcome: 'rejected' });
     assert.deepEqual(existing(node, 's:1'), []);
   });
 });

@@ -22,7 +22,7 @@ interface StoreOptions extends WriteOptions, UserLimitOptions {
 export function storeCommand(io: Io): Command {
   const store = writeCommand(io, 'store')
     .description(
-      `Creates or replaces a session. Its user, tags and time to live are also replaced, or cleared if omitted; use --keep-ttl to keep them. Limits: id ${limits.idBytesMax} bytes, value 8 MiB, ${limits.tagsMax} tags of ${limits.tagBytesMax} bytes.`,
+      `Creates or replaces a session. Its user, tags and time to live are also replaced, or cleared if omitted; use --keep-ttl to keep them. Under a policy, a string keeps the user. Limits: id ${limits.idBytesMax} bytes, value 8 MiB, ${limits.tagsMax} tags of ${limits.tagBytesMax} bytes.`,
     )
     .argument('<id>', 'session id')
     .addArgument(new Argument('[value]', 'JSON, @FILE, or - for standard input (the default when piped)'))

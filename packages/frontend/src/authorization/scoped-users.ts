@@ -6,6 +6,7 @@
 import {
   type Answers,
   type ClientCommand,
+  databaseOf,
   isDeletion,
   type ListedUser,
   type ListFilter,
@@ -29,13 +30,13 @@ export interface Confinement {
 
 /**
  * Undefined if the command needs no list of sessions.
- * @param scope that of the token, if it has one
  */
 export function confinementOf(
   command: ClientCommand,
-  scope: Scope | undefined,
+  tokenScope: Scope | undefined,
   mayHaveUntracked: (user: string) => boolean,
 ): Confinement | undefined {
+  const scope = tokenScope ?? databaseToList(command, mayHaveUntracked);
   const lists: Confinement['lists'][number][] = [];
   for (const change of usersOf(command)) {
     if (change.action === 'assign' && change.limit === null) continue;
@@ -46,6 +47,14 @@ export function confinementOf(
   }
   if (lists.length === 0) return undefined;
   return { type: isDeletion(command.type) ? 'scoped-delete' : 'scoped-write', scope, lists };
+}
+
+/** The limit of `set-user` covers one database, so without a prefix, that database is listed like a token's scope. */
+function databaseToList(command: ClientCommand, mayHaveUntracked: (user: string) => boolean): Scope | undefined {
+  if (command.type !== 'set-user' || command.user === null || command.userLimit === null || command.userLimit.prefix)
+    return undefined;
+  const db = databaseOf(command.id);
+  return db >= 0 && mayHaveUntracked(command.user) ? { prefix: '', db } : undefined;
 }
 
 /**

@@ -10,7 +10,7 @@ import {
   textOfBytes,
   type UserLimit,
 } from '@holdfast/protocol';
-import { Abort } from '../execution/interruptions.ts';
+import { Refusal } from '../execution/interruptions.ts';
 import { replyErrorOf } from '../execution/problems.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import { idOf, keyOf, prefixOf } from '../values/ids.ts';
@@ -66,7 +66,11 @@ async function setUser({ requester, number }: Database, args: readonly Buffer[])
   if (metadata === undefined || metadata.user === user) return Number(metadata !== undefined);
   const { outcome } = await requester.execute<'set-user'>(command).catch(failWithHint);
   if (outcome !== 'rejected') return Number(outcome === 'set');
-  throw new ReplyError(`USERLIMIT the user has reached the limit of ${limit?.sessions} sessions: this one was deleted`);
+  const problem =
+    limit?.whenFull === 'reject'
+      ? `has reached the limit of ${limit.sessions} sessions`
+      : `has over ${limits.sessionsPerUserMax} sessions, too many to keep a limit until SESSION.DELUSER deletes them`;
+  throw new ReplyError(`USERLIMIT the user ${problem}: this one was deleted`);
 }
 
 /** The keys that a command covers: those with the PREFIX in the selected database, as far as the token may use them. */
@@ -132,7 +136,7 @@ export const refusedSessionUsers: readonly KeyCommand[] = sessionUsers.map(({ na
   arity,
   keys: [1, 0, 1],
   run() {
-    throw new Abort(
+    throw new Refusal(
       `ERR ${name.toUpperCase()} cannot run in a transaction or script, and nothing was written: send it on its own`,
     );
   },

@@ -10,11 +10,11 @@ export class Abort extends ReplyError {}
  */
 export class WorkTimeExceeded extends Abort {}
 
-/** Refuses a write that adds data while the cluster lacks disk space or memory. */
-export class ClusterFull extends Abort {}
+/** An abort that has nothing to do with the time, size or memory that its script or transaction takes. */
+export class Refusal extends Abort {}
 
-/** Refuses a conditional write that would create a key which a policy keeps deleted. */
-export class KeyStaysDeleted extends Abort {}
+/** Refuses a write that adds data while the cluster lacks disk space or memory. */
+export class ClusterFull extends Refusal {}
 
 /** Stops a write that turns out to be large (`sizeBytes`). The sending node or proxy queues it behind other large writes. */
 export class AdmissionNeeded extends Abort {

@@ -5,7 +5,7 @@
  * RENAME or SUNIONSTORE may thus delete its destination and store it again, and no command needs to know about policies.
  */
 import { IdMap, type PolicyView, staysDeleted } from '@holdfast/protocol';
-import { KeyStaysDeleted } from './interruptions.ts';
+import { Refusal } from './interruptions.ts';
 import type { Key } from './key.ts';
 
 export interface EndedCall {
@@ -49,7 +49,7 @@ export class PolicyGuard {
 
   /**
    * @param drop discards a key that the command has created
-   * @throws {KeyStaysDeleted} if the creation was conditional
+   * @throws {Refusal} if the creation was conditional
    */
   endCommand(call: EndedCall, drop: (key: Key) => void): void {
     if (this.#changed.length === 0) return;
@@ -65,9 +65,9 @@ export class PolicyGuard {
     this.#changed = [];
   }
 
-  #refusal(id: string): KeyStaysDeleted {
+  #refusal(id: string): Refusal {
     const { problem, hint } = staysDeleted(this.#policies.policyOf(id) ?? { pattern: '', db: 0 });
-    return new KeyStaysDeleted(`ERR ${problem}, and nothing was written: ${hint}`);
+    return new Refusal(`ERR ${problem}, and nothing was written: ${hint}`);
   }
 }
 

@@ -5,7 +5,7 @@ import type { Call } from '../commands/call.ts';
 import { shaOf } from '../lua/script-text.ts';
 import { EncodedReply, isError, type Reply, type ReplyError } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
-import { Abort, ClusterFull, KeyStaysDeleted } from './interruptions.ts';
+import { Abort, Refusal } from './interruptions.ts';
 import type { Unit } from './unit.ts';
 
 /** Reading a value of up to this size is never slow. */
@@ -24,7 +24,7 @@ export interface Execution {
 /** Whether the error is a limit on one request. A full quota or cluster is none, because it is not the script's fault. */
 export function isPastLimit(error: unknown): boolean {
   if (isRequestError(error)) return error.code === 'TOO_LARGE';
-  return error instanceof Abort && !(error instanceof ClusterFull || error instanceof KeyStaysDeleted);
+  return error instanceof Abort && !(error instanceof Refusal);
 }
 
 export function recordExecution({ unit: { calls, watched }, durationMs, reply, isPastLimit }: Execution): void {

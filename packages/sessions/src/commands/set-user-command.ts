@@ -3,7 +3,7 @@ import { hashLabels } from '../hash.ts';
 import { plain } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import { type Context, done, getLive, refused } from './context.ts';
-import { enforceUserLimit } from './user-commands.ts';
+import { enforceUserLimit, mustList } from './user-commands.ts';
 
 const noPolicy: Failure = {
   code: 'VALIDATION',
@@ -17,6 +17,8 @@ export function runSetUser(context: Context, { id, user, userLimit }: RequestOf<
   const record = getLive(context, id);
   if (record === undefined) return done('set-user', { outcome: 'missing' });
   if (record.user === user) return done('set-user', { outcome: 'set' });
+  const isListed = userLimit === null || context.scope !== undefined || Boolean(userLimit.prefix);
+  if (!isListed && user !== null && context.contents.live.userIndexes.hasUntracked(user)) return refused(mustList);
   const database = databaseOf(id);
   const refusal = enforceUserLimit(
     context,

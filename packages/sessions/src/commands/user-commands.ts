@@ -23,7 +23,10 @@ import { LOOKUP_BYTES } from './work-meter.ts';
 const ATOMIC_LOOKUP_SURCHARGE_BYTES = 3 * LOOKUP_BYTES;
 
 /** This refusal is not cached, so the retry carries a new list. */
-const mustList: Failure = { code: 'OVERLOADED', problem: "the node must list the user's sessions to keep their limit" };
+export const mustList: Failure = {
+  code: 'OVERLOADED',
+  problem: "the node must list the user's sessions to keep their limit",
+};
 
 type Age = Pick<SessionRecord, 'id' | 'createdRevision'>;
 
