@@ -66,10 +66,11 @@ describe('a session that was created at time 50 and backed up at revision 10', (
       const { version = 6, session, existing, restore, tombstone, missed, flush, mark, includesDeleted } = given;
       const recorded = (fields?: object) => (fields ? [{ ...everywhere, revision: 21, index: 29, ...fields }] : []);
       const written: string[] = [];
+      const write = () => written.push('with a tombstone');
       const ports = {
         state: { version, misses: { sinceRevision: 20, registeredIndex: 30, includesDeleted } },
         marks: { revocationsOf: () => [mark] },
-        tombstones: { get: () => tombstone, removed: () => written.push('with a tombstone') },
+        tombstones: { get: () => tombstone, removed: write, missed: write },
         misses: { ofId: () => recorded(missed), ofMany: () => recorded(flush) },
       };
       const state = { mode: 'merge', deletedAfter: 10, generation: null, ...restore } as RestoreState;
