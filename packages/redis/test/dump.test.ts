@@ -153,6 +153,11 @@ describe('DUMP and RESTORE', function () {
     assert.deepEqual(await redis.zrange('k', 0, -1, 'WITHSCORES'), ['a', '1.5']);
   });
 
+  it('refuse a hash whose binary names are too large to restore, although its payload would fit', async () => {
+    for (const byte of [0xfd, 0xfe, 0xff]) await redis.hset('k', Buffer.alloc(3_600_000, byte), 1);
+    await assert.rejects(redis.dumpBuffer('k'), /DUMP and RESTORE are limited to/);
+  });
+
   it('refuse the same values as too large, and a transaction then deletes nothing', async () => {
     const tooLarge = /DUMP and RESTORE are limited to .* use RENAME/;
     await send('ZADD k 1 a 2 b 3 c');

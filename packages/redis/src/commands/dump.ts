@@ -1,5 +1,5 @@
 /** DUMP and RESTORE, with which cluster clients rename a key across hash slots. */
-import type { CollectionKind, CollectionMember } from '@holdfast/protocol';
+import { type CollectionKind, type CollectionMember, limits } from '@holdfast/protocol';
 import type { Key } from '../execution/key.ts';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { requestStall } from '../execution/stalls.ts';
@@ -47,7 +47,8 @@ function dumpedOf(value: NonNullable<Key['value']>, keyspace: Keyspace, work: Wo
   if (value instanceof PagedValue) {
     const { kind, size, sizeBytes } = value.collection;
     // The stored size only approximates the payload's, so `encodePayload` decides the close cases.
-    checkDumpSize(kind, size, sizeBytes / 2);
+    // RESTORE logs the members in their stored form, in which binary names can be twice as long.
+    checkDumpSize(kind, size, sizeBytes > limits.commandBytesMax ? sizeBytes : sizeBytes / 2);
     if (size >= BULK_MEMBERS) requestStall(keyspace.view);
     return { kind, members: Array.from(value.members(size), (member) => stepped(work, fromPage[kind](member))) };
   }

@@ -10,7 +10,7 @@ export interface MissingFeature {
 
 const digests = {
   name: 'digests',
-  commands: /^digest$|\|ifd(eq|ne)$/,
+  commands: /^(digest|[a-z]+\|ifd(eq|ne))$/,
   advice: 'compare the value itself, with IFEQ or IFNE',
 };
 
