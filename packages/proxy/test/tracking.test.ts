@@ -31,6 +31,13 @@ describe('client-side caching through a proxy', () => {
     return wire;
   }
 
+  it("sends the invalidation of a user's deleted session with the reply", async () => {
+    await cluster.root.store('session', 'login', { user: 'ann' });
+    const wire = await track(proxy.port);
+    await upTo('login', wire, 'get session');
+    assert.match(await upTo(':1\r\n', wire, 'session.deluser ann'), /invalidate/);
+  });
+
   it('tracks what a script reads, although only another proxy has loaded it', async () => {
     const redis = proxy.connect();
     const sha = await redis.script('LOAD', "return redis.call('GET', KEYS[1])");

@@ -58,7 +58,8 @@ export class OwnWrites {
   conditionFor(requester: Requester, name: string, calls: readonly Call[]): (() => boolean) | undefined {
     const [tracker, caches] = [this.#tracker, this.#caches];
     const writes = calls.filter(({ isRead }) => !isRead);
-    const hasFlush = isFlush(name) || writes.some(({ command }) => isFlush(command.name));
+    // Like a flush, a deletion by user names no keys.
+    const hasFlush = isFlush(name) || name === 'session.deluser' || writes.some(({ command }) => isFlush(command.name));
     if (tracker.options.isNoLoop || (writes.length === 0 && !hasFlush)) return undefined;
     const hasUnnamedKeys = hasFlush || writes.some(namesScript);
     const position = ++this.#completed;
