@@ -206,6 +206,14 @@ describe('sessions beside bulk work, through a proxy', function () {
     assert.deepEqual(new Set(spend.mock.calls.map((call) => call.arguments[0])), new Set([0]));
   });
 
+  it('lets sessions in between the short scripts of many connections', async () => {
+    const queues = range(8).map(async (at) => {
+      for (const _ of range(5)) await pipeline(16, 0.4, `queue${at}:${_}`);
+    });
+    await beside(Promise.all(queues), sessions.SET);
+    assert.ok(Math.max(...slicesMs) <= 28, `scripts ran for ${Math.max(...slicesMs)} ms without a pause`);
+  });
+
   it("splits as many of a job queue's long scripts", async () => {
     assert.ok((await sentOfBursts(`return redis.call('incr', KEYS[1]) -- ${'x'.repeat(4_096)}`)) > 160);
   });

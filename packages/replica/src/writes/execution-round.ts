@@ -36,6 +36,8 @@ const roundBytes = new Threshold('replica.roundBytes', 4 * 1_048_576, [64, 2_048
 const SMALL_SHARE = 1 / 64;
 /** The entry space reserved for each command: its header and identity, plus the `deferral` body below. */
 const COMMAND_OVERHEAD_BYTES = 96;
+/** How long all short scripts of a round may run before they count as bulk work. */
+const EXEMPT_MS_MAX = 8;
 const LIST_PAGE = 5_000;
 /** A batch removes this many of the expired sessions that it has met, and leaves the rest to the sweep. */
 const EXPIRED_IDS_MAX = 100;
@@ -80,6 +82,7 @@ export class ExecutionRound {
   #request = { isBulk: false, yields: false, exemptMs: 0 };
   /** The current batch has executed bulk work, which would be lost if the batch waited for a pause. */
   #hasRunBulk = false;
+  #exemptLeftMs = EXEMPT_MS_MAX;
   #batches = 0;
   /** The number of requests whose effects are in the overlay or in `#lastEffects`. */
   #position = 0;
@@ -130,8 +133,8 @@ export class ExecutionRound {
       scheduler: {
         mustYield: (pauseMs) => this.#mustYield(pauseMs),
         sliceMs: (exemptMs) => {
-          this.#request.exemptMs = exemptMs;
-          return Math.max(exemptMs, this.#request.isBulk ? slices.leftMs : slices.sliceMs);
+          this.#request.exemptMs = Math.min(exemptMs, this.#exemptLeftMs);
+          return Math.max(this.#request.exemptMs, this.#request.isBulk ? slices.leftMs : slices.sliceMs);
         },
         noteInteractive: () => slices.noteInteractive(),
       },
@@ -255,7 +258,9 @@ export class ExecutionRound {
     this.#executedAtMs = nowMs;
     if (!this.#request.isBulk) return;
     this.#hasRunBulk = true;
-    this.#slices.spend(tookMs < this.#request.exemptMs ? 0 : tookMs);
+    const isExempt = tookMs < this.#request.exemptMs;
+    if (this.#request.exemptMs > 0) this.#exemptLeftMs = Math.max(0, this.#exemptLeftMs - tookMs);
+    this.#slices.spend(isExempt ? 0 : tookMs);
   }
 
   /**
