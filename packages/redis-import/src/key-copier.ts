@@ -141,16 +141,16 @@ export class KeyCopier {
   }
 
   /** Writes a key. If a partly upgraded cluster cannot store a hash or set member by member, stores it as a single value. */
-  async #writeInAnyForm(id: string, found: SourceKey, isFirstCopy: boolean): Promise<WriteResult> {
+  async #writeInAnyForm(id: string, found: SourceKey, isFirstCopy: boolean): Promise<WriteResult | Skip> {
     try {
       return await this.#writer.write(id, found, isFirstCopy);
     } catch (error) {
       if (isRequestError(error) && isStaysDeleted(error.failure)) {
         this.#context.warn(
-          'keys that were deleted in Holdfast stay deleted under a policy, and are counted as kept: ' +
+          'keys that were deleted in Holdfast stay deleted under a policy, and are skipped: ' +
             'to import them too, remove the policy, import again, and then set it',
         );
-        return 'kept';
+        return { reason: 'deleted in Holdfast under a policy' };
       }
       const isUnsupported = isRequestError(error) && error.code === 'NOT_SUPPORTED';
       const data = isUnsupported && found.data instanceof SourceCollection ? found.data.toValue() : undefined;
@@ -160,8 +160,12 @@ export class KeyCopier {
   }
 }
 
+interface Skip {
+  readonly reason: string | undefined;
+}
+
 /** Returns the reason to skip the key if it is too large or unsupported. Rethrows any other error. */
-function refusalOf(error: unknown, { data }: SourceKey): { readonly reason: string | undefined } {
+function refusalOf(error: unknown, { data }: SourceKey): Skip {
   const code = isRequestError(error) ? error.code : undefined;
   // A node without stream support cannot decode the request.
   const isUnknownKind = code === 'VALIDATION' && data instanceof SourceStream && /\bkind\b/.test(problemOf(error));

@@ -26,8 +26,9 @@ describe('import under a policy', () => {
     await t.source.multi().set('ann', 1).rpush('cart', 1).set('bob', 1).exec();
     await t.run();
     await t.target.del('ann', 'cart');
-    const { outcomes, warnings } = await t.run({ again: true });
-    assert.deepEqual([outcomes.kept, await t.target.keys('*')], [2, ['bob']]);
+    const { skipped, warnings } = await t.run({ again: true });
+    assert.deepEqual(skipped.flatMap(({ keys }) => keys).sort(), ['ann', 'cart']);
+    assert.deepEqual(await t.target.keys('*'), ['bob']);
     assert.match(warnings.join(), /stay deleted under a policy/);
   });
 });

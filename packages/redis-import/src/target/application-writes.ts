@@ -149,7 +149,7 @@ function isApplicationWrite({ type, metadata }: SessionEvent): boolean {
 function alreadyInUse(change: string): Error {
   return invalid(
     `an application already uses these keys in Holdfast: ${change}`,
-    'the data in Redis is now out of date; --again imports anyway, and restores keys that were deleted in Holdfast',
+    'the data in Redis is now out of date; --again imports anyway, and restores keys that were deleted in Holdfast unless they have a policy',
   );
 }
 
