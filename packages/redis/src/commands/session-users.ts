@@ -6,6 +6,7 @@ import {
   isRequestError,
   limits,
   type RequestOf,
+  reasonOf,
   type Scope,
   textOfBytes,
   type UserLimit,
@@ -119,6 +120,8 @@ function failAsRead(error: unknown): never {
 }
 
 function failWithHint(error: unknown): never {
+  if (isRequestError(error) && reasonOf(error.failure) === 'unknown-operation')
+    throw new ReplyError('ERR this needs release 0.9.0 or later: upgrade every member first');
   if (!isRequestError(error) || error.failure.code !== 'VALIDATION') throw error;
   throw new ReplyError(`ERR ${error.failure.problem}: ${error.failure.hint}`);
 }
