@@ -10,6 +10,7 @@ import { Holdfast, type Store } from './stores.ts';
 import {
   checkOlderSession,
   checkOtherDevices,
+  checkReturningDevice,
   checkStolenCookie,
   DEVICES_MAX,
   hasWindow,
@@ -127,6 +128,7 @@ async function users(pair: Pair, framework: Framework, rounds: number, store: Ho
 }
 
 async function limit(pair: Pair, logins: number): Promise<string> {
+  await checkReturningDevice(pair);
   const counts = await raceLogins(pair, logins);
   assert.deepEqual(new Set(counts), new Set([DEVICES_MAX]), `usable sessions after each wave: ${counts}`);
   return `${DEVICES_MAX} sessions are usable after ${logins} racing logins`;

@@ -56,6 +56,15 @@ export async function checkOtherDevices(pair: Pair): Promise<void> {
   assert.equal(await countLoggedIn(pair, [current, bob]), 2, 'the current device or Bob was logged out');
 }
 
+/** Under a limit of two devices, one that logs out and in again does not displace the other. */
+export async function checkReturningDevice(pair: Pair): Promise<void> {
+  const user = newUser();
+  const laptop = await logIn(pair.first, user);
+  await pair.second.logOut(await logIn(pair.second, user));
+  const phone = await logIn(pair.second, user);
+  assert.equal(await countLoggedIn(pair, [laptop, phone]), DEVICES_MAX, 'a session counted after its logout');
+}
+
 /** A session without a user, as from before the recipe or after a crash, escapes a deletion, but only until its next request. */
 export async function checkOlderSession(pair: Pair, { redis, client }: Holdfast): Promise<void> {
   const user = newUser();

@@ -57,6 +57,8 @@ function serve(string $action = '', string $word = '')
             $use = fn () => Cache::lock($word, 10)->get(fn () => Cache::put($word, 1, 60) && Cache::pull($word));
             return json_encode($use() && $use());
     }
+    // As the middleware auth:sanctum does.
+    Auth::shouldUse('api');
     return $page;
 }
 
@@ -66,6 +68,7 @@ $app->afterBootstrapping(LoadConfiguration::class, fn () => config([
     'app.providers' => [...config('app.providers'), Illuminate\Auth\AuthServiceProvider::class],
     'auth.defaults.guard' => 'web',
     'auth.guards.web' => ['driver' => 'session', 'provider' => 'accounts'],
+    'auth.guards.api' => ['driver' => 'token', 'provider' => 'accounts'],
     'auth.providers.accounts.driver' => 'accounts',
     'cache.stores' => config('cache.stores') + eval('return [' . file_get_contents('store.txt') . '];'),
     'session.store' => env('SESSION_STORE'),
