@@ -32,10 +32,10 @@ describe('the examples for a local cluster', function () {
     const replacements = new Map([['127.0.0.1:8400', `127.0.0.1:${port + 1_000}`]]);
     for (const offset of [0, 1, 2]) {
       replacements.set(`127.0.0.1:${7400 + offset}`, `127.0.0.1:${port + offset}`);
-      replacements.set(`-p ${6379 + offset}`, `-p ${redisPort + offset}`);
+      replacements.set(`-p ${6380 + offset}`, `-p ${redisPort + offset}`);
     }
     const proxyPort = await freePort();
-    replacements.set('-p 6378 -r 300', `-p ${proxyPort} -r 3`);
+    replacements.set('-p 6379 -r 300', `-p ${proxyPort} -r 3`);
     project = await ExampleProject.create(replacements);
     const dev = example('docs/start.md', 'sh', 'holdfast dev').trim();
     await project.start(

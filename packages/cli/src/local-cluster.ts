@@ -1,4 +1,4 @@
-/** Starts, monitors and stops the child processes of `holdfast dev`: nodes n1…nN and their proxy. */
+/** Starts, monitors and stops the child processes of `holdfast dev`: nodes n1…nN and their proxies. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ClusterStatus, problemOf } from '@holdfast/protocol';
@@ -15,8 +15,10 @@ export interface LocalClusterOptions {
   readonly directory: string;
   /** The first node's port. The other nodes use consecutive ports. */
   readonly port: number;
+  readonly httpPort: number | undefined;
   readonly redisPort: number;
-  readonly proxyPort: number;
+  /** One proxy runs for each port. */
+  readonly proxyPorts: readonly number[];
 }
 
 interface LocalNode {
@@ -31,7 +33,7 @@ const VOTERS_TIMEOUT_MS = 60_000;
 
 export class LocalCluster {
   readonly nodes: readonly LocalNode[];
-  readonly proxy: LocalProcess;
+  readonly proxies: readonly LocalProcess[];
   /** The dashboard URL of the first node that reported an HTTP port. */
   dashboard: string | undefined;
   /** The last node's dashboard URL. It stays reachable if the user kills n1, the initial leader. */
@@ -45,7 +47,7 @@ export class LocalCluster {
   #stopping = false;
   #onAllEnded = (): void => {};
 
-  constructor(io: Io, { nodes, directory, port, redisPort, proxyPort }: LocalClusterOptions) {
+  constructor(io: Io, { nodes, directory, port, httpPort, redisPort, proxyPorts }: LocalClusterOptions) {
     const overlaps = Math.abs(port - redisPort) < nodes;
     this.#io = io;
     this.leaderFile = join(directory, 'leader.pid');
@@ -54,10 +56,23 @@ export class LocalCluster {
       const data = join(directory, name);
       // A node that has already joined does not join again, so --join is safe on every start.
       const joining = index === 0 ? [] : ['--join', `127.0.0.1:${port}`];
+      const http = httpPort === undefined ? [] : ['--http', `127.0.0.1:${httpPort + index}`];
       const child: LocalProcess = new LocalProcess(io, {
         name,
         // The level must be `info`, or `#noteLeader` would not see the first election in the log.
-        args: ['start', '--name', name, '--data', data, '--listen', address, '--log-level', 'info', ...joining],
+        args: [
+          'start',
+          '--name',
+          name,
+          '--data',
+          data,
+          '--listen',
+          address,
+          '--log-level',
+          'info',
+          ...joining,
+          ...http,
+        ],
         redis: overlaps ? ANY_PORT : `127.0.0.1:${redisPort + index}`,
         portOption: '--redis-port',
         onReady: (ready) => {
@@ -81,15 +96,18 @@ export class LocalCluster {
       return { name, address, directory: data, child };
     });
     const proxyArgs = ['proxy', '--node', this.nodes.map(({ address }) => address).join()];
-    this.proxy = new LocalProcess(io, {
-      name: 'proxy',
-      args: proxyArgs,
-      redis: `127.0.0.1:${proxyPort}`,
-      portOption: '--proxy-port',
-      onExit: (report) => {
-        const again = this.reviveCommand ?? `holdfast ${proxyArgs.join(' ')} --redis ${this.proxy.redis}`;
-        if (report !== undefined) this.#reportExit(report, again);
-      },
+    this.proxies = proxyPorts.map((proxyPort, index) => {
+      const proxy: LocalProcess = new LocalProcess(io, {
+        name: index === 0 ? 'proxy' : `proxy${index + 1}`,
+        args: proxyArgs,
+        redis: `127.0.0.1:${proxyPort}`,
+        portOption: '--proxy-port',
+        onExit: (report) => {
+          const again = this.reviveCommand ?? `holdfast ${proxyArgs.join(' ')} --redis ${proxy.redis}`;
+          if (report !== undefined) this.#reportExit(report, again);
+        },
+      });
+      return proxy;
     });
   }
 
@@ -98,7 +116,7 @@ export class LocalCluster {
   }
 
   /**
-   * Starts all nodes and the proxy, and resolves when all serve. Nodes with data from an earlier run start together,
+   * Starts all nodes and proxies, and resolves when all serve. Nodes with data from an earlier run start together,
    * because they need a quorum to serve. New nodes join afterwards.
    * @throws {NodeFailed} with the error of the first process that fails
    * @throws {RequestError} VALIDATION if the first node has no data, but others do
@@ -116,8 +134,8 @@ export class LocalCluster {
     }
     await Promise.all((known.length > 0 ? known : [first]).map(({ child }) => child.start()));
     await Promise.all(others.filter((node) => !known.includes(node)).map(({ child }) => child.start()));
-    // The proxy starts last, so that it never takes a port from a node.
-    await this.proxy.start();
+    // The proxies start last, so that they never take a port from a node.
+    await Promise.all(this.proxies.map((proxy) => proxy.start()));
   }
 
   /** Waits until every node is a voter. From then on, the cluster survives the failure of any minority. */
@@ -163,7 +181,7 @@ export class LocalCluster {
   }
 
   #children(): LocalProcess[] {
-    return [this.proxy, ...this.nodes.map(({ child }) => child)];
+    return [...this.proxies, ...this.nodes.map(({ child }) => child)];
   }
 
   #runningNodes(): number {

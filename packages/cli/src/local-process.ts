@@ -121,8 +121,10 @@ export class LocalProcess {
         onExit(hasServed && !this.#isStopped ? report : undefined);
         if (hasServed) return;
         const exitCode = code === null || code === 0 ? exitCodes.unexpected : code;
-        // The child's hint may suggest `--listen`, an option of `start`. Users of `dev` need `--port` instead.
-        const hint = failureField('hint').replace('--listen HOST:PORT', '--port PORT');
+        // The child's hint may suggest options of `start`, which have other names in `dev`.
+        const hint = failureField('hint')
+          .replace('--listen HOST:PORT', '--port PORT')
+          .replace('--http HOST:PORT, or --http none', '--http-port PORT');
         const reason = failureField('reason');
         reject(new NodeFailed(report, failureField('code') || 'INTERNAL', hint, exitCode, reason));
       });

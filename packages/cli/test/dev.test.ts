@@ -37,7 +37,7 @@ describe('dev', () => {
     );
     assert.equal(
       io.spawned[3]?.args.join(' '),
-      'proxy --node 127.0.0.1:7500,127.0.0.1:7501,127.0.0.1:7502 --json --redis 127.0.0.1:6378',
+      'proxy --node 127.0.0.1:7500,127.0.0.1:7501,127.0.0.1:7502 --json --redis 127.0.0.1:6379',
     );
     io.stop('SIGINT');
     const { exitCode, stdout } = await running;
@@ -50,13 +50,32 @@ describe('dev', () => {
     );
     assert.match(stdout, /^ {2}holdfast status --node 127\.0\.0\.1:7500,127\.0\.0\.1:7501,127\.0\.0\.1:7502$/m);
     assert.match(stdout, /browser: http:\/\/http\.of\.n1\n/);
-    assert.ok(stdout.includes('redis://127.0.0.1:6379 redis://127.0.0.1:6380 redis://127.0.0.1:6381\n'), stdout);
+    assert.ok(stdout.includes('redis://127.0.0.1:6380 redis://127.0.0.1:6381 redis://127.0.0.1:6382\n'), stdout);
     // Stored and read through different nodes.
     assert.deepEqual(
       io.connections.slice(1).map(({ nodes }) => nodes),
       [['127.0.0.1:7500'], ['127.0.0.1:7502']],
     );
   });
+
+  for (const [options, ports] of Object.entries({
+    '': [6380, 6381, 6382, 6379, 6378],
+    '--redis-port 7000': [7000, 7001, 7002, 6378],
+    '--proxy-port 7000': [6379, 6380, 6381, 7000],
+  })) {
+    it(`gives nodes and proxies their Redis ports with ${options || 'no option'}`, async () => {
+      const io = clusterIo();
+      const running = io.run(`dev --http-port 9000 ${options}`.trim());
+      await until('dev proceeds', async () => io.output.includes('Ctrl-C'));
+      io.stop('SIGTERM');
+      await running;
+      assert.deepEqual(
+        io.spawned.map((process) => process.option('--redis')),
+        ports.map((port) => `127.0.0.1:${port}`),
+      );
+      assert.equal(io.spawned[2]?.option('--http'), '127.0.0.1:9002');
+    });
+  }
 
   it('does not warn of the cluster events that its own stop causes', async () => {
     const io = clusterIo();
@@ -114,12 +133,12 @@ describe('dev', () => {
     io.sendUserSignal();
     await until('dev proceeds', async () => io.errors.includes('warning: n2 exited (exit 2)'));
     assert.deepEqual(
-      io.spawned.slice(4).map(({ args }) => args),
+      io.spawned.slice(5).map(({ args }) => args),
       [io.spawned[3]?.args, io.spawned[1]?.args],
     );
     io.stop('SIGTERM');
     assert.equal((await running).exitCode, 0);
-    assert.ok(io.spawned[4]?.stopped);
+    assert.ok(io.spawned[5]?.stopped);
   });
 
   it('suggests no failure that fewer than three nodes would not survive, and ends with the last node', async () => {

@@ -8,7 +8,7 @@ import { DEFAULT_PORT, newCommand } from '../command.ts';
 import { asTyped, shellWord } from '../command-name.ts';
 import { exitAfter, exitCodes } from '../exit-codes.ts';
 import type { Io, StopReason } from '../io.ts';
-import { LocalCluster } from '../local-cluster.ts';
+import { LocalCluster, type LocalClusterOptions } from '../local-cluster.ts';
 import { NodeFailed } from '../local-process.ts';
 import { integerOption, pathOption, usageError } from '../parse.ts';
 
@@ -16,13 +16,13 @@ interface DevOptions {
   readonly nodes: number;
   readonly data?: string;
   readonly port: number;
-  readonly redisPort: number;
-  readonly proxyPort: number;
+  readonly httpPort?: number;
+  readonly redisPort?: number;
+  readonly proxyPort?: number;
 }
 
 const PORT_MAX = 65_535;
-const DEFAULT_REDIS_PORT = 6379;
-/** By default, the nodes' Redis ports count upwards from 6379, so this port does not collide with them. */
+const STANDARD_REDIS_PORT = 6379;
 const DEFAULT_PROXY_PORT = 6378;
 
 export function devCommand(io: Io): Command {
@@ -39,22 +39,35 @@ export function devCommand(io: Io): Command {
       DEFAULT_PORT,
     )
     .option(
+      '--http-port <port>',
+      'HTTP port of the first node; the others use consecutive ports (default: --port + 1000)',
+      integerOption('--http-port', 1, PORT_MAX),
+    )
+    .option(
       '--redis-port <port>',
-      'Redis port of the first node; the others use consecutive ports',
+      'Redis port of the first node; the others use consecutive ports (default: 6380, or 6379 with --proxy-port)',
       integerOption('--redis-port', 1, PORT_MAX),
-      DEFAULT_REDIS_PORT,
     )
     .option(
       '--proxy-port <port>',
-      'Redis port of the proxy',
+      'Redis port of the proxy (default: 6379 and 6378, or only 6378 with --redis-port)',
       integerOption('--proxy-port', 1, PORT_MAX),
-      DEFAULT_PROXY_PORT,
     )
     .action((options: DevOptions) => runDev(io, options));
 }
 
-async function runDev(io: Io, { nodes, data, port, redisPort, proxyPort }: DevOptions): Promise<void> {
-  for (const [option, first] of Object.entries({ '--port': port, '--redis-port': redisPort })) {
+/** Unless the user chooses ports, a proxy takes the one that applications use by default, so that they survive a failover. */
+function redisPortsOf({ redisPort, proxyPort }: DevOptions): Pick<LocalClusterOptions, 'redisPort' | 'proxyPorts'> {
+  if (redisPort === undefined && proxyPort === undefined)
+    return { redisPort: STANDARD_REDIS_PORT + 1, proxyPorts: [STANDARD_REDIS_PORT, DEFAULT_PROXY_PORT] };
+  return { redisPort: redisPort ?? STANDARD_REDIS_PORT, proxyPorts: [proxyPort ?? DEFAULT_PROXY_PORT] };
+}
+
+async function runDev(io: Io, options: DevOptions): Promise<void> {
+  const { nodes, data, port, httpPort } = options;
+  const { redisPort, proxyPorts } = redisPortsOf(options);
+  const firstPorts = { '--port': port, '--http-port': httpPort ?? 0, '--redis-port': redisPort };
+  for (const [option, first] of Object.entries(firstPorts)) {
     const last = first + nodes - 1;
     if (last > PORT_MAX)
       throw usageError(`${nodes} nodes starting at port ${first} would need port ${last}`, `choose a lower ${option}`);
@@ -63,7 +76,7 @@ async function runDev(io: Io, { nodes, data, port, redisPort, proxyPort }: DevOp
   const temporary = data === undefined ? await loadedDirectory() : undefined;
   const directory = temporary?.path ?? resolve(data ?? '');
   let stoppedBy: StopReason;
-  const cluster = new LocalCluster(io, { nodes, directory, port, redisPort, proxyPort });
+  const cluster = new LocalCluster(io, { nodes, directory, port, httpPort, redisPort, proxyPorts });
   try {
     const shown = bringUp(io, cluster).then(() => {
       io.onUserSignal(() => cluster.revive());
@@ -115,6 +128,7 @@ function printWhatNext(io: Io, cluster: LocalCluster, keptDirectory: string | un
   const last = cluster.nodes.at(-1);
   // List all nodes, so that `status` and `store` still work after the user has killed one.
   const node = ` --node ${cluster.nodes.map(({ address }) => address).join(',')}`;
+  const proxy = `redis://${cluster.proxies[0]?.redis}`;
   const end = keptDirectory === undefined ? 'its data is removed' : `the data stays in ${keptDirectory}`;
   const lines = [
     '',
@@ -123,13 +137,14 @@ function printWhatNext(io: Io, cluster: LocalCluster, keptDirectory: string | un
       `  holdfast status${node}`,
       `  holdfast store user:42 '{"cart":["book"]}' --ttl 30m${node}`,
       `  holdfast get user:42 --node ${last?.address}`,
+      `  holdfast policy set 'sess:*'${node}    # makes Express's logouts final`,
     ].map((line) => asTyped(line, io.env)),
     '',
     `Redis clients connect to any node: ${cluster.redisUrls.join(' ')}`,
     ...(cluster.dashboard === undefined ? [] : [`See it in a browser: ${cluster.dashboard}`]),
     '',
-    `Applications should use the proxy, which hides node failures: redis://${cluster.proxy.redis}`,
-    `  redis-cli -u redis://${cluster.proxy.redis} -r -1 -i 0.2 incr counter`,
+    `Applications should use the proxy, which hides node failures: ${proxy}`,
+    `  redis-cli -u ${proxy} -r -1 -i 0.2 incr counter`,
     ...failureLines(cluster),
     '',
     `Ctrl-C stops the cluster; ${end}.`,
