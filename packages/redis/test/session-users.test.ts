@@ -100,6 +100,20 @@ describe("the commands on sessions' users", () => {
     assert.deepEqual(await listed(inDb3), ['other']);
   });
 
+  it('keep a limit for racing logins while another database fills the index', async () => {
+    const others = Array.from({ length: 1_010 }, (_, index) => keyOf(index));
+    await Promise.all(others.map((key) => inDb3.set(key, 'login')));
+    await Promise.all(others.map((key) => inDb3.call('SESSION.SETUSER', key, user)));
+    const connections = Array.from({ length: 12 }, () => redis.duplicate());
+    try {
+      await Promise.all(connections.map((each, index) => each.set(keyOf(index), 'login')));
+      await Promise.all(connections.map((each, index) => each.call('SESSION.SETUSER', keyOf(index), user, 'LIMIT', 2)));
+    } finally {
+      for (const each of connections) each.disconnect();
+    }
+    assert.deepEqual([(await listed()).length, (await listed(inDb3)).length], [2, 1_010]);
+  });
+
   it('name the mistake in bad input, and change nothing', async () => {
     await redis.mset('plain', 'login', keyOf('a'), 'login');
     const mistakes: [RegExp, string, ...(string | Buffer)[]][] = [

@@ -62,8 +62,8 @@ export interface Context {
    */
   readonly scope?: ScopedCommand | undefined;
   readonly prefixLimits?: ScopedCommand['prefixLimits'];
-  /** Collects the sessions that the running command admits under a per-user limit with a prefix. */
-  readonly admitted?: { id: string; readonly user: string; readonly prefix: string }[];
+  /** Collects the sessions that the running command admits under a per-user limit with a prefix or a database. */
+  readonly admitted?: { id: string; readonly user: string; readonly isCounted: (id: string) => boolean }[];
 }
 
 /** Returns the session unless it has expired. Its data counts against the command's work budget. */

@@ -50,9 +50,14 @@ export function enforceUserLimit(
   const { ids, untracked } = sessions;
   // The IDs of untracked sessions are unknown, so any of them may have the limit's prefix.
   if (untracked > 0) return refused(tooMany(to, ids.length + untracked));
-  if (limit.prefix) {
-    const prefix = context.scope?.prefix.startsWith(limit.prefix) ? context.scope.prefix : limit.prefix;
-    context.admitted?.push({ id, user: to, prefix });
+  if (limit.prefix || isCounted !== undefined) {
+    const limitPrefix = limit.prefix ?? '';
+    const prefix = context.scope?.prefix.startsWith(limitPrefix) ? context.scope.prefix : limitPrefix;
+    context.admitted?.push({
+      id,
+      user: to,
+      isCounted: (other) => other.startsWith(prefix) && isCounted?.(other) !== false,
+    });
   }
   // Keep only IDs and revisions, because the records together can be large.
   const live: Age[] = [];
@@ -74,15 +79,15 @@ export function enforceUserLimit(
 }
 
 /**
- * Indexes the sessions that a command has admitted under limits with a prefix, even if the user's index is full. A
+ * Indexes the sessions that a command has admitted under limits with a prefix or a database, even if the user's index is full. A
  * concurrent login's list lacks them, so that login must find them in the index.
  */
 export function trackAdmitted({ admitted = [], changes, contents }: Context, reply: Reply): void {
   const { userIndexes } = contents.live;
   for (let login = admitted.shift(); login !== undefined; login = admitted.shift()) {
-    const { id, user, prefix } = login;
+    const { id, user, isCounted } = login;
     if (reply.ok && userIndexes.hasUntracked(user) && changes.peek(id, hashId(id))?.user === user)
-      userIndexes.track(user, id, prefix);
+      userIndexes.track(user, id, isCounted);
   }
 }
 

@@ -82,10 +82,10 @@ export class UserIndexes {
     );
   }
 
-  /** Tracks one of a user's untracked sessions, in place of the earliest that lacks the prefix. */
-  track(user: string, id: string, prefix: string): void {
+  /** Tracks one of a user's untracked sessions, in place of the earliest that a limit does not count. */
+  track(user: string, id: string, isCounted: (id: string) => boolean): void {
     const { ids } = this.get(user);
-    const displaced = ids.find((other) => !other.startsWith(prefix));
+    const displaced = ids.find((other) => !isCounted(other));
     if (displaced === undefined || ids.includes(id)) return;
     this.#remove(user, displaced);
     this.#add(user, id);
