@@ -14,6 +14,7 @@ const omitted = [
     'redis-status',
     'redis-call',
     'list-quotas',
+    'list-policies',
     'time',
     'stats',
     'cleanup',
