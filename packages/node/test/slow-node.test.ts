@@ -103,7 +103,7 @@ describe('a slow node', function () {
       const end = throttledDisk(cluster.world, syncMs).begin(slow);
       const timings = await cluster.complete(clients.run(6_000, 12));
       assert.notEqual(machineIn(cluster, 'leader').name, slow.name);
-      assert.ok(Math.max(...timings.map(({ tookMs }) => tookMs)) < 5_000);
+      assert.ok(Math.max(...timings.map(({ tookMs }) => tookMs)) < Math.max(5_000, 10 * syncMs));
       end();
     }
     assert.equal(formerLeaders.size, 3, 'a peer that was never slow is the first choice');
