@@ -117,15 +117,15 @@ describe('the rights of a caller at a proxy', () => {
   });
 
   it("are the password's, whatever the user name, so that a token is replaced by changing the password", async () => {
-    const old = await cluster.createToken('shop', { role: 'app' });
-    const password = await cluster.createToken('shop-b', { role: 'app', prefix: 'shop:' });
-    const [before, after] = [old, password].map((each) => proxy.connect({ username: 'shop', password: each }));
+    const old = await cluster.createToken('wiki', { role: 'app' });
+    const password = await cluster.createToken('wiki-b', { role: 'app', prefix: 'wiki:' });
+    const [before, after] = [old, password].map((each) => proxy.connect({ username: 'wiki', password: each }));
     assert.ok(before && after);
     assert.equal(await before.set('outside', 1), 'OK');
     await assert.rejects(after.get('outside'), /NOPERM/);
-    await Promise.all([cluster.root.execute({ type: 'revoke-token', name: 'shop' }), once(before, 'close')]);
-    assert.equal(await after.set('shop:1', 1), 'OK');
-    await assert.rejects(proxy.connect().call('auth', 'shop-b', old), /WRONGPASS/);
+    await Promise.all([cluster.root.execute({ type: 'revoke-token', name: 'wiki' }), once(before, 'close')]);
+    assert.equal(await after.set('wiki:1', 1), 'OK');
+    await assert.rejects(proxy.connect().call('auth', 'wiki-b', old), /WRONGPASS/);
     assert.equal(await after.call('auth', 'root', password), 'OK');
     await assert.rejects(after.get('outside'), /NOPERM/);
   });
