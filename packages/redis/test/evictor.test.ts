@@ -22,6 +22,7 @@ class Cache {
     const sizeBytes = keyBytes - idBytes;
     const state = {
       totals: async () => new Map([[1, { count: keys.size, expiring: 0, sizeBytes: keys.size * keyBytes }]]),
+      policyOf: () => undefined,
       visitIds: async (_prefix: string, _nowMs: number, visit: SessionVisitor) => {
         this.scanned += keys.size;
         for (const [id, lastAccessedAt] of keys) visit(id, sizeBytes, lastAccessedAt);
