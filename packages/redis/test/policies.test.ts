@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { Redis } from 'ioredis';
+import { startRedisNode, useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 
 type Words = (string | number | Buffer)[];
 
 describe('Redis keys under a policy', () => {
-  const caches = [{ database: 1, sizeBytesMax: 10_000 }];
-  const server = useRedisNode({ redis: { listen: '127.0.0.1:0', caches } });
+  const server = useRedisNode();
   const redis = server.connect();
   const other = server.connect();
-  const cache = server.connect({ db: 1 });
   const policy = { pattern: 's:*', db: 0, stayDeletedMs: 3_600_000 };
   let key = '';
   let keys = 0;
@@ -114,11 +114,22 @@ describe('Redis keys under a policy', () => {
     assert.deepEqual([await send('set K v nx'), await send('get K')], ['OK', 'v']);
   });
 
-  it('can be cached again after an eviction', async () => {
-    const client = server.node.client();
-    await client.execute<'set-policy'>({ type: 'set-policy', ...policy, db: 1 });
-    await cache.set(key, 'x'.repeat(20_000));
-    await until('the eviction', async () => (await cache.exists(key)) === 0);
-    assert.deepEqual([await cache.set(key, 'v'), await cache.get(key)], ['OK', 'v']);
+  it('can be cached again after an eviction, if their database has since become a cache', async () => {
+    await using directory = await temporaryDirectory();
+    const stored = { dataDirectory: directory.path, backend: 'disk' } as const;
+    {
+      await using first = await startRedisNode(stored);
+      await first.node.client().execute<'set-policy'>({ type: 'set-policy', ...policy, db: 1 });
+    }
+    const caches = [{ database: 1, sizeBytesMax: 10_000 }];
+    await using restarted = await startRedisNode({ ...stored, redis: { listen: '127.0.0.1:0', caches } });
+    const cache = new Redis({ port: restarted.port, host: restarted.host, db: 1 });
+    try {
+      await cache.set(key, 'x'.repeat(20_000));
+      await until('the eviction', async () => (await cache.exists(key)) === 0);
+      assert.deepEqual([await cache.set(key, 'v'), await cache.get(key)], ['OK', 'v']);
+    } finally {
+      cache.disconnect();
+    }
   });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { encodeValue, MACHINE_VERSION_MAX, RequestError, storeCommand } from '@holdfast/protocol';
+import { MACHINE_VERSION_MAX, RequestError } from '@holdfast/protocol';
 import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { codeOf, TestClient } from './test-client.ts';
 
@@ -22,11 +22,9 @@ describe('a rolling upgrade', () => {
     }
   }
 
-  /** A limit with a prefix needs the newest version. */
-  const logIn = (number: number, id: string) => {
-    const userLimit = { sessions: 1, whenFull: 'reject', prefix: id } as const;
-    return client.write(cluster.node(number), storeCommand(id, encodeValue(1), { user: 'ann', userLimit }));
-  };
+  /** A policy needs the newest version. */
+  const setPolicy = (number: number) =>
+    client.write(cluster.node(number), { type: 'set-policy', pattern: 's*', db: 0, stayDeletedMs: 60_000 });
   const versions = () => cluster.live.map(({ replica }) => replica.machine.version);
   const switched = () => cluster.until(() => versions().join() === [recent, recent, recent].join(), 'a switch', 5_000);
 
@@ -42,10 +40,10 @@ describe('a rolling upgrade', () => {
     await upgrade(1, 2);
     await cluster.run(5_000);
     assert.deepEqual(versions(), [old, old, old]);
-    for (const nodeId of [1, 2, 3]) assert.equal(codeOf(await logIn(nodeId, 's')), 'NOT_SUPPORTED');
+    for (const nodeId of [1, 2, 3]) assert.equal(codeOf(await setPolicy(nodeId)), 'NOT_SUPPORTED');
     await upgrade(3);
     await switched();
-    for (const nodeId of [1, 2, 3]) assert.equal(codeOf(await logIn(nodeId, 's')), 'ok');
+    for (const nodeId of [1, 2, 3]) assert.equal(codeOf(await setPolicy(nodeId)), 'ok');
     await cluster.converge();
     const [first, ...others] = cluster.live.map(({ replica }) => replica.machine.stateHash());
     for (const other of others) assert.equal(other, first);
@@ -58,7 +56,7 @@ describe('a rolling upgrade', () => {
     await cluster.elect();
     await client.store(cluster.node(1), 's');
     await cluster.converge();
-    assert.equal(codeOf(await logIn(2, 's')), 'ok');
+    assert.equal(codeOf(await setPolicy(2)), 'ok');
     // The log of the old program holds the switch: it stops there, and skips nothing.
     cluster.node(3).machine.crash();
     cluster.node(3).machine.version = old;
