@@ -31,7 +31,7 @@ const lowLimits = {
   'sessions.endedBytes': 40_000,
   'sessions.clientTableBytes': 8_192,
   'sessions.fieldRevisions': 2,
-  'sessions.restoreCopyBytes': 4_096,
+  'sessions.restoreCopyBytes': 65_536,
 };
 const logs = [
   { title: 'at its newest version', versions: [PREVIOUS_VERSION], limits: {} },
