@@ -258,7 +258,7 @@ export const commandTable: readonly CommandEntry[] = [
   },
   {
     name: 'policy',
-    summary: 'declare which Redis keys are sessions, so that logouts are final',
+    summary: 'make logouts final for Redis applications',
     elsewhere: ['policies'],
     load: async (io) => (await import('./commands/policy.ts')).policyCommand(io),
   },
