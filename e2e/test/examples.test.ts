@@ -35,7 +35,8 @@ describe('the examples for a local cluster', function () {
       replacements.set(`-p ${6380 + offset}`, `-p ${redisPort + offset}`);
     }
     const proxyPort = await freePort();
-    replacements.set('-p 6379 -r 300', `-p ${proxyPort} -r 3`);
+    replacements.set('-p 6379', `-p ${proxyPort}`);
+    replacements.set('-r 300', '-r 3');
     project = await ExampleProject.create(replacements);
     const dev = example('docs/start.md', 'sh', 'holdfast dev').trim();
     await project.start(
@@ -49,6 +50,12 @@ describe('the examples for a local cluster', function () {
     if (!['redis-cli', 'curl'].every(isInstalled)) skip(this, 'requires redis-cli and curl');
     const output = await project.run(example('README.md', 'sh', 'greeting'));
     assert.match(output, /^OK\nhello\n.*"revision":\d+.*\n\{"cart":\["book"\]\}\n$/);
+  });
+
+  it('README.md: a save does not undo the logout of a user', async function () {
+    if (!isInstalled('redis-cli')) skip(this, 'requires redis-cli');
+    assert.match(await project.run(example('README.md', 'sh', 'session.setuser')), /OK\n1\n1\nOK\n0\n$/);
+    await project.run("holdfast policy remove 'sess:*'");
   });
 
   it('README.md: the counter runs through the proxy', async function () {
@@ -72,6 +79,26 @@ describe('the examples for a local cluster', function () {
       assert.match(await project.run('exec node example.mjs'), expected);
     });
   }
+
+  it('docs/using/web-sessions.md: one device logs its user out everywhere', async () => {
+    const page = 'docs/using/web-sessions.md';
+    const port = await freePort();
+    const program = example(page, 'js')
+      .replace(/nodes: .*\n *token: .*/, "nodes: ['127.0.0.1:7400'],")
+      .replace(/const store = .*/, example(page, 'js', 'userLimit'))
+      .replace('listen(3000)', `listen(${port}, '127.0.0.1', () => console.log('listening'))`);
+    await project.write('users.mjs', program + example(page, 'js', 'destroyByUser'));
+    const app = await project.start('exec node users.mjs', /listening/);
+    const send = (method: string, path: string, cookie = '') =>
+      fetch(`http://127.0.0.1:${port}${path}`, { method, headers: { cookie }, redirect: 'manual' });
+    const logIn = async () => (await send('POST', '/login')).headers.getSetCookie()[0]?.split(';')[0];
+    const visit = async (cookie?: string) => (await send('GET', '/', cookie)).text();
+    const [phone, laptop] = [await logIn(), await logIn()];
+    assert.deepEqual([await visit(phone), await visit(phone)], ['visit 1', 'visit 2']);
+    assert.equal((await send('POST', '/logout-everywhere', laptop)).status, 302);
+    assert.equal(await visit(phone), 'visit 1');
+    await app.stop();
+  });
 });
 
 describe('the three-host walkthrough', function () {

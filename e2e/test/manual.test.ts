@@ -33,14 +33,16 @@ function commandLines(text: string): string[] {
     .filter((line) => line !== '');
 }
 
-/** As headings are named in addresses. */
+/** A page's headings, as they are named in addresses, and its explicit anchors. */
 function anchorsOf(text: string): string[] {
-  return [...text.matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
+  const explicit = [...text.matchAll(/<a id="(.+?)">/g)].map(([, id = '']) => id);
+  const headings = [...text.matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
     heading
       .toLowerCase()
       .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
       .replaceAll(' ', '-'),
   );
+  return [...headings, ...explicit];
 }
 
 describe('the pages of this repository', () => {
