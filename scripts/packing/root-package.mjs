@@ -8,11 +8,11 @@ const dist = join(root, 'dist');
 const stampFile = join(root, 'node_modules', '.package-stamp');
 
 export async function makeRootPackage() {
-  // npm asks up to three times for one package, and again for each `npx holdfast` in the clone.
-  const made = existsSync(dist) && existsSync(stampFile) ? readFileSync(stampFile, 'utf8') : '';
-  if (made === fingerprint()) return;
   setUp();
   const current = fingerprint();
+  // npm asks up to three times for one package.
+  const made = existsSync(dist) && existsSync(stampFile) ? readFileSync(stampFile, 'utf8') : '';
+  if (made === current) return;
   const { buildPackage } = await import('./package.mjs');
   await buildPackage(root, dist);
   writeFileSync(stampFile, current);
