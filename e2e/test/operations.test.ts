@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { commandTable } from '../../packages/cli/src/command-table.ts';
-import { Operations } from '../../packages/client/src/operations.ts';
+import { Operations } from '../../packages/client/src/operations/operations.ts';
 import {
   type ClientCommand,
   definitionOfCode,
@@ -61,7 +61,7 @@ describe('every write to sessions', () => {
   it('has a method of the client', () => {
     for (const type of nativeWrites) {
       const method = exposedAs[type]?.method ?? type.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
-      assert.ok(method in Operations.prototype, `add ${method} to packages/client/src/operations.ts`);
+      assert.ok(method in Operations.prototype, `add ${method} to packages/client/src/operations/operations.ts`);
     }
   });
 

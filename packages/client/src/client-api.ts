@@ -1,5 +1,5 @@
 import type { Client } from './client.ts';
-import type { WatchApi, WatchOptions } from './watch.ts';
+import type { WatchApi, WatchOptions } from './operations/watch.ts';
 
 /**
  * The public interface of `Client`. Prefer it as a parameter type: unlike the class, it also accepts a client from

@@ -15,12 +15,10 @@ import {
 } from '@holdfast/protocol';
 import type { Dialler } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
-import { Dispatcher } from './dispatcher.ts';
-import { EarlierClients } from './earlier-clients.ts';
-import { emptyDeletion } from './fences.ts';
-import { EarlierIdentity, parseRequestId } from './identity.ts';
-import { OpenRequest, type ResponseDecoder } from './open-request.ts';
-import { Operations } from './operations.ts';
+import { EarlierClients } from './identity/earlier-clients.ts';
+import { EarlierIdentity, parseRequestId } from './identity/identity.ts';
+import { emptyDeletion } from './late-writes/fences.ts';
+import { Operations } from './operations/operations.ts';
 import {
   type ClientOptions,
   checkOptions,
@@ -30,6 +28,8 @@ import {
   senderOption,
   settingsOf,
 } from './options.ts';
+import { Dispatcher } from './requests/dispatcher.ts';
+import { OpenRequest, type ResponseDecoder } from './requests/open-request.ts';
 
 /**
  * A client for one cluster. It connects to any of the nodes on the first request.

@@ -15,6 +15,8 @@ export {
   type Transaction,
   type TxnAnswer,
 } from '@holdfast/protocol';
+export { Client } from './client.ts';
+export type { ClientApi } from './client-api.ts';
 export type {
   IncrementOptions,
   ListAllOptions,
@@ -24,9 +26,7 @@ export type {
   SaveOptions,
   StoreOptions,
   TouchOptions,
-} from './call-options.ts';
-export { Client } from './client.ts';
-export type { ClientApi } from './client-api.ts';
-export type { DeleteManyOptions, DeleteMatchingOptions } from './delete-many.ts';
+} from './operations/call-options.ts';
+export type { DeleteManyOptions, DeleteMatchingOptions } from './operations/delete-many.ts';
+export { Watch, type WatchApi, type WatchEvent, type WatchOptions } from './operations/watch.ts';
 export type { ClientOptions, RequestOptions } from './options.ts';
-export { Watch, type WatchApi, type WatchEvent, type WatchOptions } from './watch.ts';

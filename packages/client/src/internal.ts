@@ -1,10 +1,17 @@
 /** Client internals that nodes, the proxy and the simulator use. Not a public API. */
-export { type Environment, environmentOption } from './environment.ts';
-export { ClientIdentity, EarlierIdentity, formatRequestId, type Identity, parseRequestId } from './identity.ts';
-export { isOnLoopback, nodeAddresses } from './node-addresses.ts';
-export { NodeList } from './node-list.ts';
-export type { ResponseDecoder } from './open-request.ts';
-export { Operations } from './operations.ts';
+
+export { isOnLoopback, nodeAddresses } from './failover/node-addresses.ts';
+export { NodeList } from './failover/node-list.ts';
+export {
+  ClientIdentity,
+  EarlierIdentity,
+  formatRequestId,
+  type Identity,
+  parseRequestId,
+} from './identity/identity.ts';
+export { Operations } from './operations/operations.ts';
 export { nodeListOption, proxyOption, type RelayOptions, senderOption } from './options.ts';
-export { GracefulAbort } from './signal-watch.ts';
-export { pause } from './waits.ts';
+export type { ResponseDecoder } from './requests/open-request.ts';
+export { GracefulAbort } from './requests/signal-watch.ts';
+export { type Environment, environmentOption } from './runtime/environment.ts';
+export { pause } from './runtime/waits.ts';

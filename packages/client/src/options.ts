@@ -1,8 +1,8 @@
 import { CREDENTIALS_MAX, type Extensions, invalid, type RelayedSender } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
-import { type Environment, environmentOption, systemEnvironment } from './environment.ts';
-import { nodeAddresses } from './node-addresses.ts';
-import { NodeList } from './node-list.ts';
+import { nodeAddresses } from './failover/node-addresses.ts';
+import { NodeList } from './failover/node-list.ts';
+import { type Environment, environmentOption, systemEnvironment } from './runtime/environment.ts';
 
 type Credentials = string | Uint8Array | readonly (string | Uint8Array)[];
 

@@ -10,9 +10,9 @@ import {
   storeCommand,
   type TxnCommand,
 } from '@holdfast/protocol';
-import { AbandonedWrites } from '../src/abandoned-writes.ts';
-import { ClientIdentity } from '../src/identity.ts';
-import { OpenRequest } from '../src/open-request.ts';
+import { ClientIdentity } from '../src/identity/identity.ts';
+import { AbandonedWrites } from '../src/late-writes/abandoned-writes.ts';
+import { OpenRequest } from '../src/requests/open-request.ts';
 
 describe('an abandoned deletion', () => {
   /** Whether the next write makes the cluster refuse a delayed copy of the deletion. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { decodeConfirm, encodeClock, frameKind } from '@holdfast/protocol';
 import type { Channel } from '@holdfast/transport';
-import { ArrivalDeadlines } from '../src/arrival-deadlines.ts';
-import type { OpenRequest } from '../src/open-request.ts';
 import { type RelayOptions, senderOption } from '../src/options.ts';
+import { ArrivalDeadlines } from '../src/proxy/arrival-deadlines.ts';
+import type { OpenRequest } from '../src/requests/open-request.ts';
 import { VirtualClient } from './virtual-client.ts';
 
 describe('a relayed write', () => {

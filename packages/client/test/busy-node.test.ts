@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { Liveness } from '../src/liveness.ts';
-import type { OpenRequest } from '../src/open-request.ts';
+import { Liveness } from '../src/failover/liveness.ts';
+import type { OpenRequest } from '../src/requests/open-request.ts';
 
 describe('a node that has answered a probe after 600 ms', () => {
   let liveness: Liveness;

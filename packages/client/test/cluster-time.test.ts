@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { metadata } from '../../../test-kit/src/metadata.ts';
-import { ClusterTime } from '../src/cluster-time.ts';
+import { ClusterTime } from '../src/identity/cluster-time.ts';
 import { clientOf, closeAll, startNode } from './fake-node.ts';
 
 describe('the time of the cluster', () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { ClusterTime } from '../src/cluster-time.ts';
-import { Connection } from '../src/connection.ts';
-import { Connector, type ConnectorOptions } from '../src/connector.ts';
-import { systemEnvironment } from '../src/environment.ts';
-import { NodeList } from '../src/node-list.ts';
+import { Connection } from '../src/connections/connection.ts';
+import { Connector, type ConnectorOptions } from '../src/connections/connector.ts';
+import { NodeList } from '../src/failover/node-list.ts';
+import { ClusterTime } from '../src/identity/cluster-time.ts';
+import { systemEnvironment } from '../src/runtime/environment.ts';
 
 describe('the connector', () => {
   const { open } = Connection;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { createdInFuture, encodeErrorFrame, encodeQuery, type Failure, timeouts } from '@holdfast/protocol';
-import { Dispatcher } from '../src/dispatcher.ts';
-import { formatRequestId } from '../src/identity.ts';
+import { formatRequestId } from '../src/identity/identity.ts';
 import type { Client, RequestOptions } from '../src/index.ts';
-import { OpenRequest } from '../src/open-request.ts';
 import { proxyOption, settingsOf } from '../src/options.ts';
-import { GracefulAbort } from '../src/signal-watch.ts';
+import { Dispatcher } from '../src/requests/dispatcher.ts';
+import { OpenRequest } from '../src/requests/open-request.ts';
+import { GracefulAbort } from '../src/requests/signal-watch.ts';
 import type { Outcome } from './fake-node.ts';
 import { VirtualClient } from './virtual-client.ts';
 

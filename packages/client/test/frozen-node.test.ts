@@ -6,9 +6,9 @@ import { createDialler } from '@holdfast/transport/dialler';
 import { until } from '../../../test-kit/src/hosts.ts';
 import { type ManualTime, useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { monotonicMs } from '../../transport/src/timers.ts';
-import { Dispatcher } from '../src/dispatcher.ts';
-import { OpenRequest } from '../src/open-request.ts';
 import { settingsOf } from '../src/options.ts';
+import { Dispatcher } from '../src/requests/dispatcher.ts';
+import { OpenRequest } from '../src/requests/open-request.ts';
 import { clientOf, closeAll, startNode } from './fake-node.ts';
 
 describe('a client whose node is frozen', () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { encodeChallenge, encodeWelcome, formatToken, frameKind } from '@holdfast/protocol';
 import { localChannel } from '../../node/src/clients/local-channel.ts';
-import { systemEnvironment } from '../src/environment.ts';
-import { Epochs } from '../src/epochs.ts';
-import { handshake } from '../src/handshake.ts';
+import { Epochs } from '../src/connections/epochs.ts';
+import { handshake } from '../src/connections/handshake.ts';
+import { systemEnvironment } from '../src/runtime/environment.ts';
 
 const token = Buffer.from(formatToken('web', new Uint8Array(32)));
 const root = Buffer.from('the root secret');

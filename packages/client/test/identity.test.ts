@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { limits } from '@holdfast/protocol';
-import { EpochFence } from '../src/epoch-fence.ts';
-import { Epochs } from '../src/epochs.ts';
-import { ClientIdentity, EarlierIdentity, formatRequestId, parseRequestId } from '../src/identity.ts';
+import { EpochFence } from '../src/connections/epoch-fence.ts';
+import { Epochs } from '../src/connections/epochs.ts';
+import { ClientIdentity, EarlierIdentity, formatRequestId, parseRequestId } from '../src/identity/identity.ts';
 
 const { clientWindow, clientKeptBytesMax } = limits;
 const HEX = 'ab'.repeat(16);

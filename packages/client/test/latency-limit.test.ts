@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import type { Connection } from '../src/connection.ts';
-import type { ClientClock } from '../src/environment.ts';
-import { LatencyLimit } from '../src/latency-limit.ts';
-import { OpenRequest } from '../src/open-request.ts';
-import { ReadyQueue } from '../src/ready-queue.ts';
+import type { Connection } from '../src/connections/connection.ts';
+import { LatencyLimit } from '../src/overload/latency-limit.ts';
+import { ReadyQueue } from '../src/overload/ready-queue.ts';
+import { OpenRequest } from '../src/requests/open-request.ts';
+import type { ClientClock } from '../src/runtime/environment.ts';
 
 const STEP_MS = 50;
 const TIMEOUT_MS = 5_000;

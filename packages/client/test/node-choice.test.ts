@@ -7,10 +7,10 @@ import { createDialler } from '@holdfast/transport/dialler';
 import { until } from '../../../test-kit/src/hosts.ts';
 import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { setTimeout } from '../../transport/src/timers.ts';
-import { environmentOption, systemEnvironment } from '../src/environment.ts';
+import { NodeList } from '../src/failover/node-list.ts';
 import type { Client, ClientOptions } from '../src/index.ts';
-import { NodeList } from '../src/node-list.ts';
 import { nodeListOption, proxyOption } from '../src/options.ts';
+import { environmentOption, systemEnvironment } from '../src/runtime/environment.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 
 describe('the choice of a node', () => {

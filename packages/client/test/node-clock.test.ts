@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { NodeClock } from '../src/node-clock.ts';
+import { NodeClock } from '../src/proxy/node-clock.ts';
 
 describe("the estimate of a node's clock", () => {
   /** Returns the estimate at 2,000 ms, of a node that was 5,000 ms ahead at first, and was asked at 1,000 ms. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { NodeList } from '../src/node-list.ts';
+import { NodeList } from '../src/failover/node-list.ts';
 
 describe('the order of nodes', () => {
   const descending = (): (() => number) => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
-import type { ClientClock } from '../src/environment.ts';
-import { race } from '../src/race.ts';
+import { race } from '../src/connections/race.ts';
+import type { ClientClock } from '../src/runtime/environment.ts';
 
 /** Above this, Node.js 20 prints a `MaxListenersExceededWarning`. */
 const LISTENERS_MAX = 10;

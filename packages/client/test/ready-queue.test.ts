@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { Connection } from '../src/connection.ts';
-import type { ClientClock } from '../src/environment.ts';
-import type { OpenRequest } from '../src/open-request.ts';
-import { ReadyQueue } from '../src/ready-queue.ts';
+import type { Connection } from '../src/connections/connection.ts';
+import { ReadyQueue } from '../src/overload/ready-queue.ts';
+import type { OpenRequest } from '../src/requests/open-request.ts';
+import type { ClientClock } from '../src/runtime/environment.ts';
 
 describe('the queue of an overloaded client', () => {
   for (const firstLatencyMs of [400, 50])

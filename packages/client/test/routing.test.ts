@@ -4,10 +4,10 @@ import { getEventListeners } from 'node:events';
 import { mock } from 'node:test';
 import { legacyLimits, limits } from '@holdfast/protocol';
 import { metadata } from '../../../test-kit/src/metadata.ts';
-import { Connection } from '../src/connection.ts';
-import { Dispatcher } from '../src/dispatcher.ts';
-import { OpenRequest } from '../src/open-request.ts';
-import { ReadyQueue } from '../src/ready-queue.ts';
+import { Connection } from '../src/connections/connection.ts';
+import { ReadyQueue } from '../src/overload/ready-queue.ts';
+import { Dispatcher } from '../src/requests/dispatcher.ts';
+import { OpenRequest } from '../src/requests/open-request.ts';
 import { VirtualClient } from './virtual-client.ts';
 
 describe("a client's dispatcher", () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Operation } from '@holdfast/protocol';
 import { Random } from '../../../test-kit/src/random.ts';
-import { OpenRequest } from '../src/open-request.ts';
-import { SessionOrder } from '../src/session-order.ts';
+import { OpenRequest } from '../src/requests/open-request.ts';
+import { SessionOrder } from '../src/requests/session-order.ts';
 
 function request(operation: Operation, ...ids: string[]): OpenRequest {
   return new OpenRequest(operation, new Uint8Array(0), ids, 1_000, () => undefined, true, 0);

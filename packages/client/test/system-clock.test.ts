@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { systemClock } from '../src/environment.ts';
+import { systemClock } from '../src/runtime/environment.ts';
 
 describe("the client's system clock", () => {
   it('runs an overdue timer without the warning that Node.js 24 prints for a negative delay', async () => {

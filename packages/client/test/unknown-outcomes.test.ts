@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { createdInFuture, type Failure, type FailureCode, type RequestError } from '@holdfast/protocol';
 import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
-import { Dispatcher } from '../src/dispatcher.ts';
-import { environmentOption, systemEnvironment } from '../src/environment.ts';
 import type { Client } from '../src/index.ts';
-import { OpenRequest } from '../src/open-request.ts';
 import { settingsOf } from '../src/options.ts';
+import { Dispatcher } from '../src/requests/dispatcher.ts';
+import { OpenRequest } from '../src/requests/open-request.ts';
+import { environmentOption, systemEnvironment } from '../src/runtime/environment.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 
 const problem = 'refused';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { TestNetwork } from '../../node/test/test-network.ts';
-import { type Environment, environmentOption } from '../src/environment.ts';
 import { Client, type ClientOptions } from '../src/index.ts';
+import { type Environment, environmentOption } from '../src/runtime/environment.ts';
 import { FakeNode, type Got, type Outcome } from './fake-node.ts';
 
 /** A client of two fake nodes, on a network without latency and a manual clock. Its backoff has no jitter. */

@@ -11,7 +11,7 @@ import {
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { retainedBytesPerCall } from '../../../test-kit/src/retained-bytes.ts';
 import { isCode } from '../../protocol/test/comparisons.ts';
-import { Watch, type WatchOptions, type WatchPorts } from '../src/watch.ts';
+import { Watch, type WatchOptions, type WatchPorts } from '../src/operations/watch.ts';
 import { clientOf, closeAll, type FakeNode, type Got, startNode } from './fake-node.ts';
 
 function created(id: string, revision: number, order = 0): SessionEvent {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import type { Connection } from '../src/connection.ts';
-import { ClientIdentity } from '../src/identity.ts';
-import { withdraw, withdrawOverdue } from '../src/leaving.ts';
+import type { Connection } from '../src/connections/connection.ts';
+import { withdraw, withdrawOverdue } from '../src/failover/leaving.ts';
+import { ClientIdentity } from '../src/identity/identity.ts';
 
 const identity = new ClientIdentity(new Uint8Array(16));
 const requests = [

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { backoffMs, type Failure, isShed, type ReplyTarget, type WireReply } from '@holdfast/protocol';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { testService } from '../../../test-kit/src/test-service.ts';
-import type { Connection } from '../../client/src/connection.ts';
-import { LatencyLimit } from '../../client/src/latency-limit.ts';
-import type { OpenRequest } from '../../client/src/open-request.ts';
-import { ReadyQueue } from '../../client/src/ready-queue.ts';
+import type { Connection } from '../../client/src/connections/connection.ts';
+import { LatencyLimit } from '../../client/src/overload/latency-limit.ts';
+import { ReadyQueue } from '../../client/src/overload/ready-queue.ts';
+import type { OpenRequest } from '../../client/src/requests/open-request.ts';
 
 const CLIENTS = 16;
 const STEP_MS = 20;

@@ -25,8 +25,11 @@ export const modules: Readonly<Record<string, Module>> = {
   raft: { sources: sources('raft/src'), tests: tests('raft') },
   client: {
     sources: [
-      ...sources('client/src', 'abandoned-writes dispatcher earlier-clients epochs identity identity-renewal'),
-      ...sources('client/src', 'epoch-fence fences leaving outcome request-ids retries session-order'),
+      ...sources('client/src/connections', 'epoch-fence epochs'),
+      ...sources('client/src/failover', 'leaving'),
+      ...sources('client/src/identity', 'earlier-clients identity identity-renewal request-ids'),
+      ...sources('client/src/late-writes'),
+      ...sources('client/src/requests', 'dispatcher outcome retries session-order'),
       ...sources('protocol/src', 'retry-policy'),
     ],
     tests: [

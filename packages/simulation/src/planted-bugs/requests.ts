@@ -137,7 +137,9 @@ export const requestBugs: readonly PlantedBug[] = [
     name: 'slow node: clients ignore its advice',
     source: 'a failure detector takes any reply for service',
     breaks: 'reads keep waiting for a slow follower',
-    patches: [{ file: 'packages/client/src/node-choice.ts', find: 'connection.advice !== null', replace: 'false' }],
+    patches: [
+      { file: 'packages/client/src/failover/node-choice.ts', find: 'connection.advice !== null', replace: 'false' },
+    ],
     foundBy: ['latency recovers'],
   },
   {
@@ -159,11 +161,11 @@ export const requestBugs: readonly PlantedBug[] = [
     breaks: 'requests stay on the old connection, while later ones are served by a healthy node',
     patches: [
       {
-        file: 'packages/client/src/leaving.ts',
+        file: 'packages/client/src/failover/leaving.ts',
         find: "reason === 'slow' || (reason === 'voluntary' && connection.advice === 'slow')",
         replace: "connection.advice === 'slow'",
       },
-      { file: 'packages/client/src/leaving.ts', find: 'request.sentAtMs <= sentByMs', replace: 'false' },
+      { file: 'packages/client/src/failover/leaving.ts', find: 'request.sentAtMs <= sentByMs', replace: 'false' },
     ],
     foundBy: ['pending requests follow a move', 'a minority fails no request'],
   },

@@ -1,0 +1,144 @@
+/** The client's side of the handshake. Nodes before 0.2.0 get a basic one, without named tokens or extensions. */
+import {
+  type Challenge,
+  clientAuthCode,
+  decodeChallenge,
+  decodeErrorFrame,
+  decodeWelcome,
+  type Extensions,
+  encodeAuthCode,
+  encodeAuthenticate,
+  encodeHello,
+  frameKind,
+  type HandshakeTranscript,
+  type Hello,
+  handshakeAuthCode,
+  isSameAuthCode,
+  NONCE_BYTES,
+  nodeAuthCode,
+  offerExtended,
+  PROTOCOL_VERSION,
+  RequestError,
+  tokenNameOf,
+  verifierOf,
+  type Welcome,
+} from '@holdfast/protocol';
+import type { Channel } from '@holdfast/transport';
+import type { Environment } from '../runtime/environment.ts';
+import type { Epochs } from './epochs.ts';
+
+interface HandshakeOptions extends Pick<Hello, 'clientId' | 'createdMs' | 'clusterId'> {
+  readonly environment: Environment;
+  readonly address: string;
+  readonly clientPeerId: string;
+  /** Named access tokens, or the cluster's root secrets, which grant all rights. */
+  readonly credentials: readonly Uint8Array[];
+  readonly epochs: Epochs;
+  readonly extensions: Extensions;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * @returns the welcome, and when the frame that it answers was sent, on the monotonic clock
+ * @throws {RequestError} the node's refusal; WRONG_CLUSTER, NOT_AUTHORISED, UPGRADE_REQUIRED, UNREACHABLE, VALIDATION
+ */
+export async function handshake(
+  channel: Channel,
+  options: HandshakeOptions,
+): Promise<{ welcome: Welcome; sentAtMs: number }> {
+  const { clientId, createdMs, clusterId, clientPeerId, credentials } = options;
+  const { clock, randomBytes } = options.environment;
+  const nonce = offerExtended(randomBytes(NONCE_BYTES));
+  let sentAtMs = 0;
+  const exchange = async (frame: Uint8Array): Promise<Uint8Array> => {
+    const next = nextFrame(channel, options.address, options.signal);
+    sentAtMs = clock.monotonicMs();
+    channel.send(frame);
+    const reply = await next;
+    if (frameKind(reply) === 'error') throw new RequestError(decodeErrorFrame(reply));
+    return reply;
+  };
+  const transcriptOf = (node: Challenge): HandshakeTranscript => {
+    if (clusterId !== null && node.clusterId !== clusterId) {
+      throw new RequestError({ code: 'WRONG_CLUSTER', expected: clusterId, actual: node.clusterId });
+    }
+    const nodePeerId = channel.remote.peerId;
+    return { clusterId: node.clusterId, clientPeerId, nodePeerId, clientNonce: nonce, nodeNonce: node.nonce };
+  };
+
+  const first = await exchange(
+    encodeHello({ protocolVersion: PROTOCOL_VERSION, clientId, createdMs, clusterId, nonce }),
+  );
+  if (frameKind(first) === 'welcome') {
+    const welcome = decodeWelcome(first);
+    const transcript = transcriptOf(welcome);
+    const secret = verifyNode(channel, welcome, credentials, (own) => handshakeAuthCode(own, 'node', transcript));
+    if (secret !== undefined && welcome.tokenRequired)
+      channel.send(encodeAuthCode(handshakeAuthCode(secret, 'client', transcript)));
+    return { welcome, sentAtMs };
+  }
+  const transcript = transcriptOf(decodeChallenge(first));
+  const authCodes = credentials.map((own) => ({
+    tokenName: tokenNameOf(own),
+    authCode: clientAuthCode(own, transcript),
+  }));
+  const epoch = options.epochs.of(transcript.clusterId);
+  const extensions = { ...options.extensions, ...(epoch > 0 && { epoch }) };
+  const welcome = decodeWelcome(await exchange(encodeAuthenticate({ authCodes, extensions })));
+  verifyNode(channel, welcome, credentials, (own) => nodeAuthCode(verifierOf(own), transcript));
+  return { welcome, sentAtMs };
+}
+
+/**
+ * Checks that the node knows one of the credentials. A node on loopback without a root secret is exempt, unless the
+ * client uses a token: that node would give the client more rights than the token grants.
+ * @returns the credential that the node knows
+ */
+function verifyNode(
+  { remote }: Channel,
+  { authCode, tokenRequired, extensions }: Welcome,
+  credentials: readonly Uint8Array[],
+  authCodeOf: (credential: Uint8Array) => Uint8Array,
+): Uint8Array | undefined {
+  if (credentials.length === 0) {
+    if (!tokenRequired) return undefined;
+    throw notAuthorised('the cluster requires a token', 'provide one with --token-file or HOLDFAST_TOKEN_FILE');
+  }
+  const known = credentials.find((own) => authCode !== null && isSameAuthCode(authCode, authCodeOf(own)));
+  if (known !== undefined) return known;
+  const hasToken = credentials.some((own) => tokenNameOf(own) !== null);
+  if (hasToken && extensions === undefined) {
+    throw notAuthorised('this node is too old to accept tokens', 'upgrade it, or connect to another node');
+  }
+  if (authCode !== null) throw notAuthorised('the node does not recognize this token', 'use the token of this cluster');
+  if (hasToken || tokenRequired || !remote.loopback) {
+    throw notAuthorised('the node did not prove that it knows the token', 'check the address of the node');
+  }
+  return undefined;
+}
+
+function nextFrame(channel: Channel, address: string, signal: AbortSignal): Promise<Uint8Array> {
+  return new Promise((resolve, reject) => {
+    const settle = (): void => {
+      signal.removeEventListener('abort', onAbort);
+      channel.onFrame = undefined;
+      channel.onClose = undefined;
+    };
+    const fail = (problem: string): void => {
+      settle();
+      reject(new RequestError({ code: 'UNREACHABLE', addresses: [address], problem }));
+    };
+    const onAbort = (): void => fail('the node did not answer');
+    signal.addEventListener('abort', onAbort);
+    channel.onFrame = (frame) => {
+      settle();
+      resolve(frame);
+    };
+    channel.onClose = (error) => fail(error?.message ?? 'the node closed the channel');
+    if (signal.aborted) onAbort();
+  });
+}
+
+function notAuthorised(problem: string, hint: string): RequestError {
+  return new RequestError({ code: 'NOT_AUTHORISED', problem, hint });
+}
