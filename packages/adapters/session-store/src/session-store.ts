@@ -51,7 +51,10 @@ export interface StoreCallOptions {
 }
 
 export interface StoreSaveOptions {
-  /** A change of the time to live by up to 1% is ignored, unless it is from or to this value. */
+  /**
+   * A save keeps the stored time to live if the new one is within 1% of it, which avoids needless writes. A change from or
+   * to this time to live, such as the store's idle timeout, is saved however small it is.
+   */
   readonly exactTtlMs?: number | undefined;
 }
 

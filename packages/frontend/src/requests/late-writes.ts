@@ -94,7 +94,8 @@ export class Sender implements WriteSender, RelayedSender {
   onProgress(nowMs: number): void {
     const delayMs = this.#pauses.delayMs(nowMs);
     const waitedMs = this.#unreadMs > 0 ? this.#unreadMs + nowMs - this.#seenAtMs : 0;
-    // A slow command, such as a blocking pop, starts a new wait.
+    // Time that a request sat unread carries over to its next command only while the total is within `gaveUpMs`. A longer
+    // total means that a command was slow, such as a blocking pop, and the client's wait then starts anew.
     const unreadMs = this.#hasWritten ? 0 : Math.max(delayMs, waitedMs <= timeouts.gaveUpMs ? waitedMs : 0);
     this.#beginWait(nowMs, this.#pauses.wasLong ? delayMs : unreadMs, unreadMs);
   }

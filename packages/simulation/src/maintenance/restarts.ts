@@ -6,7 +6,10 @@ import { Violation } from '../invariants/violation.ts';
 import { ClientProcess } from '../workload/native-client.ts';
 import { drain } from './commands.ts';
 
-/** An earlier write would prove little: a leader without enough disk space may accept writes for two more seconds. */
+/**
+ * How long to wait between stopping a node and trying a write without it. A leader needs up to two seconds to notice that
+ * the remaining voters lack disk space, so an earlier write could succeed although the stop was not safe.
+ */
 const NOTICE_MS = 2_500;
 const WRITE_WITHIN_MS = 20_000;
 const ATTEMPT_MS = 2_000;

@@ -190,8 +190,9 @@ export interface RestoreStatusQuery {
   /** Asks for `salvageRevision`, and requires `backup`. Nodes before 0.6.0 refuse it with VALIDATION. */
   readonly withSalvage?: boolean;
   /**
-   * The backup's wall clock time. Asks for `cutoffMs`, and requires `withSalvage`. Nodes before 0.8.0 refuse it with
-   * VALIDATION.
+   * When the backup was taken, by the wall clock. If it is given, the response has `cutoffMs` when the cluster has dropped
+   * tombstones that this backup may need. It requires `withSalvage`, which precedes it in the encoding. Nodes before 0.8.0
+   * refuse it with VALIDATION.
    */
   readonly backupTimeMs?: number;
 }
