@@ -1,5 +1,5 @@
 // Generates deploy/kubernetes from the Helm chart, and copies the alerting rules and the off-site backup script into the
-// chart. It needs `helm`.
+// chart. Those must be copies, because Helm reads no file outside a chart, and npm packs no symbolic link. It needs `helm`.
 //   node scripts/kubernetes-manifests.mjs [--check]     --check: changes nothing, and fails if a file is outdated
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
