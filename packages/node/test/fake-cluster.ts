@@ -55,6 +55,11 @@ export class FakeCluster implements ProcedurePorts {
     return this.#clientOf(Number(address.slice(1)));
   };
 
+  /** The IDs of the members that are marked as drained. */
+  get drainedIds(): number[] {
+    return this.#conditions.flatMap(({ findings }, index) => (findings?.includes('node-drained') ? [index + 1] : []));
+  }
+
   set(nodeId: number, condition: Condition): undefined {
     this.#conditions[nodeId - 1] = { ...this.#conditions[nodeId - 1], ...condition };
   }
