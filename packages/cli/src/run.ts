@@ -2,6 +2,7 @@
 import { Command, CommanderError } from 'commander';
 import { refuseOtherEncodings } from './argument-bytes.ts';
 import { baseCommand, warningsOf } from './command.ts';
+import { withExamples } from './command-examples.ts';
 import { commandTable, helpGroupOf } from './command-table.ts';
 import { EXIT_CODES_TEXT, ExitWith, exitCodes, isExitWith } from './exit-codes.ts';
 import type { Io } from './io.ts';
@@ -65,9 +66,9 @@ async function programFor(argv: readonly string[], io: Io): Promise<Command> {
     .usage('COMMAND [options]')
     .commandsGroup(helpGroupOf('help'))
     .helpCommand('help [command]', 'show help for a command')
-    .addHelpText('after', `\n${EXIT_CODES_TEXT}\n\nRun holdfast COMMAND --help for the options of a command.`);
+    .addHelpText('after', `\n${EXIT_CODES_TEXT}\n\nRun holdfast COMMAND --help for its options and examples.`);
   for (const entry of commandTable) {
-    const command = entry.name === wanted ? await entry.load(io) : new Command(entry.name);
+    const command = entry.name === wanted ? withExamples(await entry.load(io)) : new Command(entry.name);
     program.addCommand(command.summary(entry.summary).helpGroup(helpGroupOf(entry.name)));
   }
   if (wanted === undefined && argv.length === 0) {

@@ -13,12 +13,6 @@ interface SetUserOptions extends WriteOptions, UserLimitOptions {
   readonly db?: number;
 }
 
-const EXAMPLES = `
-Examples:
-  holdfast set-user sess:Zk3v9Qh1 ann
-  holdfast set-user sess:Zk3v9Qh1 ann --user-limit 3 --drop-oldest
-  holdfast set-user sess:Zk3v9Qh1 --clear`;
-
 export function setUserCommand(io: Io): Command {
   const command = writeCommand(io, 'set-user')
     .description(
@@ -28,9 +22,9 @@ export function setUserCommand(io: Io): Command {
     .argument('[user]', 'user who owns the session')
     .option('--clear', 'remove the user instead')
     .option('--db <n>', 'Redis database of the key (default 0)', integerOption('--db', 0, 15));
-  return withUserLimitOptions(command)
-    .addHelpText('after', EXAMPLES)
-    .action((id: string, user: string | undefined, options: SetUserOptions) => setUser(io, id, user ?? null, options));
+  return withUserLimitOptions(command).action((id: string, user: string | undefined, options: SetUserOptions) =>
+    setUser(io, id, user ?? null, options),
+  );
 }
 
 function setUser(io: Io, id: string, user: string | null, options: SetUserOptions): Promise<void> {
