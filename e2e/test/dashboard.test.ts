@@ -29,6 +29,7 @@ describeInBrowser('the dashboard of a cluster', function (browser) {
 
   it('shows the remaining nodes, also without a quorum and when its own node has died', async () => {
     const [n1, n2, n3] = cluster.nodes;
+    const appToken = (await cluster.run('token', 'create', 'shop', '--role', 'app')).trim();
     const page = await browser().newPage();
     const heading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name }).waitFor();
     await page.goto(n1?.dashboard ?? '');
@@ -43,6 +44,9 @@ describeInBrowser('the dashboard of a cluster', function (browser) {
     await n3?.kill();
     await heading('No quorum: reads and writes are unavailable');
     await page.getByRole('row', { name: /^n3 .+ down/ }).waitFor();
+    await using unverified = await browser().newPage({ extraHTTPHeaders: { authorization: `Bearer ${appToken}` } });
+    await unverified.goto(n2?.dashboard ?? '');
+    await unverified.getByRole('heading', { level: 1, name: 'This node cannot reach a quorum' }).waitFor();
 
     await n2?.kill();
     await heading('n2 is not responding');

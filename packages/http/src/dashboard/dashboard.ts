@@ -37,21 +37,23 @@ const POLICY = [
   "trusted-types 'none'",
 ].join('; ');
 
-/** The dashboard page. It requires authentication like the API, which makes the browser prompt for a token. */
+const headers = {
+  'content-type': 'text/html; charset=utf-8',
+  'content-security-policy': POLICY,
+  'referrer-policy': 'no-referrer',
+  'cross-origin-opener-policy': 'same-origin',
+};
+
+/**
+ * The dashboard page. It requires authentication like the API, which makes the browser prompt for a token. The page holds
+ * no data, so a node that is starting or has no quorum serves it unverified. It then explains why its requests fail.
+ */
 export const dashboard: Route = {
   method: 'GET',
   path: '/',
   access: 'members',
-  handle: (): HttpResponse => ({
-    status: 200,
-    headers: {
-      'content-type': 'text/html; charset=utf-8',
-      'content-security-policy': POLICY,
-      'referrer-policy': 'no-referrer',
-      'cross-origin-opener-policy': 'same-origin',
-    },
-    body: HTML,
-  }),
+  unverifiedResponse: { status: 503, headers: { ...headers, 'retry-after': '1' }, body: HTML },
+  handle: (): HttpResponse => ({ status: 200, headers, body: HTML }),
 };
 
 function hashOf(source: string): string {

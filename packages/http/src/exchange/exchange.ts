@@ -7,14 +7,14 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { type RequestService, Sender } from '@holdfast/frontend';
+import { type Grant, type RequestService, Sender } from '@holdfast/frontend';
 import { failureOf } from '@holdfast/protocol';
 import { type AccessPolicy, admit, refuseForeignPages } from './admission.ts';
 import { type Bodies, dropRest } from './body.ts';
 import { ClientBuffers } from './client-buffers.ts';
 import { whenEnded } from './ending.ts';
 import { reconnectResponse } from './event-source.ts';
-import { failed, type HttpResponse, json } from './http-response.ts';
+import { failed, type HttpResponse, json, statusFor } from './http-response.ts';
 import { MeteredRequester } from './metered-requester.ts';
 import { queryOf } from './query.ts';
 import { refused } from './refusal.ts';
@@ -77,8 +77,15 @@ async function dispatch(
   const url = request.url ?? '';
   const [path = ''] = url.split('?', 1);
   const found = router.find(method, path);
-  // Authenticate before a 404 or 405 too, so that unauthenticated callers cannot discover routes.
-  const grant = 'route' in found && found.route.access === 'anyone' ? undefined : await admit(request, accessPolicy);
+  const { access, unverifiedResponse } = 'route' in found ? found.route : {};
+  let grant: Grant | undefined;
+  try {
+    // Authenticate before a 404 or 405 too, so that unauthenticated callers cannot discover routes.
+    if (access !== 'anyone') grant = await admit(request, accessPolicy);
+  } catch (error) {
+    if (unverifiedResponse !== undefined && statusFor(error) === 503) return unverifiedResponse;
+    throw error;
+  }
   const principal = grant?.principal;
   if (grant?.verifier !== undefined) {
     // Close the connection if its token is revoked. Otherwise an event stream or a slow upload would outlive the token.

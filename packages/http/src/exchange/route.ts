@@ -16,6 +16,8 @@ export interface Route {
   readonly access: Access;
   /** The OpenAPI operation object. Required for routes under `/v1/`. */
   readonly description?: Description;
+  /** Replaces the error response while the node cannot verify the caller's token. It must reveal nothing of the cluster. */
+  readonly unverifiedResponse?: HttpResponse;
   /** Handles the request. A thrown error becomes an error response. */
   readonly handle: (request: HttpRequest) => HttpResponse | Promise<HttpResponse>;
 }

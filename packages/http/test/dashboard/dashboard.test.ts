@@ -113,6 +113,20 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     assert.equal(await page.getByRole('slider', { name: 'Sessions' }).locator('.election').count(), 4);
   });
 
+  it('says since when its node has seen events, and links to a node that has seen earlier ones', async () => {
+    const restarted = nodeOf('n1', { startedAtMs: Date.now() - 120_000 });
+    port.overview = overviewOf({ nodes: [restarted, nodeOf('n2', { http: '127.0.0.1:8402' }), silentNode('n3')] });
+    for (const address of ['#/', '#/backups']) {
+      await open(address);
+      const note = page.getByText(
+        /^Seen by n1 since it started 2 min.* ago\. For earlier events, open the dashboard of n2/,
+      );
+      assert.equal(await note.getByRole('link').getAttribute('href'), `http://127.0.0.1:8402/${address}`);
+    }
+    port.overview = { ...port.overview, toldBy: 'n2' };
+    await page.getByText(/^Seen by n2 since it started [^.]+ ago\.$/).waitFor();
+  });
+
   it('shows the age of the off-site copy, and why the last run failed', async () => {
     const copiedAtMs = overviewOf().atMs - 4 * 3_600_000;
     port.overview = overviewOf({ offsiteBackup: { copiedAtMs, problem: '<b>no</b>', staleAfterMs: 3_600_000 } });

@@ -56,6 +56,22 @@ describeInBrowser('the dashboard of a Redis application', (browser) => {
     });
   }
 
+  it('says that a read does not renew a key, and offers only the filters that an operator needs', async () => {
+    await databases[0]?.set('cart', 'book', 'EX', 86_400);
+    const expiry = await databases[0]?.pexpiretime('cart');
+    await using page = await browser().newPage();
+    await page.goto(`http://${server.node.http}/#/sessions?prefix=cart`);
+    await page.getByRole('search').waitFor();
+    const filters = await page.getByRole('search').locator('label').allInnerTexts();
+    assert.deepEqual(filters, ['User', 'ID prefix', 'Tag', 'Minimum size']);
+    await page.getByRole('link', { name: 'cart' }).click();
+    await page.getByRole('button', { name: 'Show data' }).click();
+    await page.getByText('book').waitFor();
+    await databases[0]?.get('cart');
+    assert.equal(await databases[0]?.pexpiretime('cart'), expiry);
+    assert.match(await page.getByRole('main').innerText(), /1 d from its last renewal; a read does not renew it/);
+  });
+
   it('shows the writes that each policy has dropped, as do the metrics', async () => {
     const pattern = '<b>"a\\":*';
     await server.node.client().execute({ type: 'set-policy', pattern, db: 0, stayDeletedMs: 60_000 });

@@ -13,6 +13,11 @@ export class ApiError extends Error {
     this.code = code;
     this.hint = hint ?? '';
   }
+
+  /** Whether the token has the role `monitor`, which may not see sessions. */
+  get needsReadRole(): boolean {
+    return this.code === 'FORBIDDEN' && this.hint.endsWith('the role read');
+  }
 }
 
 /**

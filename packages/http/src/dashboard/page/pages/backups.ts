@@ -39,6 +39,7 @@ export const backupsPage: Page = {
         'Backup history',
         eventList(
           overview.happened.filter(({ kind }) => kind === 'backup'),
+          overview,
           nowMs,
         ),
       ),

@@ -52,6 +52,8 @@ export function eventsPage(conditions: URLSearchParams): Page {
         refusal = apiErrorOf(error);
         // COMPACTED means that the missed events are no longer retained, so continue with new ones.
         if (refusal.code === 'COMPACTED') from = undefined;
+        // A token's rights never change, and each further attempt would add a line to the audit log.
+        if (refusal.code === 'FORBIDDEN') end.abort();
       }
       redraw();
       await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
@@ -65,8 +67,10 @@ export function eventsPage(conditions: URLSearchParams): Page {
     leave: () => end.abort(),
     draw: ({ nowMs }) => {
       if (!isPaused) shown = events;
+      const heading = vnode('h1', { tabindex: -1 }, 'Events');
+      if (refusal?.needsReadRole) return [heading, refused(refusal)];
       return [
-        vnode('h1', { tabindex: -1 }, 'Events'),
+        heading,
         searchForm('events', ['user', 'prefix'], conditions),
         vnode(
           'div',

@@ -18,7 +18,7 @@ export const overviewPage: Page = {
     if (overview === undefined) return [];
     return [
       panel('Nodes', nodes(overview, nowMs)),
-      panel('Cluster events', eventList(overview.happened, nowMs)),
+      panel('Cluster events', eventList(overview.happened, overview, nowMs)),
       rangeChoice(),
       vnode('div', { class: 'numbers' }, ...charts(overview)),
       vnode(

@@ -113,7 +113,7 @@ function details({ metadata }: Known, nowMs: number): Child {
     ['Created', when(createdAt, nowMs)],
     ['Last access', when(lastAccessedAt, nowMs)],
     ['Expires', expiresAt === null ? 'never' : when(expiresAt, nowMs)],
-    ['Time to live', ttlMs === null ? 'none' : `${duration(ttlMs)} after each access`],
+    ['Time to live', ttlMs === null ? 'none' : `${duration(ttlMs)} from its last renewal; a read does not renew it`],
     ['Maximum lifetime', lifetimeMs === null ? 'unlimited' : duration(lifetimeMs)],
     ['Size', `${bytes(sizeBytes)}, read ${many(accessCount, 'time')}`],
     ['Revision', String(revision)],

@@ -54,11 +54,12 @@ export function sessionsPage(conditions: URLSearchParams): Page {
     title: 'Sessions',
     draw: ({ nowMs }) => [
       vnode('h1', { tabindex: -1 }, 'Sessions'),
-      searchForm('sessions', ['user', 'prefix', 'tag', 'minSize', 'shard'], conditions),
+      !refusal?.needsReadRole && searchForm('sessions', ['user', 'prefix', 'tag', 'minSize'], conditions),
       refusal !== undefined && refused(refusal),
       // Listing needs a quorum, but reading one session from this node's replica does not. Offer that, with the prefix
       // as the ID.
       refusal !== undefined &&
+        refusal.code !== 'FORBIDDEN' &&
         prefix !== null &&
         vnode('a', { href: sessionAddress(prefix) }, `View the local copy of ${prefix}`),
       vnode(

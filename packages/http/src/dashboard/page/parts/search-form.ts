@@ -5,7 +5,6 @@ const labels = {
   user: 'User',
   prefix: 'ID prefix',
   tag: 'Tag',
-  shard: 'Shard',
   minSize: 'Minimum size',
   token: 'Token',
 } as const;
@@ -27,7 +26,7 @@ export function searchForm(
   const inputs = names.map((name) =>
     vnode(
       'label',
-      { 'data-of': name },
+      {},
       labels[name],
       vnode('input', {
         name,

@@ -20,12 +20,23 @@ export function bannerOf(feed: ClusterFeed): Banner {
   if (overview === undefined && refusal === undefined) return { level: 'unknown', title: 'Connecting…', findings: [] };
   const [level, happens] = bannerByError[refusal?.code ?? 'TIMEOUT'] ?? ['bad', 'cannot report the cluster status'];
   const title = `${overview?.toldBy ?? 'This node'} ${happens}`;
-  return { level, title, findings: [overview === undefined ? noDataFinding(feed) : staleDataFinding(feed, overview)] };
+  const stale = overview === undefined ? [] : [staleDataFinding(feed, overview)];
+  if (refusal?.code === 'NO_QUORUM') return { level, title, findings: [unverifiedFinding, ...stale] };
+  return { level, title, findings: overview === undefined ? [noDataFinding(feed)] : stale };
 }
+
+/** The overview itself needs no quorum, so NO_QUORUM always concerns the token. */
+const unverifiedFinding = {
+  text:
+    'Until it can, it cannot verify your token. To see the cluster now, open this page in a private window, and log in ' +
+    'with a monitor token or the root secret.',
+  command: null,
+};
 
 /** The banner's level and wording when the request for the overview fails, by error code. */
 const bannerByError: Readonly<Record<string, readonly [Level, string]>> = {
   NOT_READY: ['warning', 'is starting'],
+  NO_QUORUM: ['bad', 'cannot reach a quorum'],
   TIMEOUT: ['bad', 'is not responding'],
   UNREACHABLE: ['bad', 'is not responding'],
 };

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { formatToken, RequestError, verifierOf } from '@holdfast/protocol';
+import { describeInBrowser } from '../../../../e2e/src/browser.ts';
+import { authenticatorOf } from '../../../../test-kit/src/authenticators.ts';
+import { HttpListener } from '../../src/http-listener.ts';
+import { send, useHttpNode } from '../http-node.ts';
+import { startingNode } from '../starting-node.ts';
+
+describeInBrowser('the dashboard, with an access token', function (browser) {
+  this.timeout(60_000);
+  const server = useHttpNode({ auth: 'always', token: randomBytes(32) });
+
+  async function logIn(address: string | undefined, password: string) {
+    const page = await browser().newPage({ httpCredentials: { username: 'anybody', password } });
+    page.setDefaultTimeout(20_000);
+    await page.goto(`http://${address}/`);
+    return page;
+  }
+
+  async function createToken(role: 'monitor' | 'read'): Promise<string> {
+    const token = formatToken(role, randomBytes(32));
+    const settings = { name: role, role, prefix: null, db: null, validMs: null };
+    await server.node.client().execute({ type: 'create-token', ...settings, ...verifierOf(Buffer.from(token)) });
+    return token;
+  }
+
+  before(() => server.node.client().store('s1', { cart: [] }));
+
+  it('tells a monitor how to get to the sessions, and offers no search that would fail', async () => {
+    await using page = await logIn(server.address, await createToken('monitor'));
+    for (const address of ['sessions?prefix=s1', 'events', 'sessions/s1']) {
+      await page.goto(`http://${server.address}/#/${address}`);
+      await page.getByRole('heading', { name: new RegExp(`^(${address.split(/[?/]/)[0]}|s1)$`, 'i') }).waitFor();
+      await page.getByText('Your token cannot see sessions').waitFor();
+      await page.getByRole('button', { name: 'Copy: holdfast token create support --role read' }).waitFor();
+      assert.equal(await page.getByRole('search').count(), 0);
+      assert.doesNotMatch(await page.getByRole('main').innerText(), /local copy|No events yet/);
+    }
+  });
+
+  it('shows the sessions to a reader, and names the role that may delete one', async () => {
+    await using page = await logIn(server.address, await createToken('read'));
+    await page.getByRole('link', { name: 'Sessions', exact: true }).click();
+    await page.getByRole('link', { name: 's1' }).click();
+    await page.getByRole('button', { name: 'Delete this session' }).click();
+    await page.locator('dialog').getByRole('button', { name: 'Delete' }).click();
+    await page.getByText('use a token with the role app').waitFor();
+  });
+
+  it('is a page that says why, while the node cannot verify the token', async () => {
+    const authenticator = authenticatorOf(Buffer.from('a root secret'), { mode: 'always' });
+    const listener = await HttpListener.open({ listen: '127.0.0.1:0' }, { ...startingNode, authenticator });
+    try {
+      const token = formatToken('shop', randomBytes(32));
+      await using page = await logIn(listener?.address, token);
+      await page.getByRole('heading', { name: 'This node is starting' }).waitFor();
+      const sync = () => Promise.reject(new RequestError({ code: 'NO_QUORUM', problem: 'there is no leader' }));
+      authenticator.useTokens({ find: () => undefined, nowMs: () => 0, sync });
+      await page.reload();
+      await page.getByRole('heading', { name: 'This node cannot reach a quorum' }).waitFor();
+      await page.getByText(/log in with a monitor token or the root secret/).waitFor();
+
+      const statusWith = async (password: string) =>
+        (await send(`${listener?.address}`, 'GET /', undefined, { authorization: `Bearer ${password}` })).status;
+      assert.deepEqual([await statusWith(token), await statusWith('a wrong secret')], [503, 401]);
+    } finally {
+      await listener?.close();
+    }
+  });
+});
