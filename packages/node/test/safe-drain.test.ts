@@ -254,6 +254,15 @@ describe('a drain', () => {
       await assertRefused(racing(3, 'step-down'), { name: 'n1' }, /n3 is drained$/);
     });
 
+    it("lets the other go first with --wait, without moving its own node's clients", async () => {
+      const cluster = new FakeCluster();
+      cluster.onRequest = ({ type }) => {
+        assert.notEqual(type, 'drain');
+        return cluster.elapsedMs > 0 && cluster.set(2, drained);
+      };
+      await assertRefused(cluster, { waits }, /n2 is drained$/);
+    });
+
     it('backs off before its node disconnects the Redis clients', async () => {
       const cluster = racing(3, 'drain');
       await assertRefused(cluster, { name: 'n2' }, /n3 is drained$/);
