@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { NONE } from '@holdfast/raft';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
+import { MajorityWatch } from '../src/membership/majority-watch.ts';
 
 describe('a node without a majority', () => {
   it('logs the missing members once, and the return of the majority once', async () => {
@@ -30,5 +33,30 @@ describe('a node without a majority', () => {
     await cluster.run(10_000);
     assert.match(third.log.join('\n'), /quorum lost.* no leader has been elected yet; unreachable: m1/);
     assert.doesNotMatch(third.log.join('\n'), /recover/);
+  });
+
+  it('reports nothing if it loses its leader while it stops', async () => {
+    const clock = new ManualClock();
+    const raft = { lead: 2, commitIndex: 1 };
+    const told: string[] = [];
+    const watch = new MajorityWatch({
+      electionTimeoutMs: 500,
+      clock,
+      log: (_level, message) => told.push(message),
+      clusterEvents: { record: (_level, _kind, text) => void told.push(text) },
+      selfNodeId: 1,
+      raft,
+      appliedIndex: () => 1,
+      voters: () => [1, 2, 3],
+      directory: { get: () => undefined },
+      isPeerConnected: () => false,
+      otherClusterAt: () => undefined,
+    });
+    watch.serve();
+    watch.close();
+    raft.lead = NONE;
+    watch.leaderChanged();
+    await clock.pass(60_000);
+    assert.deepEqual(told, []);
   });
 });

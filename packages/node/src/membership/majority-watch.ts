@@ -104,7 +104,9 @@ export class MajorityWatch {
     }
   }
 
+  /** A stopping node still loses its leader, which must start no timer. */
   close(): void {
+    this.#isServing = false;
     this.#timer?.cancel();
   }
 
