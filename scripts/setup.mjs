@@ -70,10 +70,12 @@ if (installed !== fingerprint) {
   const [command, ...args] = process.platform === 'win32' ? ['cmd.exe', '/d', '/c', 'npx'] : ['npx'];
   // npm 12 blocks install scripts, and without its own, pnpm cannot start on Windows. Older releases only warn of the flag.
   const pnpm = ['--yes', '--allow-scripts=pnpm', `pnpm@${pnpmVersion}`];
-  run(command, [...args, ...pnpm, 'install', '--frozen-lockfile'], { quiet: true });
-  // The root cannot depend on itself, but the examples in the READMEs import it.
+  // The root cannot depend on itself, but the examples in the READMEs import it. If pnpm saw that link, it would point
+  // `.bin/holdfast` at the packed command, which a clone has not built.
   const self = join(modules, 'holdfast');
-  if (!existsSync(self)) symlinkSync('..', self, 'junction');
+  rmSync(self, { force: true });
+  run(command, [...args, ...pnpm, 'install', '--frozen-lockfile'], { quiet: true });
+  symlinkSync('..', self, 'junction');
   writeFileSync(stampFile, fingerprint);
 }
 
