@@ -232,7 +232,13 @@ describe('the Helm chart', function () {
       [
         { type: 'set-policy', pattern: 'sess:*', db: 0, stayDeletedMs: 3_600_000 },
         { type: 'set-policy', pattern: 'scs:session:*', db: 2, stayDeletedMs: 4 * 3_600_000 },
-        { type: 'set-policy', pattern: "-o'$(NAMESPACE) $$:*", db: 2, stayDeletedMs: 2 * 3_600_000 },
+        {
+          type: 'set-policy',
+          pattern: "-o'$(NAMESPACE) $$:*",
+          db: 2,
+          stayDeletedMs: 2 * 3_600_000,
+          touchAfterPercent: 1,
+        },
       ],
     );
   });

@@ -39,7 +39,7 @@ tokens: []
 # The Redis keys that are sessions, so that logouts are final. Every install and upgrade sets them, before it creates the
 # tokens. Removing one here does not remove it from the cluster.
 #   - pattern: "sess:*"
-# Optional: the options of `holdfast policy set`: db and stayDeleted.
+# Optional: the options of `holdfast policy set`: db, stayDeleted and touchAfter.
 policies: []
 
 # Withholds the policies, the tokens and the off-site backup job until you have restored a backup. See docs/operating/lost-site.md.

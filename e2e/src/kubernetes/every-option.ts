@@ -25,7 +25,7 @@ export const EVERY_OPTION = {
       evictAfter: '1h',
     },
   ],
-  policies: [{ pattern: "-o'$(NAMESPACE) $$:*", db: 2, stayDeleted: '2h' }],
+  policies: [{ pattern: "-o'$(NAMESPACE) $$:*", db: 2, stayDeleted: '2h', touchAfter: '1%' }],
   offsiteBackup: {
     ...parse(block('Back up off site', 2)).offsiteBackup,
     schedule: '0 0 29 2 *',

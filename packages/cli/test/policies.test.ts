@@ -23,12 +23,23 @@ describe('policy and set-user commands', () => {
     assert.equal(stderr, '');
     await second.del('sess:a');
     await second.set('sess:a', 2);
-    assert.equal((await run('policy list')).stdout, 'sess:*\t2\t7200000\t1\t\n');
+    assert.equal((await run('policy list')).stdout, 'sess:*\t2\t7200000\t1\t\t\n');
     assert.equal((await run('policy remove sess:*')).exitCode, 2);
     assert.deepEqual(await json('policy remove sess:* --db 2'), { pattern: 'sess:*', db: 2, removed: true });
     assert.deepEqual(await json('policy list'), { items: [] });
     assert.match(audited.join('\n'), /set-policy .*: ok pattern="sess:\*" db=2 stayDeletedMs=7200000/);
     assert.match(audited.join('\n'), /remove-policy .*: ok pattern="sess:\*" db=2/);
+  });
+
+  it('take a duration or a percentage for --touch-after, and name what is wrong with others', async () => {
+    assert.match((await run('policy set t:* --touch-after 0.5%')).stdout, /by less than 0\.5% are skipped/);
+    assert.equal((await json('policy set u:* --touch-after 5m')).touchAfterMs, 300_000);
+    assert.equal((await run('policy list')).stdout, 't:*\t0\t3600000\t0\t\t0.5%\nu:*\t0\t3600000\t0\t\t5m\n');
+    for (const value of ['0%', '51%', '-1%', '1e1%', '%', '0s', 'soon']) {
+      const { exitCode, stderr } = await run(`policy set t:* --touch-after=${value}`);
+      assert.deepEqual([exitCode, stderr.includes('--touch-after')], [2, true], value);
+    }
+    for (const pattern of ['t:*', 'u:*']) await run(`policy remove ${pattern}`);
   });
 
   it('warn of locks without printing a session ID', async () => {

@@ -1,7 +1,7 @@
 /** Metrics and health rules. */
 export { boundsMs, Durations } from './durations.ts';
 export type { EventLoopMeter } from './event-loop-meter.ts';
-export type { Gauges, MemberGauges, PeerGauges, ProcessGauges, ReplicaGauges } from './gauges.ts';
+export type { Gauges, MemberGauges, PeerGauges, PolicyGauges, ProcessGauges, ReplicaGauges } from './gauges.ts';
 export { isVoter, type JudgedCluster, type JudgedNode, judgedStatus, type TokenLifetime } from './health/cluster.ts';
 export { isShortOfCpu } from './health/cpu.ts';
 export { type Health, judge, withClientClock } from './health/judgement.ts';

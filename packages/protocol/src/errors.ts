@@ -65,6 +65,7 @@ export const failureReasons = [
   'fenced',
   'large-write',
   'redis-port-unavailable',
+  'skipped',
   'unknown-member',
   'unknown-operation',
 ] as const;

@@ -188,6 +188,16 @@ export interface ChangeObserver {
   onReplaced(by: 'restore' | 'snapshot', revision: number): void;
 }
 
+/** An unconditional Redis write that may change nothing but a key's expiry: an EXPIRE, or a SET. */
+export interface Refresh {
+  readonly id: string;
+  /** The encoded value of a SET. */
+  readonly data?: Uint8Array | undefined;
+  /** Null for a SET without an expiry. With `isAbsolute`, a wall clock time. */
+  readonly ttlMs: number | null;
+  readonly isAbsolute?: boolean;
+}
+
 /** Direct access to the local replica. */
 export interface LocalState {
   submitView(query: ViewQuery, timeoutMs: number, target: ReplyTarget): void;
@@ -212,6 +222,11 @@ export interface LocalState {
   hasUntrackedSessions(user: string): boolean;
   /** The policy that covers this ID, as far as this node knows. */
   policyOf(id: string): PolicySettings | undefined;
+  /**
+   * If the local state suggests that a policy lets this write be skipped, confirms that with a linearizable read, and
+   * returns true. The caller must not have proposed the write, and proposes it if this or `done` says false.
+   */
+  trySkip(write: Refresh, done: (isSkipped: boolean) => void): boolean;
   /** Why a key changed at a recent revision, for keyspace notifications. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index and its state machine version. `replicas` counts the followers that certainly have that entry. */

@@ -50,3 +50,9 @@ export function createdInFutureMs(failure: Failure): number | undefined {
   const digits = /^the client id was made (\d+) ms after the cluster's time$/.exec(problem)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
+
+/**
+ * A node's answer to a proxy's write that a policy lets it skip. It is a refusal, because the request ID never enters
+ * the log, so the client must not count on the cluster having seen it. The proxy reports success to its Redis client.
+ */
+export const skippedWrite: Failure = { code: 'NOT_SUPPORTED', problem: 'the write was skipped', reason: 'skipped' };

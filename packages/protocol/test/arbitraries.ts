@@ -123,6 +123,12 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
     ...policyKeys,
     stayDeletedMs: fc.integer({ min: 1, max: 1e8 }),
   }),
+  fc.record({
+    type: fc.constant('set-policy' as const),
+    ...policyKeys,
+    stayDeletedMs: fc.integer({ min: 1, max: 1e8 }),
+    touchAfterPercent: fc.constantFrom(0.5, 1, 50),
+  }),
   fc.record({ type: fc.constant('remove-policy' as const), ...policyKeys }),
   fc.record({
     type: fc.constant('delete-unchanged' as const),

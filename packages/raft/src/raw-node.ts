@@ -14,6 +14,7 @@ import type { TrackerConfig } from './tracker.ts';
 import {
   type ConfChange,
   type ConfState,
+  type Entry,
   type EntryType,
   type HardState,
   type LogIndex,
@@ -199,6 +200,11 @@ export class RawNode {
   /** Reports a snapshot transfer's outcome. Replication to the peer pauses until this call, or until the peer catches up. */
   reportSnapshot(id: NodeId, delivered: boolean): void {
     step(this.#core, createMessage('MsgSnapStatus', this.id, { from: id, reject: !delivered }));
+  }
+
+  /** The entries from `index` on, until they exceed `sizeBytesMax`. Undefined if they were compacted. */
+  entriesFrom(index: LogIndex, sizeBytesMax: number): readonly Entry[] | undefined {
+    return this.#core.log.entries(index, sizeBytesMax);
   }
 
   /** The size of the entries that this leader has appended and not yet applied. */

@@ -29,6 +29,7 @@ import { ReplicatedState } from './state/replicated-state.ts';
 import type { ServedSnapshot } from './state/snapshot-sender.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
 import { RecordedSteps } from './time/recorded-steps.ts';
+import { SkippedWrites } from './writes/skipped-writes.ts';
 import { changesMembers, type SystemCommands } from './writes/system-commands.ts';
 import { Writes } from './writes/writes.ts';
 
@@ -95,7 +96,9 @@ export class Replica {
     });
     this.#maintenance = new Maintenance(parts, core, this.commands, this.#state);
     this.#reads = new Reads(parts, core, this.#state, this.#writes, this.#maintenance, firstContext);
+    const { accesses } = this.#maintenance;
     this.requests = new Requests({
+      skips: new SkippedWrites({ ...core, clock, writes: this.#writes, reads: this.#reads.rounds, accesses }),
       proposals: this.#writes.proposals,
       reads: this.#reads.rounds,
       queries: this.#reads.queries,

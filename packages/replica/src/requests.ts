@@ -8,6 +8,7 @@ import {
   type LocalState,
   type Operation,
   type PolicySettings,
+  type Refresh,
   type ReplyTarget,
   type RequestIdentity,
   type RequestSink,
@@ -22,9 +23,11 @@ import type { Queries } from './reads/queries.ts';
 import type { ReadRounds } from './reads/read-rounds.ts';
 import { RestoreRequests } from './state/restore-requests.ts';
 import type { Proposals } from './writes/proposals.ts';
+import type { SkippedWrites } from './writes/skipped-writes.ts';
 
 export interface RequestsPorts {
   readonly proposals: Proposals;
+  readonly skips: SkippedWrites;
   readonly reads: ReadRounds;
   readonly queries: Queries;
   readonly changes: ChangeReports;
@@ -128,6 +131,15 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
 
   policyOf(id: string): PolicySettings | undefined {
     return this.#ports.machine().policies.policyOf(id)?.settings;
+  }
+
+  trySkip(write: Refresh, done: (isSkipped: boolean) => void): boolean {
+    try {
+      return this.#ports.notReady() === undefined && this.#ports.skips.trySkip(write, done);
+    } catch {
+      // Ignore a damaged record: applying the write reports the damage.
+      return false;
+    }
   }
 
   causeOf(id: string, revision: number): ChangeCause | undefined {

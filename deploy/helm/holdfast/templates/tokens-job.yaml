@@ -47,6 +47,7 @@ spec:
               {{- end }}
               {{- range .Values.policies }}
               holdfast policy set --timeout 5m --db {{ .db | default 0 }}
+              {{- with .touchAfter }} --touch-after {{ . }}{{ end }}
               {{- with .stayDeleted }} --stay-deleted {{ . }}{{ end }} -- {{ include "holdfast.word" .pattern }} &
               wait $!
               {{- end }}

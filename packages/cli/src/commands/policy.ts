@@ -6,7 +6,9 @@ import {
   isRequestError,
   type PolicyInfo,
   type PolicyKeys,
+  type PolicySettings,
   STAY_DELETED_MS_DEFAULT,
+  TOUCH_AFTER_PERCENT_MAX,
 } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient } from '../command.ts';
@@ -22,8 +24,11 @@ interface KeysOptions extends ClusterOptions {
   readonly db?: number;
 }
 
+type TouchAfter = Pick<PolicySettings, 'touchAfterMs' | 'touchAfterPercent'>;
+
 interface SetOptions extends KeysOptions {
   readonly stayDeleted: number;
+  readonly touchAfter?: TouchAfter;
 }
 
 const SET_HELP = `
@@ -32,7 +37,7 @@ cannot be created again after its deletion. Each framework's page in the manual
 gives its pattern.
 
 Examples:
-  holdfast policy set 'sess:*'
+  holdfast policy set 'sess:*' --touch-after 1%
   holdfast policy set 'session:*' --db 2 --stay-deleted 4h`;
 
 export function policyCommand(io: Io): Command {
@@ -48,6 +53,11 @@ export function policyCommand(io: Io): Command {
       new Option('--stay-deleted <duration>', 'how long a deleted key cannot be created again; up to 7d')
         .argParser(durationOption('--stay-deleted', 1))
         .default(STAY_DELETED_MS_DEFAULT, formatDuration(STAY_DELETED_MS_DEFAULT)),
+    )
+    .option(
+      '--touch-after <duration>',
+      'skip a write that only postpones the expiry by less than this; a duration, or a percentage of the TTL such as 1%',
+      parseTouchAfter,
     )
     .addHelpText('after', SET_HELP)
     .action((pattern: string, options: SetOptions) => setPolicy(io, pattern, options));
@@ -67,8 +77,22 @@ export function policyCommand(io: Io): Command {
     .addCommand(remove);
 }
 
+function parseTouchAfter(value: string): TouchAfter {
+  if (!value.endsWith('%')) return { touchAfterMs: durationOption('--touch-after', 1)(value) };
+  const touchAfterPercent = /^\d+(\.\d+)?%$/.test(value) ? Number.parseFloat(value) : 0;
+  if (touchAfterPercent > 0 && touchAfterPercent <= TOUCH_AFTER_PERCENT_MAX) return { touchAfterPercent };
+  const hint = `specify a percentage above 0 and up to ${TOUCH_AFTER_PERCENT_MAX}, such as 1%, or a duration such as 5m`;
+  throw usageError(`--touch-after ${value} is not valid`, hint);
+}
+
+/** As `--touch-after` takes it. Undefined if the policy skips no writes. */
+function formatTouchAfter({ touchAfterMs, touchAfterPercent }: TouchAfter): string | undefined {
+  if (touchAfterPercent !== undefined) return `${touchAfterPercent}%`;
+  return touchAfterMs === undefined ? undefined : formatDuration(touchAfterMs);
+}
+
 function setPolicy(io: Io, pattern: string, options: SetOptions): Promise<void> {
-  const policy = { pattern, db: options.db ?? 0, stayDeletedMs: options.stayDeleted };
+  const policy = { pattern, db: options.db ?? 0, stayDeletedMs: options.stayDeleted, ...options.touchAfter };
   const command = { type: 'set-policy', ...policy } as const;
   checkCommand(command);
   return withClient(io, options, async (client, output) => {
@@ -85,6 +109,9 @@ function setPolicy(io: Io, pattern: string, options: SetOptions): Promise<void> 
     if (output.json) return output.document({ ...policy, replaced: existed, keys, warnings });
     const time = formatDuration(policy.stayDeletedMs);
     output.line(`policy for ${printable(describePolicy(policy))}: deleted keys stay deleted for ${time}`);
+    const touchAfter = formatTouchAfter(policy);
+    if (touchAfter !== undefined)
+      output.line(`writes that only postpone an expiry by less than ${touchAfter} are skipped`);
     if (keys !== null) output.line(describeMatches(keys));
     warnings.forEach(warningsOf(io, options));
   });
@@ -99,14 +126,18 @@ function printPolicies(io: Io, options: ClusterOptions): Promise<void> {
   return withClient(io, options, async (client, output) => {
     const items = await listPolicies(client);
     if (output.json) return output.document({ items });
-    const cellsOf = ({ pattern, db, stayDeletedMs, droppedTotal, lateDropAgeMs }: PolicyInfo): Cell[] => [
+    const cellsOf = ({ pattern, db, stayDeletedMs, droppedTotal, lateDropAgeMs, ...rest }: PolicyInfo): Cell[] => [
       text(pattern),
       text(db),
       { human: formatDuration(stayDeletedMs), plain: `${stayDeletedMs}` },
       text(droppedTotal),
       output.time(lateDropAgeMs === null ? null : output.nowMs - lateDropAgeMs),
+      text(formatTouchAfter(rest) ?? null),
     ];
-    output.table(['PATTERN', 'DB', 'STAY DELETED', 'DROPPED WRITES', 'LAST LATE DROP'], items.map(cellsOf));
+    output.table(
+      ['PATTERN', 'DB', 'STAY DELETED', 'DROPPED WRITES', 'LAST LATE DROP', 'TOUCH AFTER'],
+      items.map(cellsOf),
+    );
   });
 }
 

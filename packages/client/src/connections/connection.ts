@@ -254,6 +254,8 @@ export class Connection {
   send(requests: readonly OpenRequest[]): void {
     const nowMs = this.#clock.monotonicMs();
     if (requests[0]?.isWrite === true) this.#arrivals?.confirm(nowMs);
+    // A write that fences an abandoned one must enter the log, so the node may not skip it.
+    const marksAttempts = this.welcome.extensions?.firstAttempts === true && !this.identity.hasUnfencedWrite;
     let wire: WireRequest[] = [];
     let bytes = 0;
     for (const request of requests) {
@@ -287,6 +289,7 @@ export class Connection {
         sequence: request.sequence,
         lowestUnanswered: request.lowestUnanswered,
         arriveByMs: this.#arrivals?.onSend(request, nowMs),
+        isFirstAttempt: marksAttempts && request.sender !== undefined && request.attempts === 1,
         body,
       });
     }

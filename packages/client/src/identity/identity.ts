@@ -55,6 +55,8 @@ export interface Identity {
   confirm(watermark: number): void;
   /** Whether a write is below the lowest unanswered number, but the cluster may not know that yet. */
   isUnconfirmed(sequence: number): boolean;
+  /** Whether the cluster may still apply a write that was abandoned. */
+  readonly hasUnfencedWrite: boolean;
   /**
    * Called when a write is refused as OVERLOADED, which may mean that the cluster's response cache is full.
    * @param lowestUnanswered the value that the refused write carried
@@ -82,6 +84,7 @@ export class ClientIdentity implements Identity {
   #next = 1;
   #lowest = 1;
   #confirmed = 1;
+  #lastAbandoned = 0;
   /** Indexed by sequence number modulo the window size. */
   readonly #states = new Uint8Array(limits.clientWindow);
   readonly #cachedBytes = new Uint32Array(limits.clientWindow);
@@ -117,6 +120,7 @@ export class ClientIdentity implements Identity {
   }
 
   abandon(sequence: number): void {
+    this.#lastAbandoned = Math.max(this.#lastAbandoned, sequence);
     if (!this.#isInWindow(sequence)) return;
     const at = sequence % limits.clientWindow;
     const state = this.#states[at];
@@ -140,6 +144,10 @@ export class ClientIdentity implements Identity {
   isUnconfirmed(sequence: number): boolean {
     // Whoever sends a request ID carries a watermark within one window of it, so older writes need no confirmation.
     return sequence < this.#lowest && sequence >= Math.max(this.#confirmed, this.#lowest - limits.clientWindow);
+  }
+
+  get hasUnfencedWrite(): boolean {
+    return this.#lastAbandoned >= this.#confirmed;
   }
 
   refused(lowestUnanswered: number): void {
@@ -181,6 +189,7 @@ export class ClientIdentity implements Identity {
 export class EarlierIdentity implements Identity {
   readonly clientId: Uint8Array;
   createdMs: number | undefined;
+  readonly hasUnfencedWrite = true;
 
   constructor({ clientId, createdMs }: RequestId) {
     this.clientId = clientId;

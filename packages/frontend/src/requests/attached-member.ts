@@ -31,6 +31,7 @@ const noState: AttachedMember['state'] = {
   storedBytes: () => 0,
   hasUntrackedSessions: () => false,
   policyOf: () => undefined,
+  trySkip: () => false,
   causeOf: () => undefined,
   committed: () => ({ index: 0, version: 0, replicas: 0 }),
   wallOffsetMs: () => 0,

@@ -16,6 +16,8 @@ const loggedFields: ReadonlySet<string> = new Set([
   'prefix',
   'pattern',
   'stayDeletedMs',
+  'touchAfterMs',
+  'touchAfterPercent',
   'db',
   'validMs',
   'sessionsMax',

@@ -13,6 +13,7 @@ import {
   type ReplyTarget,
   RequestError,
   type RequestIdentity,
+  type RequestOf,
   timeouts,
   type WireRequest,
   type WriteSender,
@@ -138,8 +139,24 @@ export class NativeRequest {
     const { command } = write;
     const translated = isProxyRequest(command) ? this.#proxies.commandOf(this.#client.principal, command) : undefined;
     if (translated instanceof Promise)
-      translated.then((given) => this.#takeTurn(write, given)).catch((error) => this.#fail(failureOf(error)));
-    else this.#takeTurn(write, translated);
+      translated.then((given) => this.#skipOrWrite(write, given)).catch((error) => this.#fail(failureOf(error)));
+    else this.#skipOrWrite(write, translated);
+  }
+
+  /** A retry is never skipped, because its first attempt could then be applied after the reply. */
+  #skipOrWrite(write: ReceivedWrite, translated: ProxiedCommand | undefined): void {
+    const { command, sender } = write;
+    const refresh = command.type === 'store' && isPlainStore(command) ? command : translated?.refresh;
+    const done = (isSkipped: boolean): void => {
+      try {
+        if (isSkipped) this.#submission.skip(this.#wire.number);
+        else this.#takeTurn(write, translated);
+      } catch (error) {
+        this.#fail(failureOf(error));
+      }
+    };
+    const maySkip = this.#wire.isFirstAttempt === true && sender !== undefined && refresh !== undefined;
+    if (!maySkip || !this.#ports.member.state.trySkip(refresh, done)) this.#takeTurn(write, translated);
   }
 
   /** @param translated the command to propose in place of the one that was received */
@@ -204,4 +221,9 @@ export class NativeRequest {
   #fail(failure: Failure): void {
     this.#submission.fail(this.#wire.number, failure);
   }
+}
+
+/** Whether this is the `store` that a proxy sends for a plain SET. */
+function isPlainStore({ user, tags, lifetimeMs, ifAbsent, ifRevision, keepTtl }: RequestOf<'store'>): boolean {
+  return user === null && tags.length === 0 && lifetimeMs === null && !ifAbsent && ifRevision === null && !keepTtl;
 }

@@ -7,6 +7,7 @@ import type {
   Operation,
   ProxyQuery,
   ProxyWrite,
+  Refresh,
   RefreshCommand,
   ReplyTarget,
 } from '@holdfast/protocol';
@@ -36,6 +37,8 @@ interface RunKind {
 
 export type ProxiedCommand = RedisCommand & {
   readonly runKind?: RunKind | undefined;
+  /** Set if a policy may let the command be skipped. */
+  readonly refresh?: Refresh | undefined;
   readonly onFailure?: (failure: Failure) => void;
 };
 

@@ -13,6 +13,7 @@ import {
   type ReplyTarget,
   type Request,
   type RequestOf,
+  skippedWrite,
   type ViewQuery,
   type WriteSender,
 } from '@holdfast/protocol';
@@ -124,6 +125,12 @@ export class Submission implements ReplyTarget, MeteredRequest {
     if (this.start !== undefined) this.sentBytes = dataBytes(operation, response);
     this.#end(this.failureIn?.(response));
     this.#target.reply(number, operation, redact(this.principal, operation, response));
+  }
+
+  /** Counts a write that a policy has skipped as a success. */
+  skip(number: number): void {
+    this.#end(undefined);
+    this.#target.fail(number, skippedWrite);
   }
 
   fail(number: number, given: Failure): void {

@@ -130,13 +130,17 @@ const reporter = object({
   links: is(listOf(link), 'The members that it is connected to'),
 } satisfies Record<keyof Reporter, Schema>);
 
+type TouchAfter = 'touchAfterMs' | 'touchAfterPercent';
+
 const policy = object({
   pattern: is(text, 'Redis glob pattern of the keys'),
   db: is(integer, 'Redis database of the keys'),
   stayDeletedMs: is(integer, 'How long a deleted key cannot be created again'),
+  'touchAfterMs?': is(integer, 'A write that only postpones an expiry by less than this is skipped'),
+  'touchAfterPercent?': is(number, 'The same, as a percentage of the TTL'),
   droppedTotal: is(integer, 'Writes that had no effect, because their key was deleted'),
   lateDropAgeMs: maybe(number, 'Time since a write was last dropped long after the deletion of its key'),
-} satisfies Record<keyof PolicyInfo, Schema>);
+} satisfies Record<Exclude<keyof PolicyInfo, TouchAfter> | `${TouchAfter}?`, Schema>);
 
 export const overview = object({
   atMs: is(number, 'Time of this report, in Unix milliseconds'),

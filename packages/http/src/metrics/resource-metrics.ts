@@ -1,6 +1,6 @@
 /** The memory budget, connection limits, quotas and policies. */
-import type { ListenerCounts, MemoryMeter, MemoryStep } from '@holdfast/monitoring';
-import type { PolicyInfo, QuotaInfo } from '@holdfast/protocol';
+import type { ListenerCounts, MemoryMeter, MemoryStep, PolicyGauges } from '@holdfast/monitoring';
+import type { QuotaInfo } from '@holdfast/protocol';
 import { counter, type Metric, metric, nodeGauge, type Reading, sample } from './metric.ts';
 
 const memorySteps: readonly MemoryStep[] = ['ok', 'shrinking-caches', 'disconnecting-clients', 'refusing-writes'];
@@ -57,6 +57,12 @@ export const resourceMetrics: readonly Metric[] = [
     ({ droppedTotal }) => droppedTotal,
   ),
   policies(
+    'holdfast_policy_skipped_writes_total',
+    'counter',
+    "Writes that this node skipped under a policy's --touch-after.",
+    ({ skippedTotal }) => skippedTotal,
+  ),
+  policies(
     'holdfast_policy_late_drop_age_seconds',
     'gauge',
     'Time since a policy last dropped a write long after the deletion of its key.',
@@ -90,7 +96,7 @@ function policies(
   name: string,
   type: Metric['type'],
   help: string,
-  read: (policy: PolicyInfo) => number | undefined,
+  read: (policy: PolicyGauges) => number | undefined,
 ): Metric {
   return metric(type, name, help, ({ gauges }) =>
     gauges.member?.policies.flatMap((policy) => sample(read(policy), { pattern: policy.pattern, db: policy.db })),

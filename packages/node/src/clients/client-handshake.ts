@@ -136,6 +136,7 @@ export class ClientHandshake {
           ...(extensions.proxy !== undefined && {
             cancelFrames: true,
             batchedGets: true,
+            firstAttempts: true,
             proxySettings: true,
             clockMs,
           }),

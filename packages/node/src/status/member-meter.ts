@@ -54,6 +54,7 @@ export class MemberMeter {
   gauges(): MemberGauges {
     const { self, replica, view, clients, backupStatus, backupEveryMs, isServing, isPeerConnected } = this.#ports;
     const { connections, openRequests, waitingReplyBytes } = clients;
+    const { policies } = replica.machine;
     const { items } = view.members();
     const voters = items.filter(({ role }) => role === 'voter');
     const isUp = (id: NodeId) => id === self.nodeId || isPeerConnected(id);
@@ -74,7 +75,9 @@ export class MemberMeter {
       clockErrorMs: this.#clockErrorMs(),
       tokens: tokenLifetimes(replica, this.#ports.clock),
       quotas: replica.machine.quotas.list(),
-      policies: replica.machine.policies.list(replica.clusterClock.nowMs()),
+      policies: policies
+        .list(replica.clusterClock.nowMs())
+        .map((policy, at) => ({ ...policy, skippedTotal: policies.all[at]?.skippedTotal ?? 0 })),
       peers: [...this.#newestOfNames.values()].map((member) => this.#peer(member)),
     };
   }

@@ -39,6 +39,8 @@ export const FRAME_HEAD_BYTES = 4;
 export const REQUEST_HEAD_BYTES = 29;
 /** In a `timed-requests` frame, an f64 follows: `arriveByMs`, or infinity. */
 const TIMED_HEAD_BYTES = REQUEST_HEAD_BYTES + 8;
+/** Added to the timeout of a request that has `isFirstAttempt`. */
+const FIRST_ATTEMPT = 3 * 2 ** 30;
 /** Bytes of a reply in a frame besides its body: number u32, status u8, body length u32. */
 export const REPLY_HEAD_BYTES = 9;
 
@@ -73,7 +75,7 @@ export function encodeRequestFrame(requests: readonly WireRequest[]): Uint8Array
     const { view, at } = writer.head();
     view.setUint32(at, request.number);
     view.setUint8(at + 4, request.operationCode);
-    view.setUint32(at + 5, request.timeoutMs);
+    view.setUint32(at + 5, request.timeoutMs + (request.isFirstAttempt ? FIRST_ATTEMPT : 0));
     view.setFloat64(at + 9, request.sequence);
     view.setFloat64(at + 17, request.lowestUnanswered);
     view.setUint32(at + 25, request.body.length);
@@ -103,13 +105,16 @@ export function decodeRequestFrame(frame: Uint8Array): WireRequest[] {
     if (!isCount(sequence) || !isCount(lowestUnanswered) || lowestUnanswered > sequence) {
       throw malformed('the request frame', 'its sequence numbers are wrong');
     }
+    const timeout = view.getUint32(at + 5);
+    const isFirstAttempt = timeout >= FIRST_ATTEMPT && timeout - FIRST_ATTEMPT <= limits.timeoutMsMax;
     requests.push({
       number: view.getUint32(at),
       operationCode: view.getUint8(at + 4),
-      timeoutMs: view.getUint32(at + 5),
+      timeoutMs: isFirstAttempt ? timeout - FIRST_ATTEMPT : timeout,
       sequence,
       lowestUnanswered,
       arriveByMs: isTimed ? view.getFloat64(at + 29) : undefined,
+      isFirstAttempt: isFirstAttempt || undefined,
       body: frame.subarray(bodyFrom, bodyFrom + bodyBytes),
     });
     at = bodyFrom + bodyBytes;

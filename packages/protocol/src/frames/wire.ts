@@ -28,6 +28,8 @@ export interface WireRequest {
   readonly lowestUnanswered: number;
   /** A write that is read after this time, on the node's clock, waits for `confirm`. Only for a node that sent `clockMs`. */
   readonly arriveByMs?: number | undefined;
+  /** No other copy of this write was sent, so a policy may skip it. Only for a node that sent `firstAttempts`. */
+  readonly isFirstAttempt?: boolean | undefined;
   readonly body: Uint8Array;
 }
 

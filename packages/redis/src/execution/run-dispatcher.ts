@@ -26,6 +26,7 @@ import {
   replyErrorOf,
   Unavailable,
 } from './problems.ts';
+import { isSkipped, refreshOf, skipped } from './refreshes.ts';
 import { writeEffects } from './requests.ts';
 import { type SlowRuns, scriptOf } from './slow-runs.ts';
 import { recordOversizedScripts } from './slow-units.ts';
@@ -70,7 +71,14 @@ export class RunDispatcher {
     const run = this.#cluster.withEventsFirst?.(given) ?? given;
     const { units } = run;
     if (units.every(isRead)) this.#cluster.read(run, this.#readPorts);
-    else this.#write(run);
+    else if (!this.#trySkip(run)) this.#write(run);
+  }
+
+  #trySkip(run: Run): boolean {
+    const { state, isForwarding } = run.requester.service;
+    const refresh = isForwarding ? undefined : refreshOf(run.units);
+    if (refresh === undefined) return false;
+    return state.trySkip(refresh, (isSkipped) => (isSkipped ? run.done(skipped(run.units)) : this.#write(run)));
   }
 
   readonly #hasScript = ({ calls }: Unit): boolean => calls.some(this.#cluster.mayRunScript);
@@ -87,7 +95,7 @@ export class RunDispatcher {
         run.done(outcomes);
       };
       const fail = (error: unknown): void => {
-        if (stores?.length === 1 || !isOwnFault(error)) done(failed(units, error));
+        if (stores?.length === 1 || !isOwnFault(error) || isSkipped(error)) done(failed(units, error));
         else {
           // The direct write was refused, so let the leader execute the commands, which gives each its own reply.
           finish();
@@ -247,7 +255,9 @@ export async function executeOnLeader(
   }
 }
 
+/** The replies to commands whose request has failed, or which a node has told this proxy that it skipped. */
 export function failed(units: readonly Unit[], error: unknown): Outcome[] {
+  if (isSkipped(error)) return skipped(units);
   const [ofRead, ofWrite] = [replyErrorOf(error, true), replyErrorOf(error, false)];
   return units.map((unit) => ({ reply: isRead(unit) ? ofRead : ofWrite }));
 }

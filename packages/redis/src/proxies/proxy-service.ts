@@ -38,6 +38,7 @@ import { encodeInput, encodeOutput } from '../execution/codec.ts';
 import type { ExecutionEnvironment } from '../execution/keyspace.ts';
 import { readLocally } from '../execution/local-reads.ts';
 import { restoreScripts } from '../execution/omitted-scripts.ts';
+import { refreshOf } from '../execution/refreshes.ts';
 import { scriptOf } from '../execution/slow-runs.ts';
 import { describeCalls, isScriptBySha, namesScript, recordOversizedScripts } from '../execution/slow-units.ts';
 import { afterNotice, isSlowToDecode } from '../execution/stalls.ts';
@@ -78,7 +79,7 @@ export class ProxyService implements ProxyHandler {
     // Refuse with a retryable error, because the cluster may have an upgrade that this node has not yet applied.
     if (this.#requests.state.committed().version < sinceVersion.proxies) throw new RequestError(notUpgraded);
     const effects = { type: 'effects', revision: null, causes: [], output: noOutput } as const;
-    if (write.type === 'redis-expire') return { type: 'refresh', id: write.id, ttlMs: write.ttlMs };
+    if (write.type === 'redis-expire') return { type: 'refresh', id: write.id, ttlMs: write.ttlMs, refresh: write };
     if (write.type === 'redis-set') return { ...effects, operations: storesOf(write) };
     if (write.type === 'redis-flush') {
       const { ids } = write;
@@ -275,6 +276,7 @@ function executing(principal: Principal, units: readonly Unit[]): ProxiedCommand
     reads: units.filter(isRead).length,
     input,
     runKind,
+    refresh: refreshOf(units),
   } as const;
   // After a batch is refused as too large, the proxy sends its first command alone.
   if (script === undefined || units.length > 1) return command;

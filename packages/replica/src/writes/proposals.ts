@@ -97,6 +97,12 @@ export class Proposals {
     return this.#pending.sizeBytes;
   }
 
+  /** The accepted commands that have no outcome yet. */
+  *pendingCommands(): Generator<BatchCommand> {
+    for (const batches of [this.#queue, this.#inFlight.values()]) for (const { commands } of batches) yield* commands;
+    for (const { command } of this.#postponed) yield command;
+  }
+
   /** Queues one command, whose outcome goes to `target`. Refuses it at once if too many writes are pending. */
   submit(
     identity: RequestIdentity | undefined,

@@ -160,6 +160,11 @@ export class Sequencer {
     return this.#ports.clusterClock.nowMs() > expiresAtMs;
   }
 
+  /** The batches that wait to enter the log. */
+  *heldPayloads(): Generator<Uint8Array> {
+    for (const held of [this.#requests, this.#others]) for (const { payload } of held.values()) yield payload;
+  }
+
   #hold(payload: Uint8Array): void {
     const { originNode, originIncarnation, batchNumber, timeMs: expiresAtMs } = decodeBatchHeader(payload);
     const key = `${originNode}:${originIncarnation}:${batchNumber}`;

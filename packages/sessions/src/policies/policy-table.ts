@@ -20,11 +20,21 @@ export class Policy {
   droppedTotal = 0;
   /** The log time of the last late drop. */
   lateDropAt: number | null = null;
+  /** The writes that this node has skipped. It is not replicated, because a skipped write logs nothing. */
+  skippedTotal = 0;
 
   /** @throws {RequestError} VALIDATION or TOO_LARGE for the pattern */
-  constructor({ pattern, db, stayDeletedMs }: PolicySettings) {
-    this.settings = { pattern, db, stayDeletedMs };
+  constructor({ pattern, db, stayDeletedMs, touchAfterMs, touchAfterPercent }: PolicySettings) {
+    this.settings = {
+      ...{ pattern, db, stayDeletedMs },
+      ...(touchAfterMs !== undefined && { touchAfterMs }),
+      ...(touchAfterPercent !== undefined && { touchAfterPercent }),
+    };
     this.keys = new KeyPattern(pattern, db);
+  }
+
+  countSkip(): void {
+    this.skippedTotal += 1;
   }
 
   countDrop(deletedAt: number, timeMs: number): void {
@@ -85,6 +95,7 @@ export class PolicyTable {
     if (existing === undefined && this.#policies.length >= POLICIES_MAX)
       throw invalid(`the limit of ${POLICIES_MAX} policies is reached`, 'remove unused ones: holdfast policy remove');
     policy.droppedTotal = existing?.droppedTotal ?? 0;
+    policy.skippedTotal = existing?.skippedTotal ?? 0;
     policy.lateDropAt = existing?.lateDropAt ?? null;
     this.#policies = [...this.#policies.filter((each) => each !== existing), policy].sort(byPrecedence);
     return existing !== undefined;

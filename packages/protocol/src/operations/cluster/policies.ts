@@ -1,7 +1,19 @@
 /** A policy declares that the keys which match a pattern are sessions, whose deletion is final. */
 
 import { formatDuration } from '@holdfast/base';
-import { boolean, each, integer, integerOrNull, members, nested, request, response, text } from '../../bytes/parts.ts';
+import {
+  boolean,
+  each,
+  integer,
+  integerOrNull,
+  members,
+  nested,
+  optional,
+  request,
+  response,
+  single,
+  text,
+} from '../../bytes/parts.ts';
 import { type Failure, invalid } from '../../errors.ts';
 import { KeyPattern } from '../../keys/key-pattern.ts';
 import { sinceVersion } from '../../machine-versions.ts';
@@ -12,6 +24,8 @@ export const POLICIES_MAX = 32;
 export const STAY_DELETED_MS_DEFAULT = 3_600_000;
 /** As long as the tombstone of a deleted session is kept. */
 export const STAY_DELETED_MS_MAX = 7 * 86_400_000;
+/** A write that postpones the expiry by this much of the TTL is never skipped, so that a key in use does not expire. */
+export const TOUCH_AFTER_PERCENT_MAX = 50;
 
 /** The keys of a policy. No two policies have the same. */
 export interface PolicyKeys {
@@ -23,6 +37,12 @@ export interface PolicyKeys {
 export interface PolicySettings extends PolicyKeys {
   /** For how long after its deletion a key cannot be created again. */
   readonly stayDeletedMs: number;
+  /**
+   * A Redis write that would only postpone a key's expiry by less than this time, or this percentage of its TTL, is
+   * skipped. At most one of the two is set. By default, no write is skipped.
+   */
+  readonly touchAfterMs?: number | undefined;
+  readonly touchAfterPercent?: number | undefined;
 }
 
 export interface PolicyInfo extends PolicySettings {
@@ -45,7 +65,12 @@ export interface RemovePolicyCommand extends PolicyKeys {
 }
 
 const keyParts = { pattern: text, db: integer };
-const settingParts = { ...keyParts, stayDeletedMs: integer };
+const settingParts = {
+  ...keyParts,
+  stayDeletedMs: integer,
+  touchAfterMs: optional(integerOrNull),
+  touchAfterPercent: optional(single((from, name) => (from.skipNull() ? null : from.number(name)))),
+};
 export const policySettingsPart = members<PolicySettings>(settingParts);
 
 const policyChange = {
@@ -58,9 +83,18 @@ const policyChange = {
 } as const;
 
 /** @throws {RequestError} VALIDATION, TOO_LARGE */
-export function checkPolicy({ pattern, db, stayDeletedMs }: PolicySettings): void {
+export function checkPolicy({ pattern, db, stayDeletedMs, touchAfterMs, touchAfterPercent }: PolicySettings): void {
   checkScope(null, db);
   new KeyPattern(pattern, db);
+  const isTime = touchAfterMs === undefined || (Number.isSafeInteger(touchAfterMs) && touchAfterMs > 0);
+  const isShare =
+    touchAfterPercent === undefined ||
+    (touchAfterMs === undefined && touchAfterPercent > 0 && touchAfterPercent <= TOUCH_AFTER_PERCENT_MAX);
+  if (!isTime || !isShare)
+    throw invalid(
+      'touch-after is out of range',
+      `use a time above 0, or a percentage up to ${TOUCH_AFTER_PERCENT_MAX}`,
+    );
   if (Number.isSafeInteger(stayDeletedMs) && stayDeletedMs > 0 && stayDeletedMs <= STAY_DELETED_MS_MAX) return;
   throw invalid(
     `the time for which keys stay deleted is ${stayDeletedMs} ms`,

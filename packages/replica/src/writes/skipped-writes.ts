@@ -1,0 +1,128 @@
+/**
+ * Most web requests save their session unchanged, only to postpone its expiry. If the key's policy has `touchAfter`, and
+ * the expiry would move by less than that, a linearizable read answers the write, and nothing is logged.
+ *
+ * The local state predicts the result, so a write that changes something waits for no read. A skipped write takes effect
+ * at its read. It could therefore be overtaken by an earlier write that is still pending, as one that its client has
+ * abandoned, so it is proposed behind any pending write that names its key.
+ */
+import { Threshold } from '@holdfast/base';
+import {
+  type BatchCommand,
+  databaseOf,
+  decodeBatch,
+  keyOf,
+  operationCodes,
+  type PolicySettings,
+  type Refresh,
+  TOUCH_AFTER_PERCENT_MAX,
+  type ViewQuery,
+} from '@holdfast/protocol';
+import { isLive, type SessionRecord } from '@holdfast/sessions';
+import type { Core } from '../core.ts';
+import type { ReadCounter } from '../maintenance/read-counter.ts';
+import type { ReadRounds } from '../reads/read-rounds.ts';
+import type { Clock } from '../time/clock.ts';
+import type { Writes } from './writes.ts';
+
+/** If the read takes longer, as in an election, the write is proposed after all. */
+const readMs = new Threshold('replica.skipReadMs', 250, [1, 20]);
+/** With more pending bytes than this to search, nothing is skipped. */
+const searchedBytes = new Threshold('replica.skipSearchedBytes', 262_144, [64, 2_048]);
+/** Only the end of a key is searched for, which its ID shares. A chance match merely costs a write. */
+const SEARCHED_KEY_BYTES = 32;
+
+interface SkippedWritesPorts extends Core {
+  readonly clock: Clock;
+  readonly writes: Writes;
+  readonly reads: ReadRounds;
+  readonly accesses: ReadCounter;
+}
+
+export class SkippedWrites {
+  readonly #ports: SkippedWritesPorts;
+
+  constructor(ports: SkippedWritesPorts) {
+    this.#ports = ports;
+  }
+
+  trySkip(write: Refresh, done: (isSkipped: boolean) => void): boolean {
+    const { machine, clusterClock, clock, reads, accesses } = this.#ports;
+    if (this.#unchangedRecord(write, Math.max(clusterClock.nowMs(), machine().logTimeMs)) === undefined) return false;
+    let isSkipped = false;
+    const read: ViewQuery['read'] = ({ nowMs }) => {
+      const record = this.#unchangedRecord(write, nowMs);
+      if (record === undefined) return {};
+      isSkipped = true;
+      accesses.see(record, nowMs);
+      machine().policies.policyOf(write.id)?.countSkip();
+      return {};
+    };
+    const fail = (): void => {
+      readMs.hits += 1;
+      done(false);
+    };
+    reads.submit({
+      query: { type: 'view', stale: false, commands: 0, ids: [write.id], read },
+      deadlineMs: clock.monotonicMs() + readMs.value,
+      target: { reply: () => done(isSkipped), fail },
+      number: 0,
+    });
+    return true;
+  }
+
+  /** The key's session, if the write can be skipped at this log time. */
+  #unchangedRecord({ id, data, ttlMs, isAbsolute }: Refresh, nowMs: number): SessionRecord | undefined {
+    const machine = this.#ports.machine();
+    const policy = machine.policies.policyOf(id)?.settings;
+    if (policy === undefined || (policy.touchAfterMs ?? policy.touchAfterPercent) === undefined) return undefined;
+    const record = machine.get(id);
+    if (record === undefined || !isLive(record, nowMs) || record.lifetimeMs !== null) return undefined;
+    if (data !== undefined && !holds(record, data)) return undefined;
+    const leftMs = ttlMs !== null && isAbsolute === true ? ttlMs - machine.wallOffsetMs - nowMs : ttlMs;
+    return keepsExpiry(record, leftMs, nowMs, policy) && !this.#mayBePending(id) ? record : undefined;
+  }
+
+  /** Searches the pending commands for the key's bytes, which is much cheaper than decoding them. */
+  #mayBePending(id: string): boolean {
+    const { raft, machine, writes } = this.#ports;
+    const from = machine().appliedIndex + 1;
+    const entries = raft.entriesFrom(from, searchedBytes.value) ?? [];
+    const key = keyOf(databaseOf(id), id)?.subarray(-SEARCHED_KEY_BYTES);
+    // A binary key has other bytes in its ID than in a Redis command.
+    if (key === undefined || !Buffer.from(id).includes(key) || from + entries.length <= raft.lastIndex) return true;
+    const payloads = entries.flatMap(({ type, data }) => (type === 'EntryNormal' && data.length > 0 ? [data] : []));
+    let sizeBytes = 0;
+    for (const { operationCode, body } of commandsOf(payloads, writes)) {
+      sizeBytes += body.length;
+      if (searchedBytes.isExceededBy(sizeBytes)) return true;
+      const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
+      if (operationCode !== operationCodes.access && bytes.includes(key)) return true;
+    }
+    return false;
+  }
+}
+
+/** The commands of these log entries, and those that wait on this node to enter the log. */
+function* commandsOf(payloads: readonly Uint8Array[], { sequencer, proposals }: Writes): Generator<BatchCommand> {
+  for (const payload of payloads) yield* decodeBatch(payload).commands;
+  for (const payload of sequencer.heldPayloads()) yield* decodeBatch(payload).commands;
+  yield* proposals.pendingCommands();
+}
+
+/** Whether a SET of this value would change neither the data nor the tags. */
+function holds(record: SessionRecord, data: Uint8Array): boolean {
+  if (record.collectionBytes > 0 || record.tags.length > 0 || record.sizeBytes !== data.length) return false;
+  return Buffer.compare(record.data, data) === 0;
+}
+
+/** Whether a new TTL would postpone the expiry by less than the policy allows, or not at all. */
+function keepsExpiry(record: SessionRecord, ttlMs: number | null, nowMs: number, policy: PolicySettings): boolean {
+  if (ttlMs === null || record.ttlMs === null || record.expiresAt === null)
+    return ttlMs === null && record.expiresAt === null;
+  const { touchAfterMs = Number.POSITIVE_INFINITY, touchAfterPercent = TOUCH_AFTER_PERCENT_MAX } = policy;
+  const allowedMs = Math.min(touchAfterMs, (ttlMs * touchAfterPercent) / 100);
+  const postponedMs = nowMs + ttlMs - record.expiresAt;
+  // A native touch restarts the stored TTL, so that must stay nearly the same too.
+  return postponedMs >= 0 && postponedMs < allowedMs && Math.abs(ttlMs - record.ttlMs) < allowedMs;
+}
