@@ -125,6 +125,10 @@ describe('a simulated cluster under all faults', function () {
     );
   });
 
+  it('skips unchanged refreshes, also through a proxy', async () => {
+    await checkUntil({ workload: 'refreshes', nodes: 3, proxies: 1, seconds: 2, faults: [] }, { skippedWrites: 50 });
+  });
+
   it("keeps the stores' guarantees, and replays their calls exactly", async () => {
     const options = { workload: 'stores', nodes: 1, seconds: 16, faults: ['kill'], faultEveryMs: 5_000 } as const;
     await checkUntil(options, { storeCalls: 2_000, failedStoreCalls: 100 });

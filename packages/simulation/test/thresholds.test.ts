@@ -121,6 +121,8 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.getBatchBytes': BATCHED_GETS,
   'proxy.unbatchedReadBytes': { workload: 'strings', nodes: 1, proxies: 1 },
   'proxy.orphanAfterMs': { workload: 'strings', nodes: 1, proxies: 1 },
+  'replica.skipReadMs': { workload: 'refreshes', faults: ['delay'] },
+  'replica.skipSearchedBytes': { workload: 'refreshes' },
   'replica.readsAwaitingTimeMax': { workload: 'reads', nodes: 1 },
 };
 

@@ -278,6 +278,15 @@ const focuses: readonly Focus[] = [
     faultEveryMs: 500,
     fixed: { ...quick(60), firstVersion: sinceVersion.policies - 1 },
   },
+  {
+    ...three,
+    workload: 'refreshes',
+    companions: [],
+    proxies: 2,
+    faults: ['slow-disk', 'stream-reset', 'clog'],
+    faultEveryMs: 700,
+    someThresholds: ['replica.skipReadMs'],
+  },
   { ...alone, ...policies, faults: ['lost-quorum'], fixed: small(100) },
   {
     ...alone,

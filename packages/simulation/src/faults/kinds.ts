@@ -111,6 +111,7 @@ const presets = [
   'callers',
   'scripts',
   'policies',
+  'refreshes',
 ] as const;
 type Preset = (typeof presets)[number];
 /** All client workloads. The presets select parts of the mixed workload. The others run beside it, with their own checks. */

@@ -248,7 +248,9 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     companions: focus.companions ?? companions,
     entries: (isPreset(workload) ? 450 : 150) / Math.max(2, nodes),
     hasPolicies:
-      workload === 'policies' || new Random(seed, 'policies').chance(workload === 'restores' ? 0.5 : POLICY_CHANCE),
+      workload === 'policies' ||
+      workload === 'refreshes' ||
+      new Random(seed, 'policies').chance(workload === 'restores' ? 0.5 : POLICY_CHANCE),
     redis: true,
     proxies,
     proxyShare: focus.proxies === undefined ? routes.pick([0.4, 0.8]) : 0.85,

@@ -39,8 +39,15 @@ export interface Caller {
 export function beginWindow(world: World): () => Window {
   const { leader, model } = world;
   const from = model.history.position;
-  const isLeading = leader?.incarnation.isAlive && !leader.incarnation.isPaused && leader.replica.raft.isLeader;
-  const clusterTimeMs = isLeading ? leader.replica.clusterClock.nowMs() : 0;
-  // After a leader change, drop the lower bound on time, because the new leader's clock may be behind.
-  return () => ({ from, to: model.history.position, earliestMs: world.leader === leader ? clusterTimeMs : 0 });
+  const clusterTimeMs = (): number | undefined =>
+    leader?.incarnation.isAlive && !leader.incarnation.isPaused && leader.replica.raft.isLeader
+      ? leader.replica.clusterClock.nowMs()
+      : undefined;
+  const earliestMs = clusterTimeMs() ?? 0;
+  return () => {
+    const to = model.history.position;
+    // After a leader change, drop the bounds on time, because the leaders' clocks may differ.
+    if (world.leader !== leader) return { from, to, earliestMs: 0 };
+    return { from, to, earliestMs, latestMs: clusterTimeMs() ?? Number.POSITIVE_INFINITY };
+  };
 }

@@ -27,6 +27,7 @@ import { PolicyOperator } from './policy-operator.ts';
 import { drawShape } from './presets.ts';
 import { RecordedCaller } from './recorded-caller.ts';
 import { RedisCaller } from './redis-caller.ts';
+import { runRefreshes } from './refreshes.ts';
 import { SessionCaller } from './session-caller.ts';
 import { drawHabits, type Shape } from './shape.ts';
 import { runVisitors } from './visitors.ts';
@@ -115,6 +116,7 @@ export class Mix implements Scenario {
       this.#policies?.run(isOver),
       this.#world.profile.workload === 'policies' &&
         runVisitors(this.#portsOf(this.#machines, root, 'visitor'), isOver),
+      this.#world.profile.workload === 'refreshes' && runRefreshes(this.#portsOf(this.#machines, root, 'page'), isOver),
     ]);
     await Promise.all(this.#readBacks);
   }

@@ -13,6 +13,12 @@ const widePatterns = ['a/*', '[ab]/*', '[ab]/*'];
 const patterns = [...widePatterns, 'b/*', 'a/?', '[a-b]/*[^1]', 'a\\/1*'];
 /** Most end during the run, because few writes succeed once the workload's few keys are all deleted. */
 const stayDeletedMs = [20, 150, 600, 600, 2_500, 2_500, 3_600_000];
+const touchAfters = [
+  { touchAfterPercent: 1 },
+  { touchAfterPercent: 50 },
+  { touchAfterMs: 150 },
+  { touchAfterMs: 1_000 },
+];
 const CHANGES_PER_RUN = 6;
 const RETRY_MS = 100;
 
@@ -32,12 +38,13 @@ export class PolicyOperator {
     const { scheduler, model, profile } = this.#world;
     const random = this.#random;
     const client = new WorkloadClient(this.#world, this.#machines, 2);
-    if (profile.workload === 'policies')
+    if (profile.workload === 'policies' || profile.workload === 'refreshes')
       await client.submit({
         type: 'set-policy',
         pattern: `${VISITOR_PREFIX}*`,
         db: 0,
         stayDeletedMs: tombstoneRetention.value,
+        ...random.pick(touchAfters),
       });
     for (let dueMs = 0; !isOver(); await scheduler.sleep(RETRY_MS)) {
       if (scheduler.nowMs < dueMs) continue;
@@ -51,7 +58,13 @@ export class PolicyOperator {
       const keptMs = Math.min(random.pick(stayDeletedMs), tombstoneRetention.value);
       const submitted = await client.submit(
         isNew || random.chance(0.7)
-          ? { type: 'set-policy', pattern, db, stayDeletedMs: keptMs }
+          ? {
+              type: 'set-policy',
+              pattern,
+              db,
+              stayDeletedMs: keptMs,
+              ...(random.chance(0.7) && random.pick(touchAfters)),
+            }
           : { type: 'remove-policy', pattern, db },
       );
       // Keep the times without a policy short.

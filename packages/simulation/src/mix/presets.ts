@@ -75,6 +75,7 @@ const presets: Partial<Record<WorkloadKind, Partial<Shape>>> = {
     spreadMs: 0,
     burstMax: 30,
   },
+  refreshes: { callers: ['native', 'redis', 'redis'], commands: named(/ Expiry$|^(p?setex|set|del) /), burstMax: 2 },
   queues: {
     callers: times(5, 'redis'),
     commands: named(/^(b[lrz]\w+|rpush|lpush|zadd) /),

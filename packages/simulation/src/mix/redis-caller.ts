@@ -105,6 +105,14 @@ export class RedisCaller implements Caller {
     return 2 * completed > sent.length;
   }
 
+  /** Sends one command in database 0, on the caller's connection, and checks its reply. */
+  async sendAlone(words: Words): Promise<void> {
+    this.#session ??= this.#connect(0);
+    const session = await this.#session;
+    if (session?.client.isOpen) await this.#send(session, 'command', [words]);
+    if (!session?.client.isOpen) this.leave();
+  }
+
   /** Pipelines these commands on a new connection, and checks their replies. */
   async run(commands: readonly Words[]): Promise<void> {
     const session = await this.#connect(0);

@@ -5,8 +5,8 @@ import { hasSameKeys, policyOf } from './policies.ts';
 
 /** Adds the changes of policies to the history, and the ways in which a deletion can be forgotten early. */
 export class PolicyHistory {
-  /** Counts writes that were dropped, and conditional ones that were refused. */
-  readonly counts = { droppedWrites: 0, refusedCreations: 0, forgottenDeletions: 0 };
+  /** Counts writes that were dropped or skipped, and conditional ones that were refused. */
+  readonly counts = { droppedWrites: 0, skippedWrites: 0, refusedCreations: 0, forgottenDeletions: 0 };
   readonly #history: History;
   /** The latest deletion of each key under a policy, even if the key has been created again. */
   readonly #latest = new Map<string, { readonly deletedAt?: number; readonly revision: number }>();
@@ -23,8 +23,8 @@ export class PolicyHistory {
     const existing = state.policies.find((policy) => hasSameKeys(policy, command));
     const policies = state.policies.filter((policy) => policy !== existing);
     if (command.type === 'set-policy') {
-      const { pattern, db, stayDeletedMs } = command;
-      policies.push({ pattern, db, stayDeletedMs, droppedTotal: existing?.droppedTotal ?? 0 });
+      const { type: _, ...settings } = command;
+      policies.push({ ...settings, droppedTotal: existing?.droppedTotal ?? 0 });
     }
     this.#history.add({ ...state, policies });
     return existing !== undefined;
@@ -81,7 +81,9 @@ export class PolicyHistory {
   explains(items: readonly PolicyInfo[], from: Position, to: Position): boolean {
     const textOf = (policies: readonly Policy[]): string =>
       policies
-        .map(({ pattern, db, stayDeletedMs, droppedTotal }) => [pattern, db, stayDeletedMs, droppedTotal].join())
+        .map(({ pattern, db, stayDeletedMs, touchAfterMs, touchAfterPercent, droppedTotal }) =>
+          [pattern, db, stayDeletedMs, touchAfterMs, touchAfterPercent, droppedTotal].join(),
+        )
         .sort()
         .join('\n');
     for (let at = from; at <= to; at += 1) if (textOf(this.#history.at(at).policies) === textOf(items)) return true;

@@ -19,6 +19,7 @@ import { checkRights, type Model } from './model.ts';
 import { PlainKeyspace } from './plain-keyspace.ts';
 import { isSameReply, type Unit, UnitRun } from './redis-units.ts';
 import { type Expected, metadataOf, Write } from './session-writes.ts';
+import { maySkip } from './skipped-writes.ts';
 
 /**
  * The range of history positions in which a call may have taken effect. `from` is usually the newest state that any
@@ -32,6 +33,8 @@ export interface Window {
    * may have expired between that entry and the call.
    */
   readonly earliestMs: number;
+  /** The cluster's time when the call ended, if known. */
+  readonly latestMs?: number;
 }
 
 /** Maps each watched key to the latest position at which its WATCH may have taken effect. */
@@ -139,9 +142,15 @@ export function checkReply(
   const id = application && changedKey(Math.ceil(application.order) - 1, application.writtenBefore);
   if (id !== undefined)
     throw new Violation('watched keys are unchanged', `${show(unit.commands)} runs after a change of ${show(id)}`);
-  const read = application?.hasWritten
-    ? undefined
-    : firstFit(model, window, (state, at) => run(state, false)?.written.length === 0 && changedKey(at) === undefined);
+  let isSkipped = false;
+  const isRead = (state: State, at: Position): boolean => {
+    const keyspace = run(state, false);
+    if (keyspace === undefined || changedKey(at) !== undefined) return false;
+    isSkipped = keyspace.written.length > 0 && maySkip(state, unit, keyspace, window.latestMs ?? 1 / 0);
+    return isSkipped || keyspace.written.length === 0;
+  };
+  const read = application?.hasWritten ? undefined : firstFit(model, window, isRead);
+  if (isSkipped) model.policies.counts.skippedWrites += 1;
   const position = Math.min(application?.order ?? 1 / 0, read ?? 1 / 0);
   if (position === 1 / 0) throw unexplained(unit.commands, actual, expected, window);
   account.end(application?.hasWritten === true, () => show(actual));

@@ -6,6 +6,7 @@ const commands = 'packages/sessions/src/commands';
 const deletions = 'packages/sessions/src/policies/final-deletions.ts';
 const tombstones = 'packages/sessions/src/restore/tombstones.ts';
 const keyspace = 'packages/redis/src/execution/keyspace.ts';
+const skips = 'packages/replica/src/writes/skipped-writes.ts';
 const guard = 'packages/redis/src/execution/policy-guard.ts';
 
 function trap(name: string, breaks: string, ...patches: SourcePatch[]): PlantedBug {
@@ -18,7 +19,14 @@ function trap(name: string, breaks: string, ...patches: SourcePatch[]): PlantedB
   return { name: `policy: ${name}`, source: 'a trap in the design of policies', breaks, patches, foundBy };
 }
 
-/** The ways in which keeping deleted sessions deleted can go wrong. Default seeds must find each. */
+/** Only one focus refreshes sessions, so the search uses its workload in every seed. */
+function skipTrap(name: string, breaks: string, nodes: number, ...patches: SourcePatch[]): PlantedBug {
+  const faults = ['slow-disk', 'stream-reset'] as const;
+  const options = { workload: 'refreshes', nodes, proxies: 2, seconds: 4, faults, faultEveryMs: 500 } as const;
+  return { ...trap(`touch-after: ${name}`, breaks, ...patches), options };
+}
+
+/** The ways in which a policy can go wrong. */
 export const policyBugs: readonly PlantedBug[] = [
   trap('the tombstone of a key written once ends with its TTL', 'a logout is undone after the expiry', {
     file: tombstones,
@@ -99,5 +107,32 @@ export const policyBugs: readonly PlantedBug[] = [
     file: keyspace,
     find: 'key.labels = user ? { user, tags: [], lifetimeMs: null } : undefined;',
     replace: 'key.labels = undefined;',
+  }),
+  skipTrap(
+    'a retry is skipped',
+    'its first attempt is applied after the reply',
+    1,
+    {
+      file: 'packages/frontend/src/requests/native-request.ts',
+      find: 'this.#wire.isFirstAttempt === true && ',
+      replace: '',
+    },
+    // The node that has the first attempt would find it among its pending writes.
+    { file: skips, find: ' && !this.#mayBePending(id)', replace: '' },
+  ),
+  skipTrap('a skip trusts the local state', 'a skipped write hides a concurrent change or a logout', 3, {
+    file: skips,
+    find: '    let isSkipped = false;\n',
+    replace: '    if (write.id) return done(true) === undefined;\n    let isSkipped = false;\n',
+  }),
+  skipTrap('a skip postpones without a limit', 'a session in use expires', 1, {
+    file: skips,
+    find: ' && postponedMs < allowedMs',
+    replace: '',
+  }),
+  skipTrap('a shorter expiry is skipped', 'a session outlives its TTL', 1, {
+    file: skips,
+    find: 'postponedMs >= 0 && ',
+    replace: '',
   }),
 ];

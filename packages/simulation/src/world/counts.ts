@@ -113,6 +113,8 @@ export function newCounts() {
     /** Writes that a policy dropped, and conditional ones that it refused. */
     droppedWrites: 0,
     refusedCreations: 0,
+    /** Writes that were answered by a read, under a policy's `touchAfter`. */
+    skippedWrites: 0,
     /** Deletions under a policy whose tombstones a cutoff dropped. */
     forgottenDeletions: 0,
     /** Restores that were refused, and snapshot transfers that failed, for lack of disk space. */
