@@ -22,12 +22,17 @@ export type Order =
 
 /** `GET+SET` alternates between the two. */
 export type RedisCommand = 'SET' | 'GET' | 'EXPIRE' | 'GETEX' | 'HSET' | 'GET+SET';
+/**
+ * What a web request sends: a GET, and then a write. `CHANGE` always stores new bytes. The others do so once in ten
+ * times, and otherwise send an EXPIRE, or a SET of the same bytes.
+ */
+export type Page = 'PAGE EXPIRE' | 'PAGE SET' | 'PAGE CHANGE';
 export type NativeOperation = 'store' | 'get' | 'save';
 
 /** One kind of request on random keys. */
 export interface Traffic {
   readonly system: SystemName;
-  readonly request: RedisCommand | NativeOperation;
+  readonly request: RedisCommand | Page | NativeOperation;
   /** Connections are spread over them. */
   readonly addresses: readonly string[];
   readonly connections: number;

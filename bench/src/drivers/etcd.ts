@@ -4,6 +4,7 @@ import { EtcdClient } from '../../../e2e/src/etcd/client.ts';
 import { Histogram } from '../../../e2e/src/histogram.ts';
 import type { LoadGenerator } from '../client-process.ts';
 import type { Order, RunReport, Traffic } from '../model.ts';
+import { isPage } from '../traffic/senders.ts';
 
 /** Sends puts and linearizable gets with etcd's Go client, which multiplexes all callers on one connection. */
 export class EtcdGenerator implements LoadGenerator {
@@ -28,7 +29,8 @@ export class EtcdGenerator implements LoadGenerator {
     const cpuUs = (): number => cpuUsOf([client.pid ?? 0]) ?? Number.NaN;
     const beforeUs = cpuUs();
     const writeShare = Number(request === 'SET' || request === 'store');
-    const latenciesUs = await client.load({ ...order, callers: order.inFlightMax, keys, valueBytes, writeShare });
+    const load = { callers: order.inFlightMax, keys, valueBytes, writeShare, putsAfterGet: isPage(request) };
+    const latenciesUs = await client.load({ ...order, ...load });
     const histogram = new Histogram();
     for (const latencyUs of latenciesUs) histogram.record(latencyUs);
     const buckets = histogram.toArray();

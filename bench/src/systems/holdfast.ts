@@ -72,6 +72,11 @@ async function start(
     redisAddresses,
     password,
     leader,
+    skipRefreshes(isOn) {
+      const keys = { pattern: '*', db: 0 };
+      const policy = { type: 'set-policy', ...keys, stayDeletedMs: 3_600_000, touchAfterPercent: 1 } as const;
+      return client.execute(isOn ? policy : { type: 'remove-policy', ...keys });
+    },
     async kill(index) {
       const member = members[index];
       if (member === undefined) throw new Error(`there is no node ${index}`);

@@ -12,6 +12,8 @@ export interface RunningSystem {
   readonly password?: string | undefined;
   /** Index of the node that leads now: the pipelined client of every system talks to that one. */
   leader(): Promise<number>;
+  /** Sets or removes a policy with `--touch-after 1%` for all keys. */
+  skipRefreshes?(isOn: boolean): Promise<unknown>;
   /** Kills a node, and resolves to a function that starts it again. */
   kill?(index: number): Promise<() => Promise<void>>;
   /** Ends what `start` opened in this process. */

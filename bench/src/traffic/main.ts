@@ -13,7 +13,7 @@ import { systemOf } from '../systems/catalog.ts';
 import type { RunningSystem } from '../systems/system.ts';
 import { measureRow, type Side } from './measure.ts';
 import { type Options, parseOptions, usage } from './options.ts';
-import { appliesTo, type Row } from './rows.ts';
+import { appliesTo, isProxied, type Row } from './rows.ts';
 import { trafficTable } from './table.ts';
 
 /** What a cached session occupies besides its value: 124 bytes, its ID, and the allocator's rounding. */
@@ -22,24 +22,26 @@ const SESSION_OVERHEAD_BYTES = 192;
 type ClientFiles = Partial<Record<SystemName, string>> & { readonly holdfast: string };
 
 async function flagsOf(row: Row, name: SystemName, { valueBytes }: Options, directory: string): Promise<string[]> {
-  const { cachedShare, keys, hasLease, storage, group } = row;
+  const { cachedShare, keys, hasLease, storage } = row;
   const keyFile = join(directory, 'keys');
-  if (storage === 'encrypted' || group === 'proxy')
+  if (storage === 'encrypted' || isProxied(row))
     await writeFile(keyFile, `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
   const cacheBytes = Math.round((cachedShare ?? 0) * keys * (valueBytes + SESSION_OVERHEAD_BYTES));
   return [
     ...(cachedShare === undefined ? [] : ['--session-memory', `${cacheBytes}`]),
     ...(hasLease === true && name === 'holdfast' ? ['--lease-reads'] : []),
     ...(storage === 'encrypted' ? ['--encryption-key-file', keyFile] : []),
-    ...(group === 'proxy' ? ['--token-file', keyFile] : []),
+    ...(isProxied(row) ? ['--token-file', keyFile] : []),
     ...(storage === 'compressed' ? ['--compression-threshold', '1'] : []),
   ];
 }
 
 /** Groups consecutive rows that can share their servers. A row that limits memory needs its own. */
 function stagesOf(rows: readonly Row[]): [Row, ...Row[]][] {
-  const needsOf = ({ roundTripMs = 0, hasLease, cachedShare, storage, name, group }: Row): string =>
-    cachedShare === undefined ? `${roundTripMs} ${hasLease} ${storage} ${group === 'proxy'}` : name;
+  const needsOf = (row: Row): string => {
+    const { roundTripMs = 0, hasLease, cachedShare, storage, name, group } = row;
+    return cachedShare === undefined ? `${roundTripMs} ${hasLease} ${storage} ${isProxied(row) && group}` : name;
+  };
   const stages: [Row, ...Row[]][] = [];
   for (const row of rows) {
     const last = stages.at(-1);
@@ -59,7 +61,7 @@ async function* measureStage(rows: [Row, ...Row[]], options: Options, files: Cli
       name,
       options.otherClone,
       (directory) => flagsOf(first, name, options, directory),
-      first.group === 'proxy' ? Number(options.through === 'follower') : undefined,
+      isProxied(first) ? Number(options.through === 'follower') : undefined,
     );
     const program = definition.program === undefined ? process.execPath : findProgram(definition.program);
     if (program === undefined) {

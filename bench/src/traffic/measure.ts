@@ -10,7 +10,7 @@ import type { RunningSystem } from '../systems/system.ts';
 import { measureFailover } from './failover.ts';
 import type { Options } from './options.ts';
 import { isHoldfast, type Row } from './rows.ts';
-import { isRedisCommand } from './senders.ts';
+import { isPage, isRedisCommand } from './senders.ts';
 
 /** Holdfast replicates read counts within a second. That work belongs to the reads that caused it. */
 const SETTLE_MS = 1_100;
@@ -23,6 +23,9 @@ const SLOW_TURN_SECONDS = 1;
 const SLOW_PER_SECOND = 1_000;
 /** Requests in flight while a slow open loop warms up, so that the code for each batch is compiled too. */
 const SLOW_WARM_UP_IN_FLIGHT = 4;
+/** Lone requests run code that is compiled only after this many of them. */
+const WARM_UP_PAGES = 50_000;
+const PAGES_IN_FLIGHT = 16;
 
 export interface Side {
   readonly system: RunningSystem;
@@ -43,6 +46,7 @@ export async function* measureRow(row: Row, sides: readonly Side[], options: Opt
   const halfSeconds = Math.ceil(options.seconds / 2);
   const clones = sides.filter(({ system }) => isHoldfast(system.name));
   const kind = request === 'GET' || request === 'get' ? 'reads' : 'writes';
+  if (isPage(request)) await Promise.all(clones.map((clone) => preparePages(row, clone)));
   const warmUpSeconds = options.warmUpSeconds * (clones.some(({ warm }) => warm.has(kind)) ? 1 : FIRST_WARM_UP_FACTOR);
   for (const { warm } of clones) warm.add(kind);
   if (isShort) yield* await measureInTurns(row, clones, warmUpSeconds, halfSeconds, 0);
@@ -52,6 +56,24 @@ export async function* measureRow(row: Row, sides: readonly Side[], options: Opt
   for (const peer of sides.filter((side) => !clones.includes(side))) {
     yield* await measureInTurns(row, [peer], Math.min(options.warmUpSeconds, PEER_WARM_UP_SECONDS), halfSeconds, 0);
   }
+}
+
+/** The first row warms the servers up. Then each sets or removes the policy. */
+async function preparePages({ skipsRefreshes = false }: Row, { system, client, warm }: Side): Promise<void> {
+  const setPolicy = (isOn: boolean) => (system.name === 'proxy' ? system.skipRefreshes?.(isOn) : undefined);
+  for (let [sent, turn] = [0, 0]; !warm.has('writes') && sent < WARM_UP_PAGES; turn += 1) {
+    await setPolicy(turn % 2 === 0);
+    const [report] = await client.order({
+      type: 'run-traffic',
+      perSecond: undefined,
+      seconds: 1,
+      inFlightMax: PAGES_IN_FLIGHT,
+    });
+    if (report === undefined || report.errors > 0) throw new Error(`the warm-up has failed: ${report?.firstError}`);
+    sent += report.operations;
+  }
+  warm.add('writes');
+  await setPolicy(skipsRefreshes);
 }
 
 async function prepare(

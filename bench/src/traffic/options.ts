@@ -43,7 +43,7 @@ ${groups.map((group) => `  ${group.padEnd(8)} ${namesIn(group).join(' ')}`).join
                      reads and the first writes of new servers
   --round-trip MS    added between members (default: 20 in the group latency, otherwise 0)
   --fsync MS         added to every fsync; needs strace (default 0)
-  --rate N           requests per second, in an open loop (default: 200 in the group latency,
+  --rate N           requests per second, in an open loop (default: 200 in the groups latency and pages,
                      4000 for realistic, 1500 for proxy-1500, otherwise a closed loop)
   --through NODE     where clients and proxies connect: ${routes.join(', ')} (default leader)
   --value-size N     bytes per value, except in realistic (default ${valueSizeBytes})

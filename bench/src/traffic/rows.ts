@@ -33,6 +33,8 @@ export interface Row {
   readonly cachedShare?: number;
   /** Starts this clone with `--lease-reads`, but not the other, which may predate that option. */
   readonly hasLease?: boolean;
+  /** Gives this clone a policy with `--touch-after 1%` for all keys. */
+  readonly skipsRefreshes?: boolean;
   /** How Holdfast stores the sessions. Default: as they are. */
   readonly storage?: 'encrypted' | 'compressed';
   /** Needs only half the time, because it measures latency and not CPU time. */
@@ -70,6 +72,15 @@ const proxied = {
   request: 'GET',
   metrics: ['CPU', 'proxy CPU', 'total CPU', 'throughput'],
 } as const;
+
+const pages = {
+  group: 'pages',
+  connections: 64,
+  perSecond: 200,
+  keys: 10_001,
+  metrics: ['total CPU', 'median', 'p99'],
+} as const;
+const skipping = { ...pages, skipsRefreshes: true } as const;
 
 /** Consecutive rows that need the same servers share them. */
 export const rows: readonly Row[] = [
@@ -130,7 +141,17 @@ export const rows: readonly Row[] = [
     isSustained: true,
     metrics: ['CPU', 'proxy CPU', 'total CPU', 'median', 'p99', 'p99.9', 'proxy memory'],
   },
+  { ...pages, name: 'page-expire', title: '`GET`, `EXPIRE`; no policy', request: 'PAGE EXPIRE' },
+  { ...pages, name: 'page-set', title: '`GET`, `SET`; no policy', request: 'PAGE SET' },
+  { ...skipping, name: 'skip-expire', title: '`GET`, `EXPIRE`; `--touch-after`', request: 'PAGE EXPIRE' },
+  { ...skipping, name: 'skip-set', title: '`GET`, `SET`; `--touch-after`', request: 'PAGE SET' },
+  { ...skipping, name: 'skip-none', title: '`GET`, a change; `--touch-after`', request: 'PAGE CHANGE' },
 ];
+
+/** Whether the row's clones run with a proxy and a token. */
+export function isProxied({ group }: Row): boolean {
+  return group === 'proxy' || group === 'pages';
+}
 
 export function isHoldfast(system: SystemName): boolean {
   return system === 'holdfast' || system === 'proxy' || system === 'other';
@@ -138,9 +159,11 @@ export function isHoldfast(system: SystemName): boolean {
 
 /** Whether the system has an equivalent of the row's workload. */
 export function appliesTo(
-  { request, pipeline, cachedShare, hasLease, storage, group }: Row,
+  { request, pipeline, cachedShare, hasLease, storage, group, skipsRefreshes }: Row,
   system: SystemName,
 ): boolean {
+  if (group === 'pages')
+    return system === 'proxy' || system === 'other' || (!skipsRefreshes && (system === 'redis' || system === 'etcd'));
   if (group === 'proxy' || system === 'proxy') return group === 'proxy' && isHoldfast(system);
   if (isHoldfast(system)) return true;
   if (request === 'realistic' || request === 'failover' || request === 'save' || storage) return false;

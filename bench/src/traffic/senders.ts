@@ -2,7 +2,7 @@
 
 import { idOf, sampleValue, userOf } from '../../../e2e/src/workload.ts';
 import { connect } from '../drivers/connect.ts';
-import type { NativeOperation, RedisCommand, Traffic } from '../model.ts';
+import type { NativeOperation, Page, RedisCommand, Traffic } from '../model.ts';
 import { encodeCommand, RedisConnection } from './redis-connection.ts';
 
 /** One connection. Keys are numbers from 0. */
@@ -14,7 +14,7 @@ export interface Sender {
 }
 
 /** Requests on the same data set share their keys. Each has its own range of IDs. */
-const dataSets = ['strings', 'hashes', 'sessions', 'documents'] as const;
+const dataSets = ['strings', 'hashes', 'sessions', 'documents', 'pages'] as const;
 const dataSetOf = {
   SET: 'strings',
   GET: 'strings',
@@ -22,14 +22,21 @@ const dataSetOf = {
   EXPIRE: 'strings',
   GETEX: 'strings',
   HSET: 'hashes',
+  'PAGE EXPIRE': 'pages',
+  'PAGE SET': 'pages',
+  'PAGE CHANGE': 'pages',
   store: 'sessions',
   get: 'sessions',
   save: 'documents',
-} as const satisfies Record<RedisCommand | NativeOperation, (typeof dataSets)[number]>;
+} as const satisfies Record<RedisCommand | Page | NativeOperation, (typeof dataSets)[number]>;
 
 const TTL_SECONDS = '86400';
 /** Of each document, as the latest response gave it. */
 const revisions = new Map<number, number>();
+/** Of each session that a page has changed. */
+const pageValues = new Map<string, string>();
+const PAGES_PER_CHANGE = 10;
+let pages = 0;
 let changes = 0;
 let sent = 0;
 
@@ -37,8 +44,12 @@ export function dataSetNumberOf(request: Traffic['request']): number {
   return dataSets.indexOf(dataSetOf[request]);
 }
 
-export function isRedisCommand(request: Traffic['request']): request is RedisCommand {
+export function isRedisCommand(request: Traffic['request']): request is RedisCommand | Page {
   return request === request.toUpperCase();
+}
+
+export function isPage(request: string): request is Page {
+  return request.startsWith('PAGE');
 }
 
 /** @param ids of each key */
@@ -46,6 +57,7 @@ export function openSender(traffic: Traffic, address: string, ids: readonly stri
   const { request } = traffic;
   const id = (key: number): string => ids[key] ?? '';
   if (request === 'save') return openSaver(traffic, address, id);
+  if (isPage(request)) return openPageSender(traffic, request, address, id);
   return isRedisCommand(request)
     ? openRedisSender(traffic, request, address, id)
     : openDriverSender(traffic, address, id);
@@ -106,6 +118,38 @@ async function openRedisSender(
       const exchange = (through: RedisConnection) => through.exchange(commands, replies, waits && isWrite);
       if (reconnects !== true) return exchange(connection);
       return RedisConnection.open(address, password).then((own) => exchange(own).finally(() => own.close()));
+    },
+    close: () => connection.close(),
+  };
+}
+
+/** Pages use the keys in turn, so that no two that are in flight share a session, and each knows what it must read. */
+async function openPageSender(
+  traffic: Traffic,
+  page: Page,
+  address: string,
+  idOf: (key: number) => string,
+): Promise<Sender> {
+  const { system, valueBytes, password, keys } = traffic;
+  const connection = await RedisConnection.open(address, password);
+  const first = textOf(valueBytes);
+  const set = (id: string, value: string) => encodeCommand('SET', id, value, 'EX', TTL_SECONDS);
+  const write = (commands: string, replies: string) =>
+    connection.exchange(commands, Buffer.from(replies), system === 'redis');
+  return {
+    create: (some) => write(some.map((key) => set(idOf(key), first)).join(''), '+OK\r\n'.repeat(some.length)),
+    async send() {
+      const number = pages++;
+      const id = idOf(number % keys);
+      const value = pageValues.get(id) ?? first;
+      await connection.exchange(encodeCommand('GET', id), Buffer.from(`$${valueBytes}\r\n${value}\r\n`), false);
+      if (page !== 'PAGE CHANGE' && number % PAGES_PER_CHANGE !== 0)
+        return page === 'PAGE SET'
+          ? write(set(id, value), '+OK\r\n')
+          : write(encodeCommand('EXPIRE', id, TTL_SECONDS), ':1\r\n');
+      const changed = `${first}${nextChange()}`.slice(-valueBytes);
+      pageValues.set(id, changed);
+      return write(set(id, changed), '+OK\r\n');
     },
     close: () => connection.close(),
   };

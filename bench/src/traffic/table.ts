@@ -3,7 +3,7 @@
 import { markdownTable } from '../../../e2e/src/markdown-table.ts';
 import type { Measurement, SystemName } from '../model.ts';
 import { rounded } from '../report.ts';
-import { type Metric, type Row, trafficSystems } from './rows.ts';
+import { isProxied, type Metric, type Row, trafficSystems } from './rows.ts';
 
 const titles: Partial<Record<SystemName, string>> = { holdfast: 'Holdfast', proxy: 'through a proxy', redis: 'Redis' };
 const units: Record<Metric, string> = {
@@ -45,8 +45,8 @@ function metricOf(metric: Metric, measurement: Measurement, row: Row): number {
 export function trafficTable(rows: readonly Row[], measurements: readonly Measurement[]): string {
   const ours = measurements.filter(({ workload }) => rows.some(({ name }) => name === workload));
   const systems = trafficSystems.filter((name) => ours.some(({ system }) => system === name));
-  // In the group `proxy`, the other clone has a proxy too.
-  const subject = rows[0]?.group === 'proxy' ? 'proxy' : 'holdfast';
+  // In those groups, the other clone has a proxy too.
+  const subject = rows.some(isProxied) ? 'proxy' : 'holdfast';
   const bases = systems.includes(subject) ? systems.filter((name) => name === 'other' || name === 'redis') : [];
   const titleOf = (system: SystemName): string => titles[system] ?? system;
   const lines = rows.flatMap((row) =>

@@ -17,6 +17,8 @@ interface EtcdLoad {
   readonly valueBytes: number;
   /** From 0 to 1. */
   readonly writeShare: number;
+  /** Each get is followed by a put of its key, and the two count as one request. */
+  readonly putsAfterGet?: boolean;
   readonly seconds: number;
   /** Default: a closed loop. With a rate, a latency counts from when the request was due. */
   readonly perSecond?: number | undefined;

@@ -16,6 +16,7 @@ type load struct {
 	Callers, Keys, ValueBytes      int
 	WriteShare, Seconds, PerSecond float64
 	Seed                           uint64
+	PutsAfterGet                   bool
 }
 
 // run returns the latency of each request in microseconds. The first failure ends it.
@@ -82,6 +83,9 @@ func (l load) send(ctx context.Context, client *clientv3.Client, value string) e
 	response, err := client.Get(ctx, key)
 	if err == nil && len(response.Kvs) == 0 {
 		return fmt.Errorf("etcd has no %s", key)
+	}
+	if err == nil && l.PutsAfterGet {
+		_, err = client.Put(ctx, key, value)
 	}
 	return err
 }
