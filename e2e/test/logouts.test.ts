@@ -15,7 +15,7 @@ describe('Express under a policy', function () {
     await using directory = await temporaryDirectory();
     await using store = await Holdfast.start(1);
     using gates = await Gates.start();
-    const scenarios: Scenario[] = ['control', 'races', 'users'];
+    const scenarios: Scenario[] = ['control', 'refreshes', 'races', 'users'];
     const passed: Scenario[] = [];
     await runScenarios(frameworks.Express, {
       store,

@@ -6,6 +6,7 @@ import { type Extent, type Framework, type RunningPair, startPair } from './fram
 import type { Gates } from './gates.ts';
 import { checkOrdinaryUse, checkOutage } from './ordinary.ts';
 import { type Pair, type Race, races } from './races.ts';
+import { countSkips } from './refreshes.ts';
 import { Holdfast, type Store } from './stores.ts';
 import {
   checkOlderSession,
@@ -19,13 +20,15 @@ import {
   writesPerPage,
 } from './users.ts';
 
-export const scenarios = ['control', 'ordinary', 'races', 'failover', 'users', 'outage', 'limit'] as const;
+export const scenarios = ['control', 'refreshes', 'ordinary', 'races', 'failover', 'users', 'outage', 'limit'] as const;
 export type Scenario = (typeof scenarios)[number];
 
 /** Fewer than a PHP server's workers, of which each held request occupies one. */
 const CONCURRENCY = 5;
 /** The control repeats a race that it expects to lose until it does, or up to this many rounds. */
 const CONTROL_ROUNDS_MAX = 300;
+/** With the default of 100 rounds, a user opens ten pages in a minute. */
+const PAGE_MS_PER_ROUND = 60;
 
 export interface Run {
   readonly store: Store;
@@ -148,7 +151,9 @@ export async function runScenarios(framework: Framework, run: Run): Promise<void
   const isHoldfast = store instanceof Holdfast;
   await step('control', pair, () => control(pair, framework, isHoldfast ? Math.min(rounds, 10) : rounds));
   if (!isHoldfast || !wants(...scenarios.slice(1))) return;
-  await using policy = await store.setPolicy(recipe([framework.policy], 'proxy'));
+  const line = recipe([framework.policy], 'proxy');
+  await step('refreshes', pair, () => countSkips(pair, store, line, rounds * PAGE_MS_PER_ROUND));
+  await using policy = await store.setPolicy(line);
   const ordinary = (some: Pair) =>
     checkOrdinaryUse(some, framework, store, policy.pattern).then(() => 'nothing breaks');
   const outage = (some: Pair) => checkOutage(some, store).then(() => 'nobody is logged out');

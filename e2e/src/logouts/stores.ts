@@ -36,6 +36,13 @@ export async function startValkey(): Promise<Store> {
   return { hosts, token, [Symbol.asyncDispose]: () => server.kill() };
 }
 
+export function parsePolicy(line: string): { readonly pattern: string; readonly options: readonly string[] } {
+  const [, pattern = '', options] =
+    /^holdfast policy set '([^']+)'(?: (--touch-after \S+))?\n$/.exec(line) ??
+    assert.fail(`not a policy line: ${line}`);
+  return { pattern, options: options?.split(' ') ?? [] };
+}
+
 /** A cluster behind two proxies. */
 export class Holdfast implements Store {
   readonly hosts = newHosts();
@@ -46,7 +53,7 @@ export class Holdfast implements Store {
   readonly #proxies: ProxyProcess[] = [];
 
   static async start(nodes: number): Promise<Holdfast> {
-    const cluster = await ClusterProcess.start(nodes);
+    const cluster = await ClusterProcess.start(nodes, ['--http', '127.0.0.1:0']);
     const store = new Holdfast(cluster, (await cluster.run('token', 'create', 'web', '--role', 'app')).trim());
     try {
       for (const host of store.hosts)
@@ -67,9 +74,20 @@ export class Holdfast implements Store {
 
   /** Runs the manual's policy line. Disposing of the result removes the policy. */
   async setPolicy(line: string): Promise<AsyncDisposable & { readonly pattern: string }> {
-    const pattern = /^holdfast policy set '([^']+)'\n$/.exec(line)?.[1] ?? assert.fail(`not a policy line: ${line}`);
-    await this.cluster.run('policy', 'set', pattern);
+    const { pattern, options } = parsePolicy(line);
+    await this.cluster.run('policy', 'set', pattern, ...options);
     return { pattern, [Symbol.asyncDispose]: async () => void (await this.cluster.run('policy', 'remove', pattern)) };
+  }
+
+  /** The sum over all nodes and policies. */
+  async skippedWrites(): Promise<number> {
+    let total = 0;
+    for (const node of this.cluster.nodes) {
+      const metrics = await (await fetch(new URL('/metrics', await node.httpOrigin()))).text();
+      for (const [, count] of metrics.matchAll(/^holdfast_policy_skipped_writes_total.* (\d+)$/gm))
+        total += Number(count);
+    }
+    return total;
   }
 
   /** Resolves when the killed node has returned. */
