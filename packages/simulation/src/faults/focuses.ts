@@ -283,7 +283,7 @@ const focuses: readonly Focus[] = [
     workload: 'refreshes',
     companions: [],
     proxies: 2,
-    faults: ['slow-disk', 'stream-reset', 'clog'],
+    faults: ['throttled-disk', 'stream-reset', 'clog'],
     faultEveryMs: 700,
     someThresholds: ['replica.skipReadMs'],
   },

@@ -3,7 +3,7 @@
  * session, and now and then one of them changes it, or logs the user out.
  */
 import type { Words } from '../model/redis-units.ts';
-import type { CallerPorts } from './caller.ts';
+import { beginWindow, type CallerPorts } from './caller.ts';
 import { RedisCaller } from './redis-caller.ts';
 import { VISITOR_PREFIX } from './visitors.ts';
 
@@ -25,11 +25,15 @@ export function runRefreshes(ports: CallerPorts, isOver: () => boolean): Promise
     if (percent < 1) logins += 1;
     else if (percent < 4) changes += 1;
     else if (percent < 6) ttlMs = TTL_MS + random.pick([-5_000, -100, 300, 5_000]);
-    // No two commands are equal, so that the model can tell which of them has written.
+    // Few commands are equal, so that the model can tell which of them has written.
     ttlMs += 1;
     const [value, ms] = [`cart-${changes}`, String(ttlMs)];
     const atMs = String(inputs.state.timeMs + inputs.state.wallOffsetMs + ttlMs);
+    const leftMs = (inputs.state.get(key)?.expiresAt ?? 0) - beginWindow(ports.world)().earliestMs;
     if (percent < 1) return ['del', key];
+    // This shortens the expiry a little, so it must be written, although a retry of it would postpone the expiry.
+    if (percent >= 85 && leftMs > TTL_MS / 2)
+      return ['pexpire', key, String(Math.round(leftMs) - 3 - random.below(30))];
     if (percent < 6) return ['set', key, value, 'PX', ms];
     return random.pick([
       ['pexpire', key, ms],

@@ -21,8 +21,8 @@ function trap(name: string, breaks: string, ...patches: SourcePatch[]): PlantedB
 
 /** Only one focus refreshes sessions, so the search uses its workload in every seed. */
 function skipTrap(name: string, breaks: string, nodes: number, ...patches: SourcePatch[]): PlantedBug {
-  const faults = ['slow-disk', 'stream-reset'] as const;
-  const options = { workload: 'refreshes', nodes, proxies: 2, seconds: 4, faults, faultEveryMs: 500 } as const;
+  const faults = ['throttled-disk', 'stream-reset'] as const;
+  const options = { workload: 'refreshes', nodes, proxies: 2, seconds: 4, faults, faultEveryMs: 300 } as const;
   return { ...trap(`touch-after: ${name}`, breaks, ...patches), options };
 }
 
@@ -116,6 +116,13 @@ export const policyBugs: readonly PlantedBug[] = [
       file: 'packages/frontend/src/requests/native-request.ts',
       find: 'this.#wire.isFirstAttempt === true && ',
       replace: '',
+    },
+    // The client would retry a skipped write whose earlier attempt is in doubt.
+    {
+      file: 'packages/protocol/src/retry-policy.ts',
+      find: "  if (isRetryable(failure)) return 'retry';",
+      replace:
+        "  if (isRetryable(failure)) return 'retry';\n  if ('reason' in failure && failure.reason === 'skipped') return 'report';",
     },
     // The node that has the first attempt would find it among its pending writes.
     { file: skips, find: ' && !this.#mayBePending(id)', replace: '' },
