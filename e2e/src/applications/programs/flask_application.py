@@ -35,8 +35,8 @@ def count(name):
 
 @app.get("/lock")
 def lock():
-    # In cluster mode, the lock's two keys need a hash tag.
-    shared = Lock(app.config["SESSION_REDIS"], "{" + os.environ["HELD_URL"] + "}", expire=10)
+    # In cluster mode, the lock's two keys need a hash tag, and the library must not check the client's class.
+    shared = Lock(app.config["SESSION_REDIS"], "{" + os.environ["HELD_URL"] + "}", expire=10, strict=False)
     # Each wait must be shorter than the client's timeout.
     while not shared.acquire(timeout=2):
         pass
