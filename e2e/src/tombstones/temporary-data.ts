@@ -104,7 +104,7 @@ async function failedTransfer(): Promise<void> {
   await test.churn(20);
   await follower.stop();
   await test.churn(22);
-  await volume.resize(70 * MIB);
+  await volume.resize(400 * MIB - freeBytesOf(volume) + 24 * MIB);
   await follower.start();
   await until('a transfer fails', async () => follower.stderr.includes('failed to fetch a snapshot'));
   await until('doctor names the follower', async () => (await test.doctor()).includes('node-stuck') || undefined);
