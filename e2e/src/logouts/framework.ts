@@ -69,6 +69,9 @@ function sourcesOf(
   return sources;
 }
 
+/** Laravel's default. The other applications keep their recipes' lifetimes. */
+const LARAVEL_LIFETIME_S = 7_200;
+
 /** An instance is ready once it responds at all, so that a broken recipe fails at once. */
 const listening = (origin: string): Site => ({ ...plainSite(origin), read: () => fetch(origin).then(() => ({})) });
 
@@ -104,7 +107,14 @@ export async function startPair(
         directories.push(own);
       };
       const stack: Stack = { blocks: [], file: 'empty', prepare: write, command, site: listening };
-      applications.push(await Application.start(stack, 'proxy', { directory, replacements: {}, niceness: 0 }));
+      applications.push(
+        await Application.start(stack, 'proxy', {
+          directory,
+          replacements: {},
+          niceness: 0,
+          lifetimeS: LARAVEL_LIFETIME_S,
+        }),
+      );
     }
   } catch (error) {
     await stop();
