@@ -12,6 +12,7 @@ import {
   type LocalState,
   operationCodes,
   type Query,
+  type Refresh,
   type ReplyTarget,
   RequestError,
   type RequestIdentity,
@@ -200,6 +201,19 @@ export class RequestService {
     } catch (error) {
       submission.fail(0, failureOf(error));
     }
+  }
+
+  /** Like `state.trySkip`, for a listener's client. The metrics count a skipped write as they would have counted it. */
+  trySkip({ name }: Principal, write: Refresh, done: (isSkipped: boolean) => void): boolean {
+    const sinceMs = this.clock.monotonicMs();
+    return this.state.trySkip(write, (isSkipped) => {
+      if (isSkipped) {
+        const code = operationCodes[write.data === undefined ? 'txn' : 'store'];
+        this.meter.count(code, undefined, this.clock.monotonicMs() - sinceMs, 1);
+        this.meter.countForToken(name, undefined, 1);
+      }
+      done(isSkipped);
+    });
   }
 
   /**

@@ -75,10 +75,12 @@ export class RunDispatcher {
   }
 
   #trySkip(run: Run): boolean {
-    const { state, isForwarding } = run.requester.service;
-    const refresh = isForwarding ? undefined : refreshOf(run.units);
+    const { service, principal } = run.requester;
+    const refresh = service.isForwarding ? undefined : refreshOf(run.units);
     if (refresh === undefined) return false;
-    return state.trySkip(refresh, (isSkipped) => (isSkipped ? run.done(skipped(run.units)) : this.#write(run)));
+    return service.trySkip(principal, refresh, (isSkipped) =>
+      isSkipped ? run.done(skipped(run.units)) : this.#write(run),
+    );
   }
 
   readonly #hasScript = ({ calls }: Unit): boolean => calls.some(this.#cluster.mayRunScript);

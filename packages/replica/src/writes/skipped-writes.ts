@@ -4,7 +4,8 @@
  *
  * The local state predicts the result, so a write that changes something waits for no read. A skipped write takes effect
  * at its read. It could therefore be overtaken by an earlier write that is still pending, as one that its client has
- * abandoned, so it is proposed behind any pending write that names its key.
+ * abandoned, so it is proposed behind any pending write that names its key. That is checked only on arrival: behind a
+ * write that arrives later, the unchanged value would overwrite a change.
  */
 import { Threshold } from '@holdfast/base';
 import {
@@ -27,8 +28,8 @@ import type { Writes } from './writes.ts';
 
 /** If the read takes longer, as in an election, the write is proposed after all. */
 const readMs = new Threshold('replica.skipReadMs', 250, [1, 20]);
-/** With more pending bytes than this to search, nothing is skipped. */
-const searchedBytes = new Threshold('replica.skipSearchedBytes', 262_144, [64, 2_048]);
+/** With more pending bytes than this to search, nothing is skipped. Such a load shares each commit among many writes. */
+const searchedBytes = new Threshold('replica.skipSearchedBytes', 32_768, [64, 2_048]);
 /** Only the end of a key is searched for, which its ID shares. A chance match merely costs a write. */
 const SEARCHED_KEY_BYTES = 32;
 
@@ -49,6 +50,7 @@ export class SkippedWrites {
   trySkip(write: Refresh, done: (isSkipped: boolean) => void): boolean {
     const { machine, clusterClock, clock, reads, accesses } = this.#ports;
     if (this.#unchangedRecord(write, Math.max(clusterClock.nowMs(), machine().logTimeMs)) === undefined) return false;
+    if (this.#mayBePending(write.id)) return false;
     let isSkipped = false;
     const read: ViewQuery['read'] = ({ nowMs }) => {
       const record = this.#unchangedRecord(write, nowMs);
@@ -80,7 +82,7 @@ export class SkippedWrites {
     if (record === undefined || !isLive(record, nowMs) || record.lifetimeMs !== null) return undefined;
     if (data !== undefined && !holds(record, data)) return undefined;
     const leftMs = ttlMs !== null && isAbsolute === true ? ttlMs - machine.wallOffsetMs - nowMs : ttlMs;
-    return keepsExpiry(record, leftMs, nowMs, policy) && !this.#mayBePending(id) ? record : undefined;
+    return keepsExpiry(record, leftMs, nowMs, policy) ? record : undefined;
   }
 
   /** Searches the pending commands for the key's bytes, which is much cheaper than decoding them. */
