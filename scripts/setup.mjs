@@ -2,7 +2,16 @@
 //   node scripts/setup.mjs [--build]     --build builds even when nothing seems to have changed
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  lstatSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -73,7 +82,7 @@ if (installed !== fingerprint) {
   // The root cannot depend on itself, but the examples in the READMEs import it. If pnpm saw that link, it would point
   // `.bin/holdfast` at the packed command, which a clone has not built.
   const self = join(modules, 'holdfast');
-  rmSync(self, { force: true });
+  if (lstatSync(self, { throwIfNoEntry: false })) unlinkSync(self);
   run(command, [...args, ...pnpm, 'install', '--frozen-lockfile'], { quiet: true });
   symlinkSync('..', self, 'junction');
   writeFileSync(stampFile, fingerprint);
