@@ -11,7 +11,7 @@ class Shop < Rails::Application
   config.secret_key_base = 'keyboard cat'
   config.logger = Logger.new($stderr)
   config.log_level = :error
-  instance_eval(File.read('recipe.rb').sub('1.day', "#{ENV.fetch('LIFETIME_S')}.seconds"))
+  instance_eval(File.read('recipe.rb').sub('86_400', ENV.fetch('LIFETIME_S')))
 
   routes.append do
     get '/login/:user' => 'pages#log_in'

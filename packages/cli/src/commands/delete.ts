@@ -75,7 +75,7 @@ async function deleteMany(io: Io, options: DeleteOptions): Promise<void> {
     print(output, deleted, '');
     if (user !== undefined && deleted === 0 && !output.json && (await hasSessionsWithoutUser(client)))
       output.hint(
-        'some sessions have no user: if the application does not set users, this user may still be logged in. See docs/using/redis-users.md',
+        'some sessions have no user: if the application does not set users, this user may still be logged in. The recipes set the account ID, and not the login name. See docs/using/redis-users.md',
       );
   });
 }

@@ -8,7 +8,7 @@ import { enforceUserLimit, mustList } from './user-commands.ts';
 const noPolicy: Failure = {
   code: 'VALIDATION',
   problem: 'no policy covers this key, so its next SET would clear the user',
-  hint: "declare which keys are sessions first, as in: holdfast policy set 'sess:*'",
+  hint: 'declare which keys are sessions first, with holdfast policy set; holdfast doctor suggests the pattern',
 };
 
 export function runSetUser(context: Context, { id, user, userLimit }: RequestOf<'set-user'>): Reply {
