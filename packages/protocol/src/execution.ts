@@ -227,6 +227,8 @@ export interface LocalState {
    * returns true. The caller must not have proposed the write, and proposes it if this or `done` says false.
    */
   trySkip(write: Refresh, done: (isSkipped: boolean) => void): boolean;
+  /** Call it before proposing an encoded write. It first ends the `trySkip` calls for the keys that the write may name. */
+  beforeWrite(body: Uint8Array): void;
   /** Why a key changed at a recent revision, for keyspace notifications. */
   causeOf(id: string, revision: number): ChangeCause | undefined;
   /** The applied index and its state machine version. `replicas` counts the followers that certainly have that entry. */

@@ -142,6 +142,10 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
     }
   }
 
+  beforeWrite(body: Uint8Array): void {
+    this.#ports.skips.beforeWrite(body);
+  }
+
   causeOf(id: string, revision: number): ChangeCause | undefined {
     return this.#ports.machine().recent.causeOf(id, revision);
   }

@@ -122,6 +122,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'proxy.unbatchedReadBytes': { workload: 'strings', nodes: 1, proxies: 1 },
   'proxy.orphanAfterMs': { workload: 'strings', nodes: 1, proxies: 1 },
   'replica.skipReadMs': { workload: 'refreshes', faults: ['delay'] },
+  'replica.waitingSkipsMax': { workload: 'refreshes', faults: ['delay'] },
   'replica.skipSearchedBytes': { workload: 'refreshes' },
   'replica.readsAwaitingTimeMax': { workload: 'reads', nodes: 1 },
 };

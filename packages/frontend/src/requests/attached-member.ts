@@ -32,6 +32,7 @@ const noState: AttachedMember['state'] = {
   hasUntrackedSessions: () => false,
   policyOf: () => undefined,
   trySkip: () => false,
+  beforeWrite: () => {},
   causeOf: () => undefined,
   committed: () => ({ index: 0, version: 0, replicas: 0 }),
   wallOffsetMs: () => 0,

@@ -166,6 +166,7 @@ export class NativeRequest {
     const { type } = write.command;
     const command = translated ?? write.command;
     const encoded = translated === undefined ? body : encodeCommandBody(translated);
+    this.#ports.member.state.beforeWrite(encoded);
     const prepared = prepare(
       this.#client.principal,
       write.identity,

@@ -235,6 +235,7 @@ export class RequestService {
       for (const operation of operations)
         admit(submission, definitionOf(operation.type) as ClientDefinition, operation);
       submission.body = encodeCommandBody(command);
+      this.state.beforeWrite(submission.body);
       const write = prepare(principal, identity, command, submission.body, 0, this.mayHaveUntracked);
       propose(this.#member.failover, write, timeoutMs, submission);
     } catch (error) {

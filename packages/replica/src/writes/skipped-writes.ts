@@ -3,9 +3,8 @@
  * the expiry would move by less than that, a linearizable read answers the write, and nothing is logged.
  *
  * The local state predicts the result, so a write that changes something waits for no read. A skipped write takes effect
- * at its read. It could therefore be overtaken by an earlier write that is still pending, as one that its client has
- * abandoned, so it is proposed behind any pending write that names its key. That is checked only on arrival: behind a
- * write that arrives later, the unchanged value would overwrite a change.
+ * at its read. Writes of one key must still take effect in the order of their arrival, or an unchanged value would
+ * overwrite a change. So it is proposed after all if an earlier write names its key, or as soon as a later one does.
  */
 import { Threshold } from '@holdfast/base';
 import {
@@ -30,6 +29,8 @@ import type { Writes } from './writes.ts';
 const readMs = new Threshold('replica.skipReadMs', 250, [1, 20]);
 /** With more pending bytes than this to search, nothing is skipped. Such a load shares each commit among many writes. */
 const searchedBytes = new Threshold('replica.skipSearchedBytes', 32_768, [64, 2_048]);
+/** Limits the writes that wait for their reads, because each other write is searched for their keys. */
+const waitingMax = new Threshold('replica.waitingSkipsMax', 256, [1, 2]);
 /** Only the end of a key is searched for, which its ID shares. A chance match merely costs a write. */
 const SEARCHED_KEY_BYTES = 32;
 
@@ -40,8 +41,15 @@ interface SkippedWritesPorts extends Core {
   readonly accesses: ReadCounter;
 }
 
+interface WaitingWrite {
+  readonly key: Buffer;
+  readonly done: (isSkipped: boolean) => void;
+}
+
 export class SkippedWrites {
   readonly #ports: SkippedWritesPorts;
+  /** The writes that wait for their reads, oldest first. */
+  readonly #waiting = new Set<WaitingWrite>();
 
   constructor(ports: SkippedWritesPorts) {
     this.#ports = ports;
@@ -50,10 +58,14 @@ export class SkippedWrites {
   trySkip(write: Refresh, done: (isSkipped: boolean) => void): boolean {
     const { machine, clusterClock, clock, reads, accesses } = this.#ports;
     if (this.#unchangedRecord(write, Math.max(clusterClock.nowMs(), machine().logTimeMs)) === undefined) return false;
-    if (this.#mayBePending(write.id)) return false;
+    const key = keyOf(databaseOf(write.id), write.id)?.subarray(-SEARCHED_KEY_BYTES);
+    // A binary key has other bytes in its ID than in a Redis command.
+    if (key === undefined || !Buffer.from(write.id).includes(key)) return false;
+    if (waitingMax.isReachedBy(this.#waiting.size) || this.#mayBePending(key)) return false;
+    const waiting = { key, done };
     let isSkipped = false;
     const read: ViewQuery['read'] = ({ nowMs }) => {
-      const record = this.#unchangedRecord(write, nowMs);
+      const record = this.#waiting.has(waiting) ? this.#unchangedRecord(write, nowMs) : undefined;
       if (record === undefined) return {};
       isSkipped = true;
       accesses.see(record, nowMs);
@@ -62,15 +74,31 @@ export class SkippedWrites {
     };
     const fail = (): void => {
       readMs.hits += 1;
-      done(false);
+      this.#end(waiting, false);
     };
+    this.#waiting.add(waiting);
     reads.submit({
       query: { type: 'view', stale: false, commands: 0, ids: [write.id], read },
       deadlineMs: clock.monotonicMs() + readMs.value,
-      target: { reply: () => done(isSkipped), fail },
+      target: { reply: () => this.#end(waiting, isSkipped), fail },
       number: 0,
     });
     return true;
+  }
+
+  beforeWrite(body: Uint8Array): void {
+    if (this.#waiting.size === 0) return;
+    const bytes = bufferOf(body);
+    const earlier = [...this.#waiting].filter(
+      ({ key }) => searchedBytes.isExceededBy(bytes.length) || bytes.includes(key),
+    );
+    // Proposing one of them calls this method again, which must not propose a later one first.
+    for (const waiting of earlier) this.#waiting.delete(waiting);
+    for (const { done } of earlier) done(false);
+  }
+
+  #end(waiting: WaitingWrite, isSkipped: boolean): void {
+    if (this.#waiting.delete(waiting)) waiting.done(isSkipped);
   }
 
   /** The key's session, if the write can be skipped at this log time. */
@@ -86,23 +114,24 @@ export class SkippedWrites {
   }
 
   /** Searches the pending commands for the key's bytes, which is much cheaper than decoding them. */
-  #mayBePending(id: string): boolean {
+  #mayBePending(key: Buffer): boolean {
     const { raft, machine, writes } = this.#ports;
     const from = machine().appliedIndex + 1;
     const entries = raft.entriesFrom(from, searchedBytes.value) ?? [];
-    const key = keyOf(databaseOf(id), id)?.subarray(-SEARCHED_KEY_BYTES);
-    // A binary key has other bytes in its ID than in a Redis command.
-    if (key === undefined || !Buffer.from(id).includes(key) || from + entries.length <= raft.lastIndex) return true;
+    if (from + entries.length <= raft.lastIndex) return true;
     const payloads = entries.flatMap(({ type, data }) => (type === 'EntryNormal' && data.length > 0 ? [data] : []));
     let sizeBytes = 0;
     for (const { operationCode, body } of commandsOf(payloads, writes)) {
       sizeBytes += body.length;
       if (searchedBytes.isExceededBy(sizeBytes)) return true;
-      const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
-      if (operationCode !== operationCodes.access && bytes.includes(key)) return true;
+      if (operationCode !== operationCodes.access && bufferOf(body).includes(key)) return true;
     }
     return false;
   }
+}
+
+function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, length);
 }
 
 /** The commands of these log entries, and those that wait on this node to enter the log. */

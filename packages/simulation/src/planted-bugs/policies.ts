@@ -125,7 +125,7 @@ export const policyBugs: readonly PlantedBug[] = [
         "  if (isRetryable(failure)) return 'retry';\n  if ('reason' in failure && failure.reason === 'skipped') return 'report';",
     },
     // The node that has the first attempt would find it among its pending writes.
-    { file: skips, find: '    if (this.#mayBePending(write.id)) return false;\n', replace: '' },
+    { file: skips, find: ' || this.#mayBePending(key)', replace: '' },
   ),
   skipTrap('a skip trusts the local state', 'a skipped write hides a concurrent change or a logout', 3, {
     file: skips,
