@@ -43,6 +43,7 @@ export class LocalCluster {
   /** The shell command with which the user triggers `revive`. Undefined on Windows, which has no SIGUSR2. */
   readonly reviveCommand = process.platform === 'win32' ? undefined : `kill -USR2 ${process.pid}`;
   readonly #io: Io;
+  readonly #proxyPorts: readonly number[];
   #leader: { readonly name: unknown; readonly term: number } | undefined;
   #stopping = false;
   #onAllEnded = (): void => {};
@@ -50,6 +51,7 @@ export class LocalCluster {
   constructor(io: Io, { nodes, directory, port, httpPort, redisPort, proxyPorts }: LocalClusterOptions) {
     const overlaps = Math.abs(port - redisPort) < nodes;
     this.#io = io;
+    this.#proxyPorts = proxyPorts;
     this.leaderFile = join(directory, 'leader.pid');
     this.nodes = Array.from({ length: nodes }, (_, index) => {
       const [name, address] = [`n${index + 1}`, `127.0.0.1:${port + index}`];
@@ -87,8 +89,8 @@ export class LocalCluster {
           const running = this.#runningNodes();
           const count = `${running} of ${nodes} nodes running`;
           // When the last node exits, `dev` exits too and can restart nothing. Suggest `holdfast start` in that case.
-          const again =
-            (running > 0 && this.reviveCommand) || `holdfast start --data ${shellWord(data)} --redis ${child.redis}`;
+          const alone = ['holdfast start --data', shellWord(data), '--redis', child.redis, ...http].join(' ');
+          const again = (running > 0 && this.reviveCommand) || alone;
           if (report !== undefined) this.#reportExit(`${report}; ${count}`, again);
           if (running === 0) this.#onAllEnded();
         },
@@ -109,6 +111,12 @@ export class LocalCluster {
       });
       return proxy;
     });
+  }
+
+  /** Of the first proxy that got its port, which stays the same at the next start. */
+  get proxyUrl(): string {
+    const proxy = this.proxies.find(({ redis }, index) => redis === `127.0.0.1:${this.#proxyPorts[index]}`);
+    return `redis://${(proxy ?? this.proxies[0])?.redis}`;
   }
 
   get redisUrls(): readonly string[] {

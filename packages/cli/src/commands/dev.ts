@@ -128,7 +128,7 @@ function printWhatNext(io: Io, cluster: LocalCluster, keptDirectory: string | un
   const last = cluster.nodes.at(-1);
   // List all nodes, so that `status` and `store` still work after the user has killed one.
   const node = ` --node ${cluster.nodes.map(({ address }) => address).join(',')}`;
-  const proxy = `redis://${cluster.proxies[0]?.redis}`;
+  const proxy = cluster.proxyUrl;
   const end = keptDirectory === undefined ? 'its data is removed' : `the data stays in ${keptDirectory}`;
   const lines = [
     '',
