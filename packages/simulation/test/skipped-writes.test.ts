@@ -34,13 +34,14 @@ describe('an unchanged save under a policy with touch-after', function () {
     proxy.start();
     await cluster.until(() => proxy.redisListener !== undefined);
     for (const server of [...nodes(), proxy]) {
-      for (const pauseMs of [0, 30, 300]) {
+      for (const [pauseMs, isAbsolute] of [[0], [30], [300], [300, true]] as const) {
         const [reader, writer] = [connectRedis(server), connectRedis(server)];
         await cluster.complete(Promise.all([reader.send(...save('old')), writer.send('PING')]));
-        await cluster.run(1_000);
+        const expiresAt = await cluster.complete(reader.send('PEXPIRETIME', 'session'));
+        await cluster.run(1_500);
         const paused = nodes().filter((machine) => machine !== (server === proxy ? leader : server));
         for (const { incarnation } of paused) incarnation?.pause();
-        const first = reader.send(...save('old'));
+        const first = reader.send(...(isAbsolute ? ['SET', 'session', 'old', 'PXAT', `${expiresAt}`] : save('old')));
         await cluster.run(Math.min(pauseMs, 10));
         const second = writer.send(...save('new'));
         await cluster.run(pauseMs);

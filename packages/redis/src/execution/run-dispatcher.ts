@@ -79,13 +79,14 @@ export class RunDispatcher {
     const refresh = service.isForwarding ? undefined : refreshOf(run.units);
     if (refresh === undefined) return false;
     return service.trySkip(principal, refresh, (isSkipped) =>
-      isSkipped ? run.done(skipped(run.units)) : this.#write(run),
+      isSkipped ? run.done(skipped(run.units)) : this.#write(run, false),
     );
   }
 
   readonly #hasScript = ({ calls }: Unit): boolean => calls.some(this.#cluster.mayRunScript);
 
-  #write(run: Run): void {
+  /** @param mayJoin false for a write that has waited for its skip, and must not wait behind later ones too */
+  #write(run: Run, mayJoin = true): void {
     const { requester, units } = run;
     const stores = plainStores(units);
     const write = stores?.length === 1 ? stores[0] : plainRefresh(requester, units);
@@ -112,7 +113,7 @@ export class RunDispatcher {
         });
       } else if (stores) writeEffects(requester, stores).then(() => done(units.map(() => succeeded)), fail);
     };
-    if (write === undefined && stores === undefined) this.#sendToLeader(run);
+    if (write === undefined && stores === undefined) this.#sendToLeader(run, mayJoin);
     else
       requester.service.fairQueue.add({
         sizeBytes,
@@ -122,7 +123,7 @@ export class RunDispatcher {
       });
   }
 
-  #sendToLeader(given: Run): void {
+  #sendToLeader(given: Run, mayJoin = true): void {
     const { units, history = { lastRunMs: undefined } } = given;
     const script = scriptOf(units, this.#cluster.mayRunScript);
     const done: OnOutcomes = (outcomes) => {
@@ -136,7 +137,7 @@ export class RunDispatcher {
     };
     const run = { ...given, done };
     const costMs = () => this.#slowRuns.costMs(history, script);
-    if (costMs() === 0 && !units.some(({ tracking }) => tracking === 'exclusive')) this.#join(run);
+    if (mayJoin && costMs() === 0 && !units.some(({ tracking }) => tracking === 'exclusive')) this.#join(run);
     else this.#execute([run], costMs);
   }
 

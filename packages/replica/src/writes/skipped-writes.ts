@@ -97,8 +97,11 @@ export class SkippedWrites {
     for (const { done } of earlier) done(false);
   }
 
+  /** A write that is not skipped is proposed with the others that wait for its key, oldest first. */
   #end(waiting: WaitingWrite, isSkipped: boolean): void {
-    if (this.#waiting.delete(waiting)) waiting.done(isSkipped);
+    if (!this.#waiting.has(waiting)) return;
+    if (isSkipped && this.#waiting.delete(waiting)) waiting.done(true);
+    else this.beforeWrite(waiting.key);
   }
 
   /** The key's session, if the write can be skipped at this log time. */
