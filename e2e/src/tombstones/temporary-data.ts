@@ -102,9 +102,13 @@ async function failedTransfer(): Promise<void> {
   await using test = await start(3, 400);
   const [follower, volume] = [test.cluster.nodes[2] as NodeProcess, test.disks.mounts[2] as Mount];
   await test.churn(20);
+  // A restart frees the log and the engine's garbage, which would otherwise make room for the snapshot.
+  await follower.stop();
+  await follower.start();
+  await test.catchUp(follower);
   await follower.stop();
   await test.churn(22);
-  await volume.resize(400 * MIB - freeBytesOf(volume) + 24 * MIB);
+  await volume.resize(400 * MIB - freeBytesOf(volume) + 16 * MIB);
   await follower.start();
   await until('a transfer fails', async () => follower.stderr.includes('failed to fetch a snapshot'));
   await until('doctor names the follower', async () => (await test.doctor()).includes('node-stuck') || undefined);
