@@ -109,13 +109,16 @@ async function failedTransfer(): Promise<void> {
   await follower.stop();
   await test.churn(22);
   await volume.resize(400 * MIB - freeBytesOf(volume) + 16 * MIB);
-  await follower.start();
+  // It is ready only once it has caught up.
+  const started = follower.start();
+  started.catch(() => {});
   await until('a transfer fails', async () => follower.stderr.includes('failed to fetch a snapshot'));
   await until('doctor names the follower', async () => (await test.doctor()).includes('node-stuck') || undefined);
   const { stdout } = await test.ask('doctor');
   print(stdout);
   assert.doesNotMatch(stdout, /tolerates 1/);
   await volume.resize(400 * MIB);
+  await started;
   await test.catchUp(follower);
   await until('the snapshot file is removed', async () => freeBytesOf(volume) > 310 * MIB || undefined);
   await until('doctor counts the follower', async () => (await test.doctor()).includes('tolerates 1') || undefined);
