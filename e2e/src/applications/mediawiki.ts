@@ -43,6 +43,8 @@ export function mediaWikiSite(origin: string): Site {
     async logIn(jar) {
       const form = { action: 'clientlogin', loginreturnurl: origin, ...(await tokens(jar, 'login')), ...account };
       assert.equal((await api(jar, form)).clientlogin.status, 'PASS');
+      // The first token adds its secret to the session. At the logout, a concurrent save could overwrite that.
+      await tokens(jar, 'csrf');
     },
     // With the simplest skin, which saves CPU.
     async read(jar) {
