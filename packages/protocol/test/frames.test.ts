@@ -23,7 +23,8 @@ const request: fc.Arbitrary<WireRequest> = fc
   .record({
     number: u32,
     operationCode: fc.nat(255),
-    timeoutMs: u32,
+    timeoutMs: fc.nat(limits.timeoutMsMax),
+    isFirstAttempt: fc.constantFrom(true, undefined),
     lowestUnanswered: fc.nat(),
     ahead: fc.nat(2_000),
     body,
@@ -50,6 +51,12 @@ describe('request and reply frames', () => {
         assert.deepEqual(decodeRequestFrame(joined(encodeRequestFrame(requests))), requests);
       }),
     );
+  });
+
+  it('do not take the largest timeout for the mark of a first attempt', () => {
+    const [given] = fc.sample(request, 1) as [WireRequest];
+    const longest = { ...given, timeoutMs: 0xffff_ffff, isFirstAttempt: undefined };
+    assert.deepEqual(decodeRequestFrame(joined(encodeRequestFrame([longest]))), [longest]);
   });
 
   it('round-trip arrival deadlines, and give the other requests of the frame an infinite one', () => {
