@@ -53,7 +53,7 @@ describe('the npm scripts', () => {
     const { scripts } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'));
     const commands = Object.values<string>(scripts).flatMap((script) => script.split(' && '));
     assert.deepEqual(
-      commands.filter((command) => !/^(node|biome|knip|c8|tsc)( [\w./=@-]+)*$/.test(command)),
+      commands.filter((command) => !/^(node|npm|biome|knip|c8|tsc)( [\w.:/=@-]+)*$/.test(command)),
       [],
     );
   });
