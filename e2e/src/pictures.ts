@@ -13,7 +13,7 @@ import { ProxyProcess } from './proxy-process.ts';
 
 const SESSIONS = 50_000;
 /** Every fifth page view also saves its session. */
-const PAGE_VIEWS_PER_SECOND = 1_000;
+const PAGE_VIEWS_PER_SECOND = 250;
 /** The charts show a minute of latencies that each cover a minute. */
 const SETTLE_MS = 130_000;
 
