@@ -87,6 +87,19 @@ describe("a key's user", () => {
     assert.ok(!canCreate(node, 3, 's:1'));
   });
 
+  it('has a limit that still finds the oldest session after a restore, which gives all the same revision', async () => {
+    const source = await withLogins('s:z');
+    source.applyAll(2, [set('s:a'), setUser('s:a')]);
+    const chunks = await backUp(source);
+    const node = await withLogins();
+    node.done(3, { type: 'restore-begin', restoreId: 'r', mode: 'replace', deletedAfter: null });
+    for (const [number, chunk] of chunks.entries())
+      node.done(3, { type: 'restore-chunk', restoreId: 'r', number, chunk });
+    node.done(3, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
+    node.applyAll(4, [set('s:new'), setUser('s:new', 'ann', { sessions: 2, whenFull: 'drop-oldest' })]);
+    assert.deepEqual(existing(node, 's:z', 's:a', 's:new'), ['s:a', 's:new']);
+  });
+
   it('has a limit of one that keeps only logins of the same database from being restored', async () => {
     const limit = { sessions: 1, whenFull: 'drop-oldest' } as const;
     assert.deepEqual(await restoredAfter(setUser('s:a2', 'ann', limit), ['s:b1', inDb1]), [inDb1]);

@@ -3,7 +3,7 @@ import { hashLabels } from '../hash.ts';
 import { plain } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import { type Context, done, getLive, refused } from './context.ts';
-import { enforceUserLimit, mustList } from './user-commands.ts';
+import { byCreationTime, enforceUserLimit, mustList } from './user-commands.ts';
 
 const noPolicy: Failure = {
   code: 'VALIDATION',
@@ -27,6 +27,7 @@ export function runSetUser(context: Context, { id, user, userLimit }: RequestOf<
     user,
     userLimit,
     (other) => databaseOf(other) === database,
+    byCreationTime,
   );
   // OVERLOADED makes the node try again, with a list of the user's sessions.
   if (refusal?.ok === false && refusal.failure.code === 'OVERLOADED') return refusal;

@@ -28,12 +28,13 @@ export const mustList: Failure = {
   problem: "the node must list the user's sessions to keep their limit",
 };
 
-type Age = Pick<SessionRecord, 'id' | 'createdRevision'>;
+type Age = Pick<SessionRecord, 'id' | 'createdAt' | 'createdRevision'>;
 
 /**
  * Enforces the limit before a session is assigned to the user `to`, by refusing or by removing the oldest sessions.
  * @param from the session's current user, if any
  * @param isCounted narrows the limit to some of the user's sessions
+ * @param order sorts the oldest sessions first
  * @returns the refusal, or undefined if the session may be assigned
  */
 export function enforceUserLimit(
@@ -43,6 +44,7 @@ export function enforceUserLimit(
   to: string | null,
   limit: UserLimit | null,
   isCounted?: (id: string) => boolean,
+  order = byRevision,
 ): Reply | undefined {
   if (limit === null || to === null || from === to) return undefined;
   const sessions = limit.prefix ? sessionsForPrefix(context, to, limit.prefix) : sessionsOf(context, to);
@@ -59,18 +61,19 @@ export function enforceUserLimit(
       isCounted: (other) => other.startsWith(prefix) && isCounted?.(other) !== false,
     });
   }
-  // Keep only IDs and revisions, because the records together can be large.
+  // Keep only IDs and ages, because the records together can be large.
   const live: Age[] = [];
   for (const other of ids) {
     if (!other.startsWith(limit.prefix ?? '') || isCounted?.(other) === false) continue;
     if (context.isAtomic === true) context.work.charge(ATOMIC_LOOKUP_SURCHARGE_BYTES);
     const record = other === id ? undefined : peekLive(context, other);
-    if (record !== undefined) live.push({ id: other, createdRevision: record.createdRevision });
+    if (record !== undefined)
+      live.push({ id: other, createdAt: record.createdAt, createdRevision: record.createdRevision });
   }
   const surplus = live.length + 1 - limit.sessions;
   if (surplus <= 0) return undefined;
   if (limit.whenFull === 'reject') return refused({ code: 'USER_LIMIT', user: to, sessionsMax: limit.sessions });
-  const oldest = live.sort(byAge).slice(0, surplus);
+  const oldest = live.sort(order).slice(0, surplus);
   removeByIds(
     { ...context, isAtomic: true },
     oldest.map((each) => each.id),
@@ -159,9 +162,14 @@ function sessionsForPrefix(context: Context, user: string, prefix: string): User
   return isCurrent ? sessionsOf(context, user, listed) : undefined;
 }
 
-/** Oldest first. Sessions created by one transaction share a revision, so their IDs break the tie deterministically. */
-function byAge(left: Age, right: Age): number {
+/** Sessions created by one transaction share a revision, so their IDs break the tie deterministically. */
+function byRevision(left: Age, right: Age): number {
   return left.createdRevision - right.createdRevision || (left.id < right.id ? -1 : 1);
+}
+
+/** Unlike the revision, the creation time survives a restore. Writes of earlier versions must keep their order. */
+export function byCreationTime(left: Age, right: Age): number {
+  return left.createdAt - right.createdAt || byRevision(left, right);
 }
 
 function tooMany(user: string, sessions: number) {

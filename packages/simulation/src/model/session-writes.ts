@@ -202,7 +202,7 @@ export class Write {
     if (user !== null && policyOf(this.#state, id) === undefined) throw new ExpectedFailure({ code: 'VALIDATION' });
     const session = this.#get(id);
     if (session === undefined) return 'missing';
-    if (!this.#admit(id, user, userLimit, (other) => databaseOf(other) === databaseOf(id))) {
+    if (!this.#admit(id, user, userLimit, 'set-user')) {
       this.remove([id]);
       return 'rejected';
     }
@@ -276,13 +276,15 @@ export class Write {
   }
 
   /** Enforces the per-user session limit before `user` gets a session. Returns false if it rejects the session. */
-  #admit(id: string, user: string | null, limit: UserLimit | null, isCounted = (_id: string) => true): boolean {
+  #admit(id: string, user: string | null, limit: UserLimit | null, by?: 'set-user'): boolean {
     if (user === null || limit === null || this.#get(id)?.user === user) return true;
+    const isCounted = (other: string): boolean => by === undefined || databaseOf(other) === databaseOf(id);
     const others = this.#idsOf(user).filter((other) => other.startsWith(limit.prefix ?? '') && isCounted(other));
     if (others.length < limit.sessions) return true;
     if (limit.whenFull === 'reject') return false;
     const age = (other: string): number => this.#get(other)?.createdRevision ?? 0;
-    others.sort((a, b) => age(a) - age(b) || (a < b ? -1 : 1));
+    const timeMs = (other: string): number => (by === undefined ? 0 : (this.#get(other)?.createdAt ?? 0));
+    others.sort((a, b) => timeMs(a) - timeMs(b) || age(a) - age(b) || (a < b ? -1 : 1));
     this.remove(others.slice(0, others.length + 1 - limit.sessions));
     return true;
   }
