@@ -30,6 +30,7 @@ const connections = [
   { name: 'mixed', perSecond: 250, readShare: 0.5 },
 ] as const;
 const WARM_UP_SECONDS = 8;
+const TURN_SECONDS_MAX = 10;
 const PIPELINED_SCRIPTS = 600;
 const spin = "local n = 0 for i = 1, tonumber(ARGV[1]) do n = n + i end return redis.call('incr', KEYS[1])";
 
@@ -40,6 +41,8 @@ type Neighbor = (side: Side, seconds: number) => Promise<number>;
 interface Result {
   readonly side: Side;
   readonly latencies: Latencies;
+  /** One stall of a few hundred milliseconds decides the p99 of a turn, so these show how far to trust a ratio. */
+  readonly turnsP99Ms: number[];
   perSecond: number;
 }
 
@@ -68,19 +71,22 @@ function warmUp(side: Side): Promise<unknown> {
   );
 }
 
-function runSessions({ side, latencies }: Result, seconds: number): Promise<unknown> {
+/** Resolves to the p99 of this turn, in milliseconds. */
+async function runSessions({ side, latencies }: Result, seconds: number): Promise<number> {
+  const turn = new Histogram();
   const runs = connections.map(({ name, perSecond, readShare }, at) =>
     connected(side, async (redis) => {
       const arrivals = { perSecond, seconds, inFlightMax: 1_024, seed: 1 + at };
       const report = await runArrivals(() => sessionCommand(redis, readShare), arrivals);
       assert.equal(report.firstError, undefined);
-      for (const histogram of [latencies[name], latencies.all]) histogram.add(report.buckets);
+      for (const histogram of [latencies[name], latencies.all, turn]) histogram.add(report.buckets);
     }),
   );
-  return Promise.all(runs);
+  await Promise.all(runs);
+  return turn.percentileUs(0.99) / 1_000;
 }
 
-/** Each clone runs for half of the time in each order: B A A B. */
+/** Each clone runs for half of the time in each order: B A A B, and then A B B A if there is time for another round. */
 async function takeTurns(
   sides: readonly Side[],
   seconds: number,
@@ -90,14 +96,20 @@ async function takeTurns(
   const results = sides.map((side) => ({
     side,
     latencies: { GET: new Histogram(), SET: new Histogram(), mixed: new Histogram(), all: new Histogram() },
+    turnsP99Ms: [] as number[],
     perSecond: 0,
   }));
-  for (const result of [...results.toReversed(), ...results]) {
-    const [perSecond = 0] = await Promise.all([
-      neighbor?.(result.side, seconds / 2),
-      hasSessions && runSessions(result, seconds / 2),
-    ]);
-    result.perSecond += perSecond / 2;
+  const turns = 2 * Math.ceil(seconds / (2 * TURN_SECONDS_MAX));
+  for (let round = 0; round < turns / 2; round += 1) {
+    const order = round % 2 === 0 ? results : results.toReversed();
+    for (const result of [...order.toReversed(), ...order]) {
+      const [perSecond = 0, p99Ms] = await Promise.all([
+        neighbor?.(result.side, seconds / turns),
+        hasSessions ? runSessions(result, seconds / turns) : undefined,
+      ]);
+      result.perSecond += perSecond / turns;
+      if (p99Ms !== undefined) result.turnsP99Ms.push(p99Ms);
+    }
   }
   return results;
 }
@@ -186,6 +198,8 @@ async function measureQueues(
       const busyMs = percentilesMs(results, 'all', 0.99);
       print(row, 'median ms', percentilesMs(results, 'all', 0.5));
       print(row, 'p99 ms', busyMs);
+      const turnsMs = results.map(({ turnsP99Ms }) => turnsP99Ms.map(rounded).join(' '));
+      console.log(`| ${row} | p99 ms of each turn | ${turnsMs[0]} | ${turnsMs[1] ?? ''} | |`);
       for (const { name } of connections) print(row, `p99 ms, ${name}`, percentilesMs(results, name, 0.99));
       print(
         row,
