@@ -84,12 +84,14 @@ describe('the slopes of the soak test', () => {
       counts: { ...noCounts, deletions: (minute * MEBIBYTE) / 64 },
     }));
     const collections = [10, 40, 50].map((minute): Collection => {
-      const n1 = { heapBytes: MEBIBYTE, bufferBytes: 0, allocatedBytes: minute ** 2 * MEBIBYTE, residentBytes: 0 };
+      const heapBytes = (minute / 10) * MEBIBYTE;
+      const n1 = { heapBytes, bufferBytes: 0, allocatedBytes: minute ** 2 * MEBIBYTE, residentBytes: 0 };
       return { atMs: minute * 60_000, deletions: 0, memory: { n1 } };
     });
     assert.deepEqual(slopesOf(samples, collections, 64).slice(1), [
       ['resident memory', '0.0', '30.0'],
-      ['memory after a collection', '5400.0', ''],
+      ['heap after a collection', '6.0', ''],
+      ['memory after a collection', '5406.0', ''],
       ['disk without the log', '180.0', ''],
       ['disk without the log and tombstones', '120.0', ''],
       ['write-ahead log', '0.0', ''],

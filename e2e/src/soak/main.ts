@@ -17,7 +17,7 @@ import { type Collection, type LiveMemory, leaking, liveGrowthOf, liveMemoryOf }
 import { plot } from './plot.ts';
 import { chainsBelow, manual, otherTombstonesMax, tombstonesOf } from './retained.ts';
 import { type Sample, takeSamples } from './samples.ts';
-import { BACKUPS_KEPT, type Site, type SiteOptions, withSite } from './site.ts';
+import { BACKUPS_KEPT, type Site, type SiteOptions, skippedWrites, withSite } from './site.ts';
 import { slopesOf } from './slopes.ts';
 
 const HOUR_MS = 3_600_000;
@@ -29,7 +29,16 @@ const FILLERS = 100_000;
 const UNSET = Number.MAX_SAFE_INTEGER;
 
 const options = integerOptions(
-  { minutes: 60, seconds: UNSET, rate: UNSET, sessions: UNSET, jobs: 5, churn: 1, 'snapshot-every': UNSET },
+  {
+    minutes: 60,
+    seconds: UNSET,
+    rate: UNSET,
+    sessions: UNSET,
+    jobs: 5,
+    churn: 1,
+    'snapshot-every': UNSET,
+    'election-ms': 500,
+  },
   ['out'],
 );
 const durationMs = 1_000 * (options.seconds === UNSET ? 60 * options.minutes : options.seconds);
@@ -59,6 +68,7 @@ const siteOptions: SiteOptions = {
   jobsPerSecond: isSmoke ? 0 : options.jobs,
   backupEveryMs: scaled(120_000 / options.churn, 2_000),
   cleanupIntervalMs: scaled(10_000, 500),
+  electionTimeoutMs: options['election-ms'],
 };
 
 /** On a cluster of its own, because a leak could hide below the memory that full load leaves allocated. */
@@ -129,7 +139,8 @@ function reportProgress({ atMs, counts, memoryBytes }: Sample): void {
 
 /** @returns the criteria that were not met */
 async function soak(site: Site, rate: number): Promise<string[]> {
-  const { cluster, traffic, backupDirectory } = site;
+  const { cluster, traffic, backupDirectory, streamedLogouts } = site;
+  print(`filled and logged in after ${Math.round(process.uptime())} s`);
   // A smoke run must not overwrite the results of an hour.
   const out = isSmoke ? cluster.directory : results;
   await mkdir(out, { recursive: true });
@@ -146,11 +157,16 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   await writeFile(join(out, 'soak.log'), site.logs());
   // Few requests publish a message, so the traffic of a few seconds may include none.
   if (isSmoke) {
-    await until('every subscriber has received something', async () => {
+    await until('every subscriber has received something, and a write was skipped', async () => {
       await traffic.run(rate, 200);
-      return Object.values(traffic.received).every((count) => count > 0);
+      return Object.values(traffic.received).every((count) => count > 0) && (await skippedWrites(cluster)) > 0;
     });
   }
+  const hasStreamed = async () => streamedLogouts.every((count) => count >= traffic.counts.logouts);
+  await until('the event streams have reported every logout', hasStreamed, 60_000).catch((error) =>
+    traffic.fail(error),
+  );
+  const skipped = await skippedWrites(cluster);
   const logins = await traffic.countLogins();
   await cluster.run('check');
   await traffic[Symbol.asyncDispose]();
@@ -162,7 +178,7 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   const minutes = samples.map(({ atMs }) => atMs / 60_000);
   await writeFile(join(out, 'soak.svg'), plot(chartsOf(samples, tombstoneBytes), minutes, Object.values(periods)));
   print(
-    `${requests} requests, ${logouts} logouts, ${jobs} jobs, ${connections} short-lived connections, ${leaderChanges} leader changes`,
+    `${requests} requests, ${skipped} skipped writes, ${logouts} logouts, ${jobs} jobs, ${connections} short-lived connections, ${leaderChanges} leader changes`,
   );
   print(`wrote soak.svg, soak.json and soak.log to ${out}\n`);
 
@@ -200,6 +216,11 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   const criteria: [isMet: boolean, otherwise: string][] = [
     [failures === 0, `${failures} requests failed:\n  ${traffic.problems.join('\n  ')}`],
     [logins === sessions, `${logins} of ${sessions} users are logged in`],
+    [skipped > 0, 'no write was skipped'],
+    [
+      streamedLogouts.every((count) => count === logouts),
+      `the event streams reported ${streamedLogouts.join(', ')} of ${logouts} logouts`,
+    ],
     [tombstones.counts.logouts === logouts, `${logouts} logouts left ${tombstones.counts.logouts} tombstones`],
     [
       tombstones.counts.jobs === deletions - logouts,

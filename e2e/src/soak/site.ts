@@ -1,13 +1,16 @@
-/** Three nodes with default retention and scheduled backups, a proxy, and an application's traffic on both. */
+/** Three nodes with default retention, policies and scheduled backups, a proxy, and an application's traffic on both. */
 import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Client } from '@holdfast/client';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { settled } from '../failure-detection/settled.ts';
 import { ProxyProcess } from '../proxy-process.ts';
+import { streamLogouts } from './event-streams.ts';
 import { withProbe } from './live-memory.ts';
 import type { Watched } from './samples.ts';
-import { Traffic, type TrafficOptions } from './traffic.ts';
+import { LOGIN_PREFIX, Traffic, type TrafficOptions, VISIT_PREFIX } from './traffic.ts';
 
 export const BACKUPS_KEPT = 3;
 
@@ -16,12 +19,33 @@ export interface SiteOptions extends Pick<TrafficOptions, 'sessions' | 'visitTtl
   readonly fillers: number;
   readonly backupEveryMs: number;
   readonly cleanupIntervalMs: number;
+  readonly electionTimeoutMs: number;
 }
 
 export interface Site extends Watched {
   readonly cluster: ClusterProcess;
+  /** How many logouts the HTTP event stream of each node has reported so far. */
+  readonly streamedLogouts: readonly number[];
   /** What the nodes and the proxy have logged so far. */
   readonly logs: () => string;
+}
+
+async function setPolicies({ addresses }: ClusterProcess): Promise<void> {
+  await using admin = new Client({ nodes: addresses, timeoutMs: 120_000 });
+  const policy = { type: 'set-policy', db: 0, stayDeletedMs: 3_600_000 } as const;
+  await admin.execute({ ...policy, pattern: `${LOGIN_PREFIX}*`, touchAfterPercent: 1 });
+  await admin.execute({ ...policy, pattern: `${VISIT_PREFIX}*` });
+}
+
+/** The writes that all nodes have skipped under `--touch-after`. */
+export async function skippedWrites({ nodes }: ClusterProcess): Promise<number> {
+  let total = 0;
+  for (const node of nodes) {
+    const metrics = await (await fetch(new URL('/metrics', await node.httpOrigin()))).text();
+    for (const [, count] of metrics.matchAll(/^holdfast_policy_skipped_writes_total.* (\d+)$/gm))
+      total += Number(count);
+  }
+  return total;
 }
 
 /** Runs `work` once every user is logged in, and then removes the site. */
@@ -32,11 +56,12 @@ export async function withSite<T>(options: SiteOptions, work: (site: Site) => Pr
   const flags = [
     ...['--token-file', secret, '--cleanup-interval', `${options.cleanupIntervalMs}ms`],
     ...['--backup-dir', backupDirectory, '--backup-every', `${options.backupEveryMs}ms`],
-    ...['--backup-keep', `${BACKUPS_KEPT}`],
+    ...['--backup-keep', `${BACKUPS_KEPT}`, '--election-timeout', `${options.electionTimeoutMs}ms`],
   ];
   const through = withProbe(cluster.directory);
-  while (cluster.nodes.length < 3) await cluster.add(flags, through);
+  while (cluster.nodes.length < 3) await cluster.add([...flags, '--http', `127.0.0.1:${await freePort()}`], through);
   await settled(cluster);
+  await setPolicies(cluster);
   const token = (await cluster.run('token', 'create', 'web', '--role', 'app')).trim();
   await using proxy = await ProxyProcess.start(cluster.addresses, [], through);
   await using traffic = new Traffic({ ...options, nodes: cluster.addresses, proxyPort: proxy.port, token });
@@ -47,7 +72,9 @@ export async function withSite<T>(options: SiteOptions, work: (site: Site) => Pr
   try {
     await traffic.fill(options.fillers);
     await traffic.begin();
-    return await work({ cluster, nodes: cluster.nodes, proxyPid: proxy.pid, backupDirectory, traffic, logs });
+    const { nodes } = cluster;
+    const streamedLogouts = await streamLogouts(nodes, token, traffic);
+    return await work({ cluster, nodes, proxyPid: proxy.pid, backupDirectory, traffic, streamedLogouts, logs });
   } catch (error) {
     console.error(logs());
     throw error;

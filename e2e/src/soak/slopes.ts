@@ -36,6 +36,7 @@ export function slopesOf(
   const state = (name: string): number => slopeOf(samples, ({ stateBytes }) => stateBytes[name]);
   const figures: Record<string, (name: string) => number> = {
     'resident memory': (name) => slopeOf(samples, ({ memoryBytes }) => memoryBytes[name]),
+    'heap after a collection': (name) => slopeOf(collections, ({ memory }) => memory[name]?.heapBytes),
     'memory after a collection': (name) =>
       slopeOf(collections, ({ memory }) => memory[name] && memory[name].heapBytes + memory[name].allocatedBytes),
     'disk without the log': state,

@@ -18,6 +18,7 @@ const TIMEOUT_MS = 30_000;
 const OPEN_MAX = 20_000;
 const CHANNEL = 'news';
 export const LOGIN_PREFIX = 'sess:';
+export const VISIT_PREFIX = 'visit:';
 
 export type Route = 'native' | 'proxy';
 
@@ -36,7 +37,8 @@ export interface TrafficOptions {
 
 /** One user, who sends one request at a time and therefore knows what each read must return. */
 interface User {
-  readonly name: string;
+  /** Each login has a new name, so that whatever is kept for a former user shows as a leak. */
+  name: string;
   readonly route: Route;
   id: string;
   /** The beginning of the session's value. */
@@ -84,7 +86,7 @@ export class Traffic implements AsyncDisposable {
     const connection = { host: '127.0.0.1', port: options.proxyPort, password: options.token };
     if (options.jobsPerSecond > 0) this.#jobs = new JobQueue(connection, TIMEOUT_MS, (error) => this.fail(error));
     this.#users = Array.from({ length: options.sessions }, (_, index) => ({
-      name: `user-${index}`,
+      name: newId('user:'),
       route: index % 2 === 0 ? 'native' : 'proxy',
       id: newId(),
       stamp: '',
@@ -106,7 +108,7 @@ export class Traffic implements AsyncDisposable {
       this.received[channel === CHANNEL ? 'messages' : 'notifications'] += 1;
     });
     await this.#subscriber.subscribe(CHANNEL, '__keyevent@0__:expired');
-    const watch = this.#client.watch({ prefix: 'visit:' });
+    const watch = this.#client.watch({ prefix: VISIT_PREFIX });
     await watch.begin();
     const follow = async (): Promise<void> => {
       for await (const { type } of watch) if (type === 'expire') this.received.events += 1;
@@ -200,12 +202,16 @@ export class Traffic implements AsyncDisposable {
   /** With a churn of 1, each action appears as often as it occurs among 1,000 requests. */
   #newMix(churn: number): Action[] {
     const shares: [number, Action][] = [
-      [600, (user) => this.#read(user)],
+      [550, (user) => this.#read(user)],
+      [50, (user) => this.#saveUnchanged(user)],
       [150, (user) => this.#touch(user)],
       [150, (user) => this.#save(user)],
       [50, (user) => this.#visit(user)],
-      [30, (user) => this.#logOutAndIn(user)],
-      [15, (user) => (user.route === 'proxy' ? this.#redis().publish(CHANNEL, 'a message') : this.#listDevices(user))],
+      [15, (user) => this.#logOutAndIn(user)],
+      [10, (user) => this.#logOutEverywhereAndIn(user)],
+      [5, (user) => (user.route === 'proxy' ? this.#changeId(user) : this.#logOutAndIn(user))],
+      [8, (user) => this.#listDevices(user)],
+      [7, () => this.#redis().publish(CHANNEL, 'a message')],
       [4 * churn, (user) => this.#connectBriefly(user)],
       [churn, (user) => this.#subscribeBriefly(user)],
     ];
@@ -230,24 +236,38 @@ export class Traffic implements AsyncDisposable {
     }
   }
 
-  async #read({ id, route, stamp }: User, client = this.#client, redis = this.#redis()): Promise<void> {
+  async #read({ id, route, stamp }: User, client = this.#client, redis = this.#redis()): Promise<string> {
     const value = route === 'native' ? (await client.get<{ value: string }>(id))?.data.value : await redis.get(id);
-    assert.ok(value?.startsWith(stamp), `a ${route} read of ${id} did not return the last save`);
+    assert.ok(
+      typeof value === 'string' && value.startsWith(stamp),
+      `a ${route} read of ${id} did not return the last save`,
+    );
+    return value;
   }
 
   #touch({ id, route }: User): Promise<unknown> {
     return route === 'native' ? this.#client.touch(id) : this.#redis().pexpire(id, LOGIN_TTL_MS);
   }
 
-  async #save(user: User, client = this.#client, redis = this.#redis()): Promise<void> {
-    const value = newValue();
+  async #saveUnchanged(user: User): Promise<void> {
+    await this.#save(user, this.#client, this.#redis(), await this.#read(user));
+  }
+
+  async #save(user: User, client = this.#client, redis = this.#redis(), value = newValue()): Promise<void> {
     if (user.route === 'native') await client.store(user.id, { value }, { ttlMs: LOGIN_TTL_MS, user: user.name });
-    else await redis.set(user.id, value, 'PX', LOGIN_TTL_MS);
+    else {
+      await redis.set(user.id, value, 'PX', LOGIN_TTL_MS);
+      await this.#setUser(user, redis);
+    }
     user.stamp = Buffer.from(value.slice(0, 12)).toString();
   }
 
+  async #setUser({ id, name }: User, redis = this.#redis()): Promise<void> {
+    assert.equal(await redis.call('SESSION.SETUSER', id, name, 'LIMIT', 5), 1, `SESSION.SETUSER did not find ${id}`);
+  }
+
   #visit({ route }: User, ttlMs = this.#options.visitTtlMs): Promise<unknown> {
-    const [id, value] = [newId('visit:'), newValue()];
+    const [id, value] = [newId(VISIT_PREFIX), newValue()];
     return route === 'native'
       ? this.#client.store(id, { value }, { ttlMs })
       : this.#redis().set(id, value, 'PX', ttlMs);
@@ -255,11 +275,36 @@ export class Traffic implements AsyncDisposable {
 
   async #logOutAndIn(user: User): Promise<void> {
     const deleted = await (user.route === 'native' ? this.#client.delete(user.id) : this.#redis().del(user.id));
-    assert.equal(deleted, 1, `the logout of ${user.id} found no session`);
+    this.#noteLogout(user, deleted);
+    await this.#save(user);
+  }
+
+  /** A request that was still running saves the session after the logout, which the policy must drop. */
+  async #logOutEverywhereAndIn(user: User): Promise<void> {
+    const [{ id, name }, redis] = [user, this.#redis()];
+    this.#noteLogout(user, await redis.call('SESSION.DELUSER', name));
+    await redis.set(id, newValue(), 'PX', LOGIN_TTL_MS);
+    assert.equal(await redis.exists(id), 0, `a late save undid the logout of ${id}`);
+    await this.#save(user);
+  }
+
+  /** Moves the session's value to a new login. */
+  async #changeId(user: User): Promise<void> {
+    const redis = this.#redis();
+    const dump = await redis.dumpBuffer(user.id);
+    this.#noteLogout(user, await redis.del(user.id));
+    await redis.restore(user.id, LOGIN_TTL_MS, dump);
+    await this.#setUser(user);
+    await this.#read(user);
+  }
+
+  /** Also gives the user the ID and the name of their next login. */
+  #noteLogout(user: User, deleted: unknown): void {
+    assert.equal(deleted, 1, `the logout of ${user.id} deleted ${deleted} sessions`);
     this.counts.logouts += 1;
     this.counts.deletions += 1;
     user.id = newId();
-    await this.#save(user);
+    user.name = newId('user:');
   }
 
   /** As PHP and serverless functions do for each request. */
@@ -276,8 +321,12 @@ export class Traffic implements AsyncDisposable {
     }
   }
 
-  async #listDevices({ name }: User): Promise<void> {
-    assert.equal((await this.#client.list({ user: name })).items.length, 1, `the sessions of ${name}`);
+  async #listDevices({ id, name, route }: User): Promise<void> {
+    const ids =
+      route === 'native'
+        ? (await this.#client.list({ user: name })).items.map((item) => item.id)
+        : ((await this.#redis().call('SESSION.LIST', name)) as [string][]).map(([key]) => key);
+    assert.deepEqual(ids, [id], `${name} has the sessions [${ids}] instead of ${id}`);
   }
 
   /** Leaves without unsubscribing. No channel is used twice. */
