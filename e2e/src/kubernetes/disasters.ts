@@ -10,7 +10,7 @@ import { seconds } from '../stress-tests/output.ts';
 import { fill, withinMemoryLimit } from './backup-memory.ts';
 import { rclone } from './programs.ts';
 import { assertSecured, createCertificate } from './security.ts';
-import { installWithToken, untilRefused } from './tokens.ts';
+import { assertLogoutIsFinal, installWithToken, untilRefused } from './tokens.ts';
 import type { Workspace } from './workspace.ts';
 
 const SESSIONS = 200;
@@ -207,6 +207,7 @@ export async function lostSite(user: Workspace, fillers: number): Promise<string
   const took = seconds(performance.now() - lostAt);
   await inParallel(SESSIONS, 8, async (index) => assert.equal(await store.get(`shop:${index}`), `readable-${index}`));
   assert.match(await user.holdfast('quota list'), /shop:/);
+  await assertLogoutIsFinal(store);
   await assertSecured(user);
 
   await until(
