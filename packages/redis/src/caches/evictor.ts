@@ -105,10 +105,12 @@ export class Evictor {
   async #delete(listed: readonly ListItem[]): Promise<number> {
     const { state } = this.#node.requester.service;
     const items: ListItem[] = [];
+    const covered: ListItem[] = [];
+    for (const item of listed) (state.policyOf(item.id) === undefined ? items : covered).push(item);
     let count = 0;
-    for (const item of listed) {
-      if (state.policyOf(item.id) === undefined) items.push(item);
-      else count += Number(await this.#deleteUnderPolicy(item));
+    for (let at = 0; at < covered.length; at += KEYS_PER_COMMAND) {
+      const deletions = covered.slice(at, at + KEYS_PER_COMMAND).map((item) => this.#deleteUnderPolicy(item));
+      count += (await Promise.all(deletions)).filter(Boolean).length;
     }
     for (let at = 0; at < items.length; ) {
       const sessions = items
