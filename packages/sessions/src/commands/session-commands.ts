@@ -70,7 +70,7 @@ export function runStore(context: Context, command: RequestOf<'store'>, collecti
 
 /**
  * Under a policy, a Redis SET keeps the session's user, which it has no way to name. It arrives as an unconditional
- * `store` of a string, even from a proxy of an earlier release. The Node.js stores write objects, or compare revisions.
+ * `store` of a string, even from a proxy of an earlier release. A native `store` of that shape cannot be told from it.
  */
 function keepsUser(
   { state }: Context,
