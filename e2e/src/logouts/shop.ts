@@ -1,6 +1,6 @@
 import type { CookieJar } from '../applications/site.ts';
 
-interface Page {
+export interface Page {
   readonly user?: string | null;
   readonly cart?: string | null;
   /** A flash message, which only one page shows. */
