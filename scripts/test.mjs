@@ -38,6 +38,12 @@ const integration = [
   'packages/storage/test/@(batch-resumption|directory-lock|disk-database|engine|engine-encrypted|log-crash|replacement).test.ts',
   'packages/sessions/test/@(client-spill|determinism|engines|known-ids|previous-release).test.ts',
   'packages/raft/test/save-load.test.ts',
+  'packages/replica/test/@(salvage-hidden-losses|salvage-restore).test.ts',
+  'packages/storage/test/backup.test.ts',
+  'packages/sessions/test/@(access-table|block-snapshot|block-store|boundary-commands|client-table|collection-model).test.ts',
+  'packages/sessions/test/@(counted-reads|event-cursors|list|restore-checks|restore-generation|sparse-runs).test.ts',
+  'packages/tables/test/entries.test.ts',
+  'packages/linearizability/test/@(clean|every-order|faults).test.ts',
 ];
 
 /** The short tier's tests besides the unit and network tests. They start no node process. */
@@ -47,9 +53,9 @@ const shortInProcess = [
   'packages/redis/test/@(commands|doubles|glob|pipeline|protocol|reply-writer|request-reader).test.ts',
   'packages/http/test/@(sessions|conditions|exchange).test.ts',
 ];
-const shortSimulation = ['packages/simulation/test/@(clock-steps|default-seeds|virtual-cluster).test.ts'];
-/** The manual, and real nodes on every protocol. */
-const shortClusters = ['e2e/test/@(cluster|mixed-history|manual-limits|manual-recipes|manual-tables).test.ts'];
+const shortSimulation = ['packages/simulation/test/@(default-seeds|skips-behind-writes|virtual-cluster).test.ts'];
+/** The manual, and a cluster of real nodes. */
+const shortClusters = ['e2e/test/@(cluster|manual-limits|manual-recipes|manual-tables).test.ts'];
 
 /** The build has already checked the types of the source. `npm run test:types` checks those of the tests. */
 const checks = [
@@ -58,10 +64,6 @@ const checks = [
 ];
 const unit = { name: 'unit', args: [...testsOf([`packages/@(${pure})`]), ...without(integration)] };
 const network = { name: 'network', args: testsOf([`packages/@(${sensitive})`]) };
-const withNodes = [
-  { name: 'in-process nodes', args: shortInProcess },
-  { name: 'clusters', args: shortClusters },
-];
 /** As `nice` counts: such a process gets a third of what another one gets, where both want all. */
 const BACKGROUND_NICENESS = 5;
 /** A run that is one process competes with runs that have a process for each node. */
@@ -137,10 +139,14 @@ async function drain(runs, niceness) {
 
 /** Three lanes keep two cores busy, because tests of nodes wait about half of the time. */
 async function runShort() {
+  const networkRun = run(network);
+  const checksRun = drain([...checks, { name: 'simulation', args: shortSimulation }], BACKGROUND_NICENESS);
   await Promise.all([
-    drain([...checks, { name: 'simulation', args: shortSimulation }], BACKGROUND_NICENESS),
     drain([unit], BACKGROUND_NICENESS),
-    drain([network, ...withNodes], 0),
+    networkRun.then(() => run({ name: 'in-process nodes', args: shortInProcess })),
+    Promise.all([networkRun, checksRun]).then(() =>
+      run({ name: 'clusters', args: shortClusters, niceness: BACKGROUND_NICENESS }),
+    ),
   ]);
 }
 

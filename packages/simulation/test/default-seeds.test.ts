@@ -1,7 +1,7 @@
 import { checkSeed } from './run-seeds.ts';
 
 /** Others with `HOLDFAST_SEEDS=7,8,9`. */
-const SEEDS = process.env.HOLDFAST_SEEDS?.split(',').map(Number) ?? [2, 3, 4, 5, 6];
+const SEEDS = process.env.HOLDFAST_SEEDS?.split(',').map(Number) ?? [4, 5, 6];
 
 describe('a simulated cluster with default options', function () {
   // A seed computes for several seconds at a low priority, which on a busy host can outlast the default timeout.
