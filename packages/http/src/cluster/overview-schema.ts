@@ -95,7 +95,7 @@ const clusterEvent = object({
 
 const tokenTraffic = {
   token: is(text, 'Name of the token'),
-  requestsPerSecond: is(number, 'Requests and Redis commands'),
+  requestsPerSecond: is(number, "Requests and Redis commands. A proxy's batch counts once"),
   errorsPerSecond: is(number, 'Failed requests'),
   receivedBytesPerSecond: is(number, 'Size of the requests'),
   sentBytesPerSecond: is(number, 'Size of the data returned'),

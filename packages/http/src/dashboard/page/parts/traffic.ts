@@ -36,7 +36,7 @@ function cellsOf(row: TokenTraffic): Row['cells'] {
   const { requestsPerSecond, errorsPerSecond, receivedBytesPerSecond, sentBytesPerSecond, executionMsPerSecond } = row;
   const isFailing = errorsPerSecond >= Math.max(0.1, requestsPerSecond / 100);
   return [
-    { shown: rate(requestsPerSecond) },
+    { shown: rate(requestsPerSecond), hint: "A proxy's batch of commands counts as one request" },
     { shown: isFailing ? vnode('strong', { class: 'alarm' }, rate(errorsPerSecond)) : rate(errorsPerSecond) },
     { shown: bytes(receivedBytesPerSecond) },
     { shown: bytes(sentBytesPerSecond) },
