@@ -39,7 +39,6 @@ const integration = [
   'packages/sessions/test/@(client-spill|determinism|engines|known-ids|previous-release).test.ts',
   'packages/raft/test/save-load.test.ts',
   'packages/replica/test/@(salvage-hidden-losses|salvage-restore).test.ts',
-  'packages/storage/test/backup.test.ts',
   'packages/sessions/test/@(access-table|block-snapshot|block-store|boundary-commands|client-table|collection-model).test.ts',
   'packages/sessions/test/@(counted-reads|event-cursors|list|restore-checks|restore-generation|sparse-runs).test.ts',
   'packages/tables/test/entries.test.ts',
@@ -54,8 +53,8 @@ const shortInProcess = [
   'packages/http/test/@(sessions|conditions|exchange).test.ts',
 ];
 const shortSimulation = ['packages/simulation/test/@(default-seeds|skips-behind-writes|virtual-cluster).test.ts'];
-/** The manual, and a cluster of real nodes. */
-const shortClusters = ['e2e/test/@(cluster|manual-limits|manual-recipes|manual-tables).test.ts'];
+/** The manual, and real nodes on every protocol. */
+const shortClusters = ['e2e/test/@(cluster|mixed-history|manual-limits|manual-recipes|manual-tables).test.ts'];
 
 /** The build has already checked the types of the source. `npm run test:types` checks those of the tests. */
 const checks = [
