@@ -125,7 +125,9 @@ export function watchExecutions(
 
 /** A key that identifies equal requests. The token's scope matters only for deletions by user and per-user limits. */
 export function nameOfCommand(command: Command, scope?: Scope): string {
-  const body = encodeCommandBody(command);
+  // A compromised proxy ignores the token's scope, so it does not narrow the prefix. The node's effect is the same.
+  const isWider = command.type === 'revoke-keys' && scope?.prefix.startsWith(command.prefix) === true;
+  const body = encodeCommandBody(isWider ? { ...command, prefix: scope.prefix } : command);
   const isScoped = scope !== undefined && affectedUsers(command as never).length > 0;
   const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString('latin1');
   return `${command.type} ${isScoped ? `${scope.db}:${scope.prefix}` : ''} ${text}`;
