@@ -14,7 +14,6 @@ export const dropTombstones = systemWrite({
   type: 'drop-tombstones',
   code: 150,
   since: sinceVersion.tombstoneCutoff,
-  changedIdsOf: () => [],
   ...maintenance,
   request: request<DropTombstonesCommand>('drop-tombstones', { revision: integer, timeMs: integer }),
   answer: response<{ readonly revision: number }>({ revision: integer }),
