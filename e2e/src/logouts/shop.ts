@@ -1,11 +1,11 @@
 import type { CookieJar } from '../applications/site.ts';
 
-export interface Page {
+type Page = {
   readonly user?: string | null;
   readonly cart?: string | null;
   /** A flash message, which only one page shows. */
   readonly message?: string | null;
-}
+};
 
 /**
  * One instance of an application, as a browser sees it. Every method throws if its request fails. A request with a `gate` reads
