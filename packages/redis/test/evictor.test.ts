@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
 import type { Requester } from '@holdfast/frontend';
 import type { RequestOf, SessionVisitor } from '@holdfast/protocol';
 import { Evictor } from '../src/caches/evictor.ts';
@@ -15,6 +16,9 @@ class Cache {
   readonly evictor: Evictor;
   nowMs = 1_000 * hourMs;
   scanned = 0;
+  hasPolicy = false;
+  transactionsInFlightMax = 0;
+  #transactionsInFlight = 0;
   #added = 0;
 
   constructor(settings: Omit<CacheSettings, 'database'>) {
@@ -22,7 +26,7 @@ class Cache {
     const sizeBytes = keyBytes - idBytes;
     const state = {
       totals: async () => new Map([[1, { count: keys.size, expiring: 0, sizeBytes: keys.size * keyBytes }]]),
-      policyOf: () => undefined,
+      policyOf: () => (this.hasPolicy ? {} : undefined),
       visitIds: async (_prefix: string, _nowMs: number, visit: SessionVisitor) => {
         this.scanned += keys.size;
         for (const [id, lastAccessedAt] of keys) visit(id, sizeBytes, lastAccessedAt);
@@ -36,13 +40,23 @@ class Cache {
         .map(([id, lastAccessedAt]) => ({ id, metadata: { lastAccessedAt, sizeBytes, expiresAt: null } }));
       return { items, cursor: page.at(-1)?.[0] ?? null };
     };
-    const execute = async ({ sessions }: RequestOf<'delete-unchanged'>) => {
+    const execute = async (request: RequestOf<'delete-unchanged' | 'txn'>) => {
+      if (request.type === 'txn') return this.#transact(request);
+      const { sessions } = request;
       const deleted = sessions.slice(0, 200).filter(({ id }) => keys.delete(id)).length;
       return { deleted, left: Math.max(0, sessions.length - 200) };
     };
     const requester = { service: { state }, list, execute } as unknown as Requester;
     const node = { requester, nowMs: () => this.nowMs, isLeader: () => true, report: () => {} };
     this.evictor = new Evictor({ database: 1, ...settings }, node);
+  }
+
+  async #transact({ guards }: RequestOf<'txn'>): Promise<{ succeeded: boolean }> {
+    this.#transactionsInFlight += 1;
+    this.transactionsInFlightMax = Math.max(this.transactionsInFlightMax, this.#transactionsInFlight);
+    await setImmediate();
+    this.#transactionsInFlight -= 1;
+    return { succeeded: guards.every((guard) => guard.type === 'revision' && this.keys.delete(guard.id)) };
   }
 
   add(count: number, ageMs = 0): void {
@@ -81,6 +95,15 @@ describe('cache eviction', () => {
     cache.add(100, hourMs);
     await cache.evictor.run();
     assert.deepEqual([...cache.keys.values()], Array(900).fill(cache.nowMs));
+  });
+
+  it('deletes keys under a policy without waiting for each commit', async () => {
+    const cache = new Cache({ sizeBytesMax: 1_000 * keyBytes });
+    cache.hasPolicy = true;
+    cache.add(2_000, hourMs);
+    await cache.evictor.run();
+    assert.equal(cache.keys.size, 900);
+    assert.ok(cache.transactionsInFlightMax >= 100, `${cache.transactionsInFlightMax}`);
   });
 
   it('scans for idle keys once per hundredth of the idle timeout', async () => {
