@@ -1,4 +1,4 @@
-// Runs one tier of the tests. The short one checks style and unused code too, and the long one has all other tests.
+// Runs one tier of the tests. The short one checks style too. The long one has all other tests, and finds unused code.
 //   node scripts/test.mjs [--long | --unit] [mocha options]     --unit: only the unit tests, without the checks
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -57,10 +57,8 @@ const shortSimulation = ['packages/simulation/test/@(default-seeds|skips-behind-
 const shortClusters = ['e2e/test/@(cluster|mixed-history|manual-limits|manual-recipes|manual-tables).test.ts'];
 
 /** The build has already checked the types of the source. `npm run test:types` checks those of the tests. */
-const checks = [
-  { name: 'style', program: 'biome', args: ['check', '.'] },
-  { name: 'unused code', program: 'knip', args: [] },
-];
+const style = { name: 'style', program: 'biome', args: ['check', '.'] };
+const unusedCode = { name: 'unused code', program: 'knip', args: [] };
 const unit = { name: 'unit', args: [...testsOf([`packages/@(${pure})`]), ...without(integration)] };
 const network = { name: 'network', args: testsOf([`packages/@(${sensitive})`]) };
 /** As `nice` counts: such a process gets a third of what another one gets, where both want all. */
@@ -139,7 +137,7 @@ async function drain(runs, niceness) {
 /** Three lanes keep two cores busy, because tests of nodes wait about half of the time. */
 async function runShort() {
   const networkRun = run(network);
-  const checksRun = drain([...checks, { name: 'simulation', args: shortSimulation }], BACKGROUND_NICENESS);
+  const checksRun = drain([style, { name: 'simulation', args: shortSimulation }], BACKGROUND_NICENESS);
   await Promise.all([
     drain([unit], BACKGROUND_NICENESS),
     networkRun.then(() => run({ name: 'in-process nodes', args: shortInProcess })),
@@ -151,7 +149,7 @@ async function runShort() {
 
 async function runLong() {
   const ignored = without([...shortInProcess, ...shortSimulation, ...shortClusters]);
-  const shared = queue.map((each) => ({ ...each, args: [...each.args, ...ignored] }));
+  const shared = [...queue.map((each) => ({ ...each, args: [...each.args, ...ignored] })), unusedCode];
   await Promise.all([...freePortRanges].map(() => drain(shared, BACKGROUND_NICENESS)));
   const lanes = Array.from({ length: SMOKE_LANES }, (_, index) => `${index}/${SMOKE_LANES}`);
   await Promise.all(lanes.map((lane) => run({ name: `smoke ${lane}`, args: [smokeTests], lane })));
@@ -171,7 +169,7 @@ function printTimes(counts) {
 
 const isUnitOnly = process.argv.includes('--unit');
 if (asked.some((word) => word.includes('.test.ts')))
-  await drain([...(isUnitOnly ? [] : checks), { name: 'files', args: [] }]);
+  await drain([...(isUnitOnly ? [] : [style, unusedCode]), { name: 'files', args: [] }]);
 else if (isUnitOnly) await run({ ...unit, args: ['--parallel', '--jobs', '2', ...unit.args] });
 else await (process.argv.includes('--long') ? runLong() : runShort());
 
