@@ -27,11 +27,11 @@ export async function servesPolicies(nodes: readonly string[], listeners: readon
   await client.execute(policy);
   for (const address of listeners) {
     using redis = connect(address);
-    const key = `policy:${randomUUID()}`;
+    const [key, user] = [`policy:${randomUUID()}`, randomUUID()];
     await redis.set(key, 'login', 'EX', 600);
-    await client.setUser(key, 'ann');
+    await client.setUser(key, user);
     assert.deepEqual([await redis.set(key, 'saved', 'EX', 600), await redis.expire(key, 600)], ['OK', 1]);
-    assert.equal(await client.deleteByUser('ann'), 1);
+    assert.equal(await client.deleteByUser(user), 1);
     assert.deepEqual([await redis.set(key, 'back', 'EX', 600), await redis.hset(key, 'f', 1)], ['OK', 1]);
     assert.equal(await redis.exists(key), 0);
   }
