@@ -12,7 +12,7 @@ const MEBIBYTE = 1_048_576;
 const HEAP_GROWTH_BYTES_MAX = MEBIBYTE;
 
 interface ThreadMemory {
-  /** JavaScript objects, without machine code, which V8 compiles and discards at its own pace. */
+  /** JavaScript objects, without code, which V8 compiles and discards at its own pace. */
   readonly heapBytes: number;
   /** The contents of buffers and typed arrays, which include the session cache and the indexes. */
   readonly bufferBytes: number;

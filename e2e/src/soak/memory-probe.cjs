@@ -58,7 +58,8 @@ async function report(socket) {
     await new Promise(setImmediate);
   }
   const heap = getHeapStatistics();
-  const code = getHeapSpaceStatistics().filter(({ space_name }) => space_name.startsWith('code_'));
+  // The trusted spaces hold bytecode, and the data with which optimized code is deoptimized.
+  const code = getHeapSpaceStatistics().filter(({ space_name }) => /^(code|trusted)_/.test(space_name));
   const memory = {
     heapBytes: code.reduce((sum, { space_used_size }) => sum - space_used_size, heap.used_heap_size),
     bufferBytes: heap.external_memory,
