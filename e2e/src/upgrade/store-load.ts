@@ -8,7 +8,8 @@ import { Browser, frameworks, type Site, WebRelease } from './web-release.ts';
 
 const thisClone = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** The Fastify application's sessions expire after ten minutes, which a run on a slow host exceeds. */
+/** These applications' sessions expire after ten minutes, which a run on a slow host exceeds. */
+const SHORT_LIVED = ['fastify', 'koa'];
 const CHECKED_FOR_MS = 540_000;
 
 /** Two applications of one release that share their users. The shop allows one device, and the blog two. */
@@ -60,7 +61,7 @@ export class StoreLoad implements AsyncDisposable {
     for (const [framework, count] of [...this.#finished]) {
       for (let number = 0; number < count; number += 1, users += 1) {
         const ageMs = performance.now() - (this.#startedAtMs.get(`${framework}-${number}`) ?? 0);
-        if (framework === 'fastify' && ageMs > CHECKED_FOR_MS) continue;
+        if (SHORT_LIVED.includes(framework) && ageMs > CHECKED_FOR_MS) continue;
         const { items } = await current.client.list({ user: `${framework}-${number}` });
         assert.equal(items.map(({ id }) => id.split(':')[0]).join(), 'blog,blog', `${framework}-${number}`);
       }
