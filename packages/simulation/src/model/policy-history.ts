@@ -41,8 +41,8 @@ export class PolicyHistory {
     });
   }
 
-  noteDeletions(deletions: ReadonlyMap<string, number>, revision: number): void {
-    for (const [id, deletedAt] of deletions) this.#latest.set(id, { deletedAt, revision });
+  noteDeletions(deletions: ReadonlyMap<string, number | undefined>, revision: number): void {
+    for (const [id, deletedAt] of deletions) if (deletedAt !== undefined) this.#latest.set(id, { deletedAt, revision });
   }
 
   /** Tombstones outlast a recovery that drops all sessions, so a new model must ask for those of these keys. */

@@ -44,8 +44,8 @@ export class Write {
   readonly changes = new Map<string, Session | undefined>();
   /** The events that a watch must report, except touches and expiries. */
   readonly events: { readonly type: string; readonly id: string; readonly user: string | null }[] = [];
-  /** The sessions that this command has deleted under a policy, with the time. */
-  readonly deletions = new Map<string, number>();
+  /** The sessions that this command has deleted under a policy, with the time. Undefined ends an earlier deletion. */
+  readonly deletions = new Map<string, number | undefined>();
   /** The ID of each write that a policy has dropped. */
   readonly dropped: string[] = [];
   /** A policy has refused the command. */
@@ -92,8 +92,10 @@ export class Write {
     for (const id of ids) {
       const session = this.#get(id);
       if (session === undefined) continue;
-      this.changes.set(id, undefined);
       if (isDeletion(this.#state, id, session.tags)) this.deletions.set(id, this.#state.timeMs);
+      // The history never sees a session that one command both stores and removes.
+      else if (this.changes.has(id)) this.deletions.set(id, undefined);
+      this.changes.set(id, undefined);
       this.events.push({ type: 'delete', id, user: session.user });
       deleted += 1;
     }

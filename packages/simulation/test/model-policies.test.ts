@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { type ClientCommand, storeCommand } from '@holdfast/protocol';
+import { History } from '../src/model/history.ts';
+import { staysDeleted } from '../src/model/policies.ts';
+import { Write } from '../src/model/session-writes.ts';
+
+const policy = { pattern: '*', db: 0, stayDeletedMs: 600, droppedTotal: 0 };
+const store = storeCommand('a', Uint8Array.of(1), {});
+const deletion = { type: 'delete', ids: ['a'] } as const;
+
+describe("the model's policies", () => {
+  it('forget a deletion once a transaction has created and deleted the key without a policy', () => {
+    const history = new History();
+    const run = (command: ClientCommand): void => {
+      const write = new Write(history.at(), history.position);
+      assert.ok(write.run(command)?.ok);
+      history.add(history.at(), write.changes, write.deletions);
+    };
+    history.add({ ...history.at(), policies: [policy] });
+    run(store);
+    run(deletion);
+    assert.equal(staysDeleted(history.at(), 'a'), true);
+
+    history.add({ ...history.at(), policies: [] });
+    run({ type: 'txn', guards: [], thenDo: [store, deletion], elseDo: [] });
+    history.add({ ...history.at(), policies: [policy] });
+    assert.equal(staysDeleted(history.at(), 'a'), false);
+  });
+});
