@@ -58,14 +58,6 @@ describe('the verdict of the soak test', () => {
     assert.deepEqual([120, 130].map(withPeak), [[], ['n1 peak']]);
   });
 
-  it("bounds a node's resident memory, with a margin for the two minutes of a full backup", () => {
-    const withPeak = (size: number, minutes: number[]): string[] =>
-      grown(hourOf((minute) => ({ memoryBytes: { n1: (minutes.includes(minute) ? size : 200) * MEBIBYTE } })));
-    assert.deepEqual(withPeak(290, [55, 56]), []);
-    assert.deepEqual(withPeak(310, [55]), ['n1 peak']);
-    assert.deepEqual(withPeak(230, [55, 56, 57]), ['n1 memory']);
-  });
-
   it("bounds the proxy's resident memory, with a margin for its young generation", () => {
     const withPeak = (size: number): string[] =>
       grown(hourOf((minute) => ({ memoryBytes: { proxy: (minute === 55 ? size : 80) * MEBIBYTE } })));

@@ -7,8 +7,6 @@ const MEBIBYTE = 1_048_576;
 export const GROWTH_MAX = 1.1;
 /** A compaction briefly keeps two copies of what it merges, and the samples catch more or less of that. */
 const DISK_PEAK_GROWTH_MAX = 1.25;
-/** A node takes a full backup about once an hour, so only one period may have one. It needs memory for a minute or two. */
-const MEMORY_PEAK_GROWTH_MAX = 1.5;
 const MEMORY = 'memory, MiB';
 const DISK = 'disk without tombstones, log and backups, MiB';
 
@@ -20,7 +18,7 @@ type Reading = (sample: Sample) => Readonly<Record<string, number>>;
 export interface Growth {
   readonly metric: string;
   readonly name: string;
-  /** The peak of each period. The disk also has a row for its compacted size, and a node's memory for its usual peak. */
+  /** The peak of each period. The disk also has a row for its low, which is its compacted size. */
   readonly middle: number;
   readonly end: number;
   readonly isSteady: boolean;
@@ -55,11 +53,6 @@ function linesOf<T>(
   return Object.fromEntries(names.map((name) => [name, readings.map((reading) => reading[name] as T)]));
 }
 
-/** Ignores the highest fifth. A node leads for a third of the time, so this is still its level as the leader. */
-function usualPeakOf(...values: number[]): number {
-  return values.toSorted((left, right) => left - right)[Math.ceil(0.8 * values.length) - 1] ?? Number.NaN;
-}
-
 export function growthOf(samples: readonly Sample[], tombstoneBytes: number): Growth[] {
   return Object.entries(steadyMetrics(tombstoneBytes)).flatMap(([metric, read]) => {
     const atEnd = linesOf(samplesIn(samples, periods.end), read);
@@ -70,13 +63,8 @@ export function growthOf(samples: readonly Sample[], tombstoneBytes: number): Gr
       };
       if (metric === DISK)
         return [compare(DISK, Math.min, GROWTH_MAX), compare(`peak of the ${DISK}`, Math.max, DISK_PEAK_GROWTH_MAX)];
-      if (metric !== MEMORY) return compare(metric, Math.max, GROWTH_MAX);
       // V8 resizes the young generation at any time, and it is a large part of a proxy's memory.
-      if (name === 'proxy') return compare(MEMORY, Math.max, GROWTH_MAX, YOUNG_GENERATION_MB);
-      return [
-        compare(MEMORY, usualPeakOf, GROWTH_MAX),
-        compare(`peak of the ${MEMORY}`, Math.max, MEMORY_PEAK_GROWTH_MAX),
-      ];
+      return compare(metric, Math.max, GROWTH_MAX, metric === MEMORY && name === 'proxy' ? YOUNG_GENERATION_MB : 0);
     });
   });
 }
