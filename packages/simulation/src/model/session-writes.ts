@@ -92,10 +92,8 @@ export class Write {
     for (const id of ids) {
       const session = this.#get(id);
       if (session === undefined) continue;
-      if (isDeletion(this.#state, id, session.tags)) this.deletions.set(id, this.#state.timeMs);
-      // The history never sees a session that one command both stores and removes.
-      else if (this.changes.has(id)) this.deletions.set(id, undefined);
       this.changes.set(id, undefined);
+      this.deletions.set(id, isDeletion(this.#state, id, session.tags) ? this.#state.timeMs : undefined);
       this.events.push({ type: 'delete', id, user: session.user });
       deleted += 1;
     }
