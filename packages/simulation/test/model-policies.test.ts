@@ -9,20 +9,33 @@ const store = storeCommand('a', Uint8Array.of(1), {});
 const deletion = { type: 'delete', ids: ['a'] } as const;
 
 describe("the model's policies", () => {
-  it('forget a deletion once a transaction has created and deleted the key without a policy', () => {
-    const history = new History();
-    const run = (command: ClientCommand): void => {
-      const write = new Write(history.at(), history.position);
-      assert.ok(write.run(command)?.ok);
-      history.add(history.at(), write.changes, write.deletions);
-    };
+  let history: History;
+  const run = (command: ClientCommand): void => {
+    const write = new Write(history.at(), history.position);
+    assert.ok(write.run(command)?.ok);
+    history.add(history.at(), write.changes, write.deletions);
+  };
+
+  beforeEach('delete a key under a policy, and remove the policy', () => {
+    history = new History();
     history.add({ ...history.at(), policies: [policy] });
     run(store);
     run(deletion);
     assert.equal(staysDeleted(history.at(), 'a'), true);
-
     history.add({ ...history.at(), policies: [] });
+  });
+
+  it('forget a deletion once a transaction has created and deleted the key without a policy', () => {
     run({ type: 'txn', guards: [], thenDo: [store, deletion], elseDo: [] });
+    history.add({ ...history.at(), policies: [policy] });
+    assert.equal(staysDeleted(history.at(), 'a'), false);
+  });
+
+  it('forget a deletion whose tombstone outlasted a restore, once the key is deleted without a policy', () => {
+    run(store);
+    // After a restore, `PolicyHistory.settle` copies the tombstone of a key that is stored again.
+    history.add(history.at(), [], [['a', history.at().timeMs]]);
+    run(deletion);
     history.add({ ...history.at(), policies: [policy] });
     assert.equal(staysDeleted(history.at(), 'a'), false);
   });

@@ -10,7 +10,7 @@ export class PolicyHistory {
   readonly #history: History;
   /** The latest deletion of each key under a policy, even if the key has been created again. */
   readonly #latest = new Map<string, { readonly deletedAt?: number; readonly revision: number }>();
-  /** The missing keys whose latest deletion may or may not be remembered. */
+  /** The keys whose latest deletion may or may not be remembered. */
   readonly #doubtful = new Set<string>();
 
   constructor(history: History) {
