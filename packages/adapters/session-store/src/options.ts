@@ -102,7 +102,7 @@ export interface SavedEvent {
   readonly id: string;
   /** Number of fields that another writer had concurrently set to a different value. */
   readonly conflicts: number;
-  /** True if nothing was written because the session had ended. */
+  /** True if the session has ended, so that the save is not kept. */
   readonly isDropped: boolean;
 }
 

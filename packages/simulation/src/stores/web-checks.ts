@@ -164,7 +164,11 @@ class SessionCheck {
     for (const field of fieldNames) {
       const writes = this.#session.writes.filter((write) => write.field === field);
       const visible = visibleWrites(writes, read, mayBeOld ? () => false : realTimeOrder);
-      if (visible.some(({ value }) => value === data[field])) continue;
+      // A save that has lost its result reports ENOENT if the session has ended since, although it was applied.
+      const ended = writes.filter(
+        ({ call }) => call.code === 'ENOENT' && call.start < read.end && (mayBeOld || read.start < call.end),
+      );
+      if ([...visible, ...ended].some(({ value }) => value === data[field])) continue;
       const expected = visible.map(({ call }) => describe(call)).join(' or ');
       this.#fail('changes are kept', `has ${field}=${data[field]} in ${describe(read)}, after ${expected}`);
     }
