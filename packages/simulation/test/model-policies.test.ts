@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { type ClientCommand, storeCommand } from '@holdfast/protocol';
 import { History } from '../src/model/history.ts';
 import { staysDeleted } from '../src/model/policies.ts';
+import { PolicyHistory } from '../src/model/policy-history.ts';
 import { Write } from '../src/model/session-writes.ts';
 
 const policy = { pattern: '*', db: 0, stayDeletedMs: 600, droppedTotal: 0 };
@@ -39,4 +40,21 @@ describe("the model's policies", () => {
     history.add({ ...history.at(), policies: [policy] });
     assert.equal(staysDeleted(history.at(), 'a'), false);
   });
+
+  for (const [title, onNode, expected] of [
+    ["move a deletion's time to the creation of a younger session that a restore has skipped", 1_001, 1_001],
+    ["accept no other change of a deletion's time by a restore", 1_002, 0],
+  ] as const) {
+    it(title, () => {
+      const policies = new PolicyHistory(history);
+      policies.noteDeletions(new Map([['a', 0]]), 1);
+      history.add({ ...history.at(), timeMs: 1_000 });
+      run(store);
+      const backup = history.position;
+      history.add(history.at(), [['a', undefined]], [['a', 0]]);
+      policies.noteRestore({ mode: 'merge', backup });
+      policies.settle(() => ({ revision: 2, untilMs: 9_000, deletedAt: onNode, isFinal: true }));
+      assert.equal(history.at().deletedAt('a'), expected);
+    });
+  }
 });

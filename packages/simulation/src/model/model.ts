@@ -187,9 +187,7 @@ export class Model {
     const { revision } = this.points.at(-1) as Point;
     try {
       this.oracle.complete(restore, revision, revisionOf);
-      const state = this.#history.at();
-      if (restore.mode === 'replace')
-        this.policies.noteRemovals([...state.ids()].filter((id) => state.deletedAt(id) === undefined));
+      this.policies.noteRestore(restore);
       if (restore.outcome?.restored.size) this.restoredAfter.push(revision);
       // The restore has raised the revision by an unknown amount. Adding 0.5 sorts this point after the old revision.
       this.#addPoint(revision + 0.5);

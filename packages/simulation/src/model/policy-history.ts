@@ -2,6 +2,15 @@ import type { PolicyInfo, RequestOf } from '@holdfast/protocol';
 import type { ApplyObserver } from '@holdfast/sessions';
 import type { History, Policy, Position } from './history.ts';
 import { hasSameKeys, policyOf } from './policies.ts';
+import type { Restore } from './restore-oracle.ts';
+
+interface FinalDeletion {
+  readonly revision: number;
+  /** Unknown if the deletion precedes the model. */
+  deletedAt?: number;
+  /** The time that the tombstone gets if a restore has skipped a younger session because of a missed deletion. */
+  movedTo?: number;
+}
 
 /** Adds the changes of policies to the history, and the ways in which a deletion can be forgotten early. */
 export class PolicyHistory {
@@ -9,7 +18,7 @@ export class PolicyHistory {
   readonly counts = { droppedWrites: 0, skippedWrites: 0, refusedCreations: 0, forgottenDeletions: 0 };
   readonly #history: History;
   /** The latest deletion of each key under a policy, even if the key has been created again. */
-  readonly #latest = new Map<string, { readonly deletedAt?: number; readonly revision: number }>();
+  readonly #latest = new Map<string, FinalDeletion>();
   /** The keys whose latest deletion may or may not be remembered. */
   readonly #doubtful = new Set<string>();
 
@@ -56,6 +65,19 @@ export class PolicyHistory {
     for (const id of ids) if (this.#latest.has(id)) this.#doubtful.add(id);
   }
 
+  /** Call once the history has the state after the restore. */
+  noteRestore({ mode, backup }: Pick<Restore, 'mode' | 'backup'>): void {
+    const [state, backedUp] = [this.#history.at(), this.#history.at(backup)];
+    if (mode === 'replace') this.noteRemovals([...state.ids()].filter((id) => state.deletedAt(id) === undefined));
+    for (const [id, deletion] of this.#latest) {
+      const skipped = state.get(id) === undefined ? backedUp.get(id) : undefined;
+      if (skipped === undefined || deletion.deletedAt === undefined || skipped.createdAt <= deletion.deletedAt)
+        continue;
+      deletion.movedTo = skipped.createdAt + 1;
+      this.#doubtful.add(id);
+    }
+  }
+
   /** A cutoff may end the protection of the deletions up to its revision, and of no others. */
   noteCutoff(revision: number): void {
     for (const [id, deletion] of this.#latest) if (deletion.revision <= revision) this.#doubtful.add(id);
@@ -68,7 +90,9 @@ export class PolicyHistory {
     const deletions = new Map<string, number | undefined>();
     for (const id of this.#doubtful) {
       const tombstone = tombstoneOf(id);
-      const deletedAt = tombstone?.isFinal ? (this.#latest.get(id)?.deletedAt ?? tombstone.deletedAt) : undefined;
+      const latest = this.#latest.get(id);
+      if (latest?.movedTo !== undefined && latest.movedTo === tombstone?.deletedAt) latest.deletedAt = latest.movedTo;
+      const deletedAt = tombstone?.isFinal ? (latest?.deletedAt ?? tombstone.deletedAt) : undefined;
       if (deletedAt === undefined) this.#latest.delete(id);
       if (deletedAt === undefined && state.deletedAt(id) !== undefined) this.counts.forgottenDeletions += 1;
       deletions.set(id, deletedAt);
