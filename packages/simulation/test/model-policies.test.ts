@@ -42,8 +42,9 @@ describe("the model's policies", () => {
   });
 
   for (const [title, onNode, expected] of [
-    ["move a deletion's time to the creation of a younger session that a restore has skipped", 1_001, 1_001],
-    ["accept no other change of a deletion's time by a restore", 1_002, 0],
+    ["move a deletion's time to the creation of a younger session that a restore has skipped", {}, 1_001],
+    ["accept no other change of a deletion's time by a restore", { deletedAt: 1_002 }, 0],
+    ['accept no loss of a final deletion by that restore', { isFinal: false }, 0],
   ] as const) {
     it(title, () => {
       const policies = new PolicyHistory(history);
@@ -53,7 +54,7 @@ describe("the model's policies", () => {
       const backup = history.position;
       history.add(history.at(), [['a', undefined]], [['a', 0]]);
       policies.noteRestore({ mode: 'merge', backup });
-      policies.settle(() => ({ revision: 2, untilMs: 9_000, deletedAt: onNode, isFinal: true }));
+      policies.settle(() => ({ revision: 2, untilMs: 9_000, deletedAt: 1_001, isFinal: true, ...onNode }));
       assert.equal(history.at().deletedAt('a'), expected);
     });
   }

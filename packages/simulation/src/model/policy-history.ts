@@ -4,23 +4,17 @@ import type { History, Policy, Position } from './history.ts';
 import { hasSameKeys, policyOf } from './policies.ts';
 import type { Restore } from './restore-oracle.ts';
 
-interface FinalDeletion {
-  readonly revision: number;
-  /** Unknown if the deletion precedes the model. */
-  deletedAt?: number;
-  /** The time that the tombstone gets if a restore has skipped a younger session because of a missed deletion. */
-  movedTo?: number;
-}
-
 /** Adds the changes of policies to the history, and the ways in which a deletion can be forgotten early. */
 export class PolicyHistory {
   /** Counts writes that were dropped or skipped, and conditional ones that were refused. */
   readonly counts = { droppedWrites: 0, skippedWrites: 0, refusedCreations: 0, forgottenDeletions: 0 };
   readonly #history: History;
   /** The latest deletion of each key under a policy, even if the key has been created again. */
-  readonly #latest = new Map<string, FinalDeletion>();
+  readonly #latest = new Map<string, { readonly deletedAt?: number; readonly revision: number }>();
   /** The keys whose latest deletion may or may not be remembered. */
   readonly #doubtful = new Set<string>();
+  /** The times to which the last restore may have moved these keys' deletions. */
+  readonly #laterTimes = new Map<string, number>();
 
   constructor(history: History) {
     this.#history = history;
@@ -65,16 +59,16 @@ export class PolicyHistory {
     for (const id of ids) if (this.#latest.has(id)) this.#doubtful.add(id);
   }
 
-  /** Call once the history has the state after the restore. */
+  /**
+   * Call once the history has the state after the restore. If that skips a session for a missed deletion, an older
+   * final deletion of its ID moves to just after the session's creation.
+   */
   noteRestore({ mode, backup }: Pick<Restore, 'mode' | 'backup'>): void {
     const [state, backedUp] = [this.#history.at(), this.#history.at(backup)];
     if (mode === 'replace') this.noteRemovals([...state.ids()].filter((id) => state.deletedAt(id) === undefined));
-    for (const [id, deletion] of this.#latest) {
-      const skipped = state.get(id) === undefined ? backedUp.get(id) : undefined;
-      if (skipped === undefined || deletion.deletedAt === undefined || skipped.createdAt <= deletion.deletedAt)
-        continue;
-      deletion.movedTo = skipped.createdAt + 1;
-      this.#doubtful.add(id);
+    for (const id of this.#latest.keys()) {
+      const session = backedUp.get(id);
+      if (session !== undefined) this.#laterTimes.set(id, session.createdAt + 1);
     }
   }
 
@@ -85,14 +79,20 @@ export class PolicyHistory {
 
   /** Copies from a node whether it remembers each doubtful deletion. */
   settle(tombstoneOf: Parameters<ApplyObserver>[3]): void {
+    for (const [id, deletedAt] of this.#laterTimes) {
+      const [latest, tombstone] = [this.#latest.get(id), tombstoneOf(id)];
+      if (latest?.deletedAt === undefined || latest.deletedAt >= deletedAt) continue;
+      if (!tombstone?.isFinal || tombstone.deletedAt !== deletedAt) continue;
+      this.#latest.set(id, { ...latest, deletedAt });
+      this.#doubtful.add(id);
+    }
+    this.#laterTimes.clear();
     if (this.#doubtful.size === 0) return;
     const state = this.#history.at();
     const deletions = new Map<string, number | undefined>();
     for (const id of this.#doubtful) {
       const tombstone = tombstoneOf(id);
-      const latest = this.#latest.get(id);
-      if (latest?.movedTo !== undefined && latest.movedTo === tombstone?.deletedAt) latest.deletedAt = latest.movedTo;
-      const deletedAt = tombstone?.isFinal ? (latest?.deletedAt ?? tombstone.deletedAt) : undefined;
+      const deletedAt = tombstone?.isFinal ? (this.#latest.get(id)?.deletedAt ?? tombstone.deletedAt) : undefined;
       if (deletedAt === undefined) this.#latest.delete(id);
       if (deletedAt === undefined && state.deletedAt(id) !== undefined) this.counts.forgottenDeletions += 1;
       deletions.set(id, deletedAt);

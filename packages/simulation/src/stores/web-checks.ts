@@ -165,6 +165,7 @@ class SessionCheck {
       const writes = this.#session.writes.filter((write) => write.field === field);
       const visible = visibleWrites(writes, read, mayBeOld ? () => false : realTimeOrder);
       // A save that has lost its result reports ENOENT if the session has ended since, although it was applied.
+      // After that save, only a stale read or a restore can show its change.
       const ended = writes.filter(
         ({ call }) => call.code === 'ENOENT' && call.start < read.end && (mayBeOld || read.start < call.end),
       );
