@@ -41,18 +41,23 @@ describe("the model's policies", () => {
     assert.equal(staysDeleted(history.at(), 'a'), false);
   });
 
-  for (const [title, onNode, expected] of [
-    ["move a deletion's time to the creation of a younger session that a restore has skipped", {}, 1_001],
-    ["accept no other change of a deletion's time by a restore", { deletedAt: 1_002 }, 0],
-    ['accept no loss of a final deletion by that restore', { isFinal: false }, 0],
+  for (const [title, deletedAt, onNode, expected] of [
+    ["move a deletion's time to the creation of a younger session that a restore has skipped", 0, {}, 1_001],
+    ['move the time of a deletion that precedes the model too', undefined, {}, 1_001],
+    ["accept no other change of a deletion's time by a restore", 0, { deletedAt: 1_002 }, 0],
+    ['accept no change for a session that is as old as the deletion', 1_000, {}, 1_000],
+    ['accept no loss of a final deletion by that restore', 0, { isFinal: false }, 0],
   ] as const) {
     it(title, () => {
       const policies = new PolicyHistory(history);
-      policies.noteDeletions(new Map([['a', 0]]), 1);
+      if (deletedAt === undefined) {
+        policies.inherit(['a']);
+        policies.settle(() => ({ revision: 1, untilMs: 9_000, deletedAt: 0, isFinal: true }));
+      } else policies.noteDeletions(new Map([['a', deletedAt]]), 1);
       history.add({ ...history.at(), timeMs: 1_000 });
       run(store);
       const backup = history.position;
-      history.add(history.at(), [['a', undefined]], [['a', 0]]);
+      history.add(history.at(), [['a', undefined]], [['a', deletedAt ?? 0]]);
       policies.noteRestore({ mode: 'merge', backup });
       policies.settle(() => ({ revision: 2, untilMs: 9_000, deletedAt: 1_001, isFinal: true, ...onNode }));
       assert.equal(history.at().deletedAt('a'), expected);

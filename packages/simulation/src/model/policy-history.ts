@@ -66,9 +66,10 @@ export class PolicyHistory {
   noteRestore({ mode, backup }: Pick<Restore, 'mode' | 'backup'>): void {
     const [state, backedUp] = [this.#history.at(), this.#history.at(backup)];
     if (mode === 'replace') this.noteRemovals([...state.ids()].filter((id) => state.deletedAt(id) === undefined));
-    for (const id of this.#latest.keys()) {
-      const session = backedUp.get(id);
-      if (session !== undefined) this.#laterTimes.set(id, session.createdAt + 1);
+    for (const [id, { deletedAt }] of this.#latest) {
+      const createdAt = backedUp.get(id)?.createdAt;
+      if (createdAt !== undefined && deletedAt !== undefined && createdAt > deletedAt)
+        this.#laterTimes.set(id, createdAt + 1);
     }
   }
 
@@ -81,8 +82,7 @@ export class PolicyHistory {
   settle(tombstoneOf: Parameters<ApplyObserver>[3]): void {
     for (const [id, deletedAt] of this.#laterTimes) {
       const [latest, tombstone] = [this.#latest.get(id), tombstoneOf(id)];
-      if (latest?.deletedAt === undefined || latest.deletedAt >= deletedAt) continue;
-      if (!tombstone?.isFinal || tombstone.deletedAt !== deletedAt) continue;
+      if (latest === undefined || !tombstone?.isFinal || tombstone.deletedAt !== deletedAt) continue;
       this.#latest.set(id, { ...latest, deletedAt });
       this.#doubtful.add(id);
     }
@@ -91,9 +91,10 @@ export class PolicyHistory {
     const state = this.#history.at();
     const deletions = new Map<string, number | undefined>();
     for (const id of this.#doubtful) {
-      const tombstone = tombstoneOf(id);
-      const deletedAt = tombstone?.isFinal ? (this.#latest.get(id)?.deletedAt ?? tombstone.deletedAt) : undefined;
+      const [latest, tombstone] = [this.#latest.get(id), tombstoneOf(id)];
+      const deletedAt = tombstone?.isFinal ? (latest?.deletedAt ?? tombstone.deletedAt) : undefined;
       if (deletedAt === undefined) this.#latest.delete(id);
+      else if (latest !== undefined) this.#latest.set(id, { ...latest, deletedAt });
       if (deletedAt === undefined && state.deletedAt(id) !== undefined) this.counts.forgottenDeletions += 1;
       deletions.set(id, deletedAt);
     }
