@@ -1,12 +1,10 @@
+const { dirname, resolve } = require('node:path');
 const { pathToFileURL } = require('node:url');
+const { selectionOf, TEST_SUFFIX, testFilesIn } = require('./scripts/test-selection.cjs');
 
-const everything = [
-  'packages/*/test/**/*.test.ts',
-  'packages/adapters/*/test/**/*.test.ts',
-  'bench/test/**/*.test.ts',
-  'e2e/test/**/*.test.ts',
-  'examples/*/test/**/*.test.ts',
-];
+const { paths } = selectionOf(process.argv.slice(2));
+/** Mocha finds a folder's own files. Its `--recursive` would follow the links in `node_modules` to other packages' tests. */
+const inSubfolders = (path) => testFilesIn(path).filter((file) => resolve(dirname(file)) !== resolve(path));
 
 module.exports = {
   'node-option': [
@@ -17,8 +15,9 @@ module.exports = {
     'no-parallel-scavenge',
     'max-semi-space-size=32',
   ],
-  // Mocha runs what is named here besides the files on its command line, not instead of none.
-  spec: process.argv.slice(2).some((word) => word.includes('.test.ts')) ? [] : everything,
+  extension: [TEST_SUFFIX],
+  // Mocha runs these in addition to the paths on its command line.
+  spec: paths.length === 0 ? testFilesIn('.') : paths.flatMap(inSubfolders),
   require: './test-kit/src/enable-debug-checks.ts',
   reporter: './scripts/reporter.mjs',
   // Detects a hang. It is not a bound on speed.

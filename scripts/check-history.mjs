@@ -1,4 +1,4 @@
-// Checks a history file: node --import ./scripts/typescript/register.mjs --conditions=@holdfast/source scripts/check-history.mjs FILE [--configurations N]
+// Checks a history file: npm run check-history -- FILE [--configurations N]
 // Exit code 0: linearizable · 1: undecided · 2: no such file, or not a history · 9: a violation.
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';

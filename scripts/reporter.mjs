@@ -9,6 +9,7 @@ export default class ClosingLine extends mocha.reporters.Spec {
   /** The time that each file's tests and hooks took. */
   #fileMs = {};
   #skipped = [];
+  #exitCode = 1;
 
   constructor(runner, options) {
     super(runner, options);
@@ -17,6 +18,14 @@ export default class ClosingLine extends mocha.reporters.Spec {
     };
     runner.on('test end', add).on('hook end', add);
     runner.on('pending', (test) => this.#skipped.push(test.fullTitle()));
+  }
+
+  /** Mocha exits with the number that this passes on. Its `--fail-zero` says nothing, and in parallel mode judges each file alone. */
+  done(failures, exit) {
+    const isEmpty = failures === 0 && this.stats.tests === 0;
+    if (isEmpty) console.error('error: no test was selected; check the paths and the pattern of --grep');
+    this.#exitCode = isEmpty ? 1 : failures;
+    exit(this.#exitCode);
   }
 
   epilogue() {
@@ -36,7 +45,7 @@ export default class ClosingLine extends mocha.reporters.Spec {
       const open = process.getActiveResourcesInfo().filter((kind) => kind !== 'Timeout');
       console.error(`left open by the tests, and ended: ${open.join(', ') || 'timers'}`);
       close();
-      process.exit(failures === 0 ? 0 : 1);
+      process.exit(Math.min(this.#exitCode, 1));
     }, CLOSE_WITHIN_MS).unref();
   }
 }

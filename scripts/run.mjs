@@ -1,6 +1,7 @@
 // Makes the clone ready, then runs Node.js with these arguments. The npm scripts use it in place of the shell's `exec`,
 // which Windows lacks.
-//   node scripts/run.mjs [NODE OPTIONS] PROGRAM [ARGUMENTS]
+//   node scripts/run.mjs [--source] [NODE OPTIONS] PROGRAM [ARGUMENTS]
+// With --source, the program may be TypeScript, and it imports the packages' sources instead of their builds.
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { setUp } from './packing/clone.mjs';
@@ -11,7 +12,15 @@ const { onRunnerEnd } = await import('../packages/cli/dist/package-runner.js');
 // npm was stopped during the setup.
 if (process.ppid !== parent) process.exit(128 + constants.signals.SIGTERM);
 
-const child = spawn(process.execPath, process.argv.slice(2), { stdio: 'inherit' });
+const loader = [
+  '--import',
+  new URL('./typescript/register.mjs', import.meta.url).href,
+  '--conditions=@holdfast/source',
+];
+const words = process.argv.slice(2);
+const child = spawn(process.execPath, words[0] === '--source' ? [...loader, ...words.slice(1)] : words, {
+  stdio: 'inherit',
+});
 child.on('exit', (code, signal) => process.exit(code ?? 128 + constants.signals[signal]));
 
 let isSignalled = false;

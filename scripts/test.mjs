@@ -1,11 +1,14 @@
 // Runs one tier of the tests. The short one checks style too. The long one has all other tests, and finds unused code.
 //   node scripts/test.mjs [--long | --unit] [mocha options]     --unit: only the unit tests, without the checks
+//   node scripts/test.mjs [PATH...] [--grep PATTERN]            the selected tests of both tiers, without the checks
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { getPriority, setPriority, tmpdir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { filesOfRuns } from './test-runs.mjs';
+import { selectionOf, TEST_SUFFIX, testFilesIn } from './test-selection.cjs';
 
 if (process.platform === 'win32') {
   console.error('error: the tests need POSIX signals and a POSIX shell, which Windows lacks');
@@ -19,81 +22,40 @@ const scratch = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
 const countsPath = join(scratch, 'counts');
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
 
-/** Packages whose tests open no sockets and use no real time, so they can run in parallel. */
-const pure = 'api-json|base|linearizability|monitoring|protocol|raft|replica|sessions|storage|tables';
-/** Packages with network timeouts of a few hundred milliseconds, which run before any node process starts. */
-const sensitive = 'client|transport';
-/** The other packages start nodes in the test process, on ephemeral ports. */
-const others = [`packages/!(simulation|cli|${pure}|${sensitive})`, 'packages/adapters/*'];
-/** The scenarios with such nodes. The rest start processes on ports from `test-kit/src/free-port.ts`. */
-const embedded = ['e2e/test/@(readmes|redis-applications).test.ts', 'e2e/test/access/*.test.ts'];
-/** Each starts whole clusters, so they run last, and beside nothing but each other. */
-const smokeTests = 'e2e/test/smoke.test.ts';
-const SMOKE_LANES = 2;
-/** Tests of the pure packages that run whole clusters, use real disks, or try thousands of cases. */
-const integration = [
-  'packages/replica/test/@(backups|engine-damage|full-disk|hung-disk|known-changes|measured|recovery|replacement).test.ts',
-  'packages/replica/test/@(replica-*|restore-requests|rollback|rolling-upgrade|storage-boot|transfer).test.ts',
-  'packages/replica/test/@(conversion|salvage|salvage-policies|salvage-seeds|salvage-user-index).test.ts',
-  'packages/storage/test/@(batch-resumption|directory-lock|disk-database|engine|engine-encrypted|log-crash|replacement).test.ts',
-  'packages/sessions/test/@(client-spill|determinism|engines|known-ids|previous-release).test.ts',
-  'packages/raft/test/save-load.test.ts',
-  'packages/replica/test/@(salvage-hidden-losses|salvage-restore).test.ts',
-  'packages/sessions/test/@(access-table|block-snapshot|block-store|boundary-commands|client-table|collection-model).test.ts',
-  'packages/sessions/test/@(counted-reads|event-cursors|list|restore-checks|restore-generation|sparse-runs).test.ts',
-  'packages/tables/test/entries.test.ts',
-  'packages/linearizability/test/@(clean|every-order|faults).test.ts',
-];
-
-/** The short tier's tests besides the unit and network tests. They start no node process. */
-const shortInProcess = [
-  'packages/frontend/test/**/*.test.ts',
-  'packages/adapters/@(session-store|key-store|store-conformance)/test/**/*.test.ts',
-  'packages/redis/test/@(commands|doubles|glob|pipeline|protocol|reply-writer|request-reader).test.ts',
-  'packages/http/test/@(sessions|conditions|exchange).test.ts',
-];
-const shortSimulation = ['packages/simulation/test/@(default-seeds|skips-behind-writes|virtual-cluster).test.ts'];
-/** The manual, and real nodes on every protocol. */
-const shortClusters = ['e2e/test/@(cluster|mixed-history|manual-limits|manual-recipes|manual-tables).test.ts'];
-
-/** The build has already checked the types of the source. `npm run test:types` checks those of the tests. */
-const style = { name: 'style', program: 'biome', args: ['check', '.'] };
-const unusedCode = { name: 'unused code', program: 'knip', args: [] };
-const unit = { name: 'unit', args: [...testsOf([`packages/@(${pure})`]), ...without(integration)] };
-const network = { name: 'network', args: testsOf([`packages/@(${sensitive})`]) };
 /** As `nice` counts: such a process gets a third of what another one gets, where both want all. */
 const BACKGROUND_NICENESS = 5;
 /** A run that is one process competes with runs that have a process for each node. */
 const SINGLE_PROCESS_NICENESS = 2;
+
+const files = filesOfRuns(root);
+const short = (name, niceness) => ({ name, args: files.short[name], niceness });
+const long = (name, niceness = BACKGROUND_NICENESS) => ({ name, args: files.long[name], niceness });
+
+/** The build has already checked the types of the source. `npm run test:types` checks those of the tests. */
+const style = { name: 'style', program: 'biome', args: ['check', '.'], niceness: BACKGROUND_NICENESS };
+const unusedCode = { name: 'unused code', program: 'knip', args: [], niceness: BACKGROUND_NICENESS };
 /** Any idle lane takes the next of these. The longest run comes first, and short ones come last to fill the gaps. */
 const queue = [
-  { name: 'in-process nodes', args: testsOf(others), niceness: 0 },
-  processTests('[a-c]'),
-  processTests('[d-e]'),
-  { name: 'simulation', args: testsOf(['packages/simulation']), niceness: SINGLE_PROCESS_NICENESS },
-  processTests('[f-k]'),
-  processTests('[!a-k]'),
-  { name: 'integration', args: integration, niceness: SINGLE_PROCESS_NICENESS },
-  { name: 'command line', args: testsOf(['bench', 'packages/cli']) },
-  { name: 'in-process scenarios', args: [...embedded, ...testsOf(['examples/*'])], niceness: 0 },
-  { name: 'access through the proxy', args: ['e2e/test/access/@(quotas|roles).test.ts'], route: 'proxy', niceness: 0 },
+  long('in-process nodes', 0),
+  long('e2e [a-c]'),
+  long('e2e [d-e]'),
+  long('simulation', SINGLE_PROCESS_NICENESS),
+  long('e2e [f-k]'),
+  long('e2e [!a-k]'),
+  long('integration', SINGLE_PROCESS_NICENESS),
+  long('command line'),
+  long('in-process scenarios', 0),
+  { name: 'access through the proxy', args: ['e2e/test/access/@(quotas|roles).test.ts'], route: 'proxy' },
+  unusedCode,
 ];
+/** Each smoke test starts whole clusters, so they run last, and beside nothing but each other. */
+const SMOKE_LANES = 2;
 const SLOWEST_FILES = 20;
 const FAILURE_CHARACTERS = 1_500;
 
-function processTests(initials) {
-  return { name: `e2e ${initials}`, args: [`e2e/test/**/${initials}*.test.ts`, ...without([...embedded, smokeTests])] };
-}
-
-function without(files) {
-  return files.flatMap((file) => ['--ignore', file]);
-}
-
-function testsOf(folders) {
-  return folders.map((folder) => `${folder}/test/**/*.test.ts`);
-}
-
 const asked = process.argv.slice(2).filter((word) => word !== '--unit' && word !== '--long');
+const { paths, isSearch } = selectionOf(asked);
+const isSelection = paths.length > 0 || isSearch;
 const results = [];
 /** The output of runs that ended while another one was printing. */
 const held = [];
@@ -103,6 +65,8 @@ const freePortRanges = ['0/3', '1/3', '2/3'];
 
 /** One run at a time prints as it goes. The output of the others follows in one piece. */
 async function run({ name, program = 'mocha', args, niceness = 0, lane, route = process.env.HOLDFAST_TEST_ROUTE }) {
+  // Without any path, mocha would run every test.
+  if (program === 'mocha' && !isSelection && args.length === 0) return;
   const isLive = !isPrinting;
   isPrinting = true;
   const stdio = isLive ? 'inherit' : ['ignore', 'pipe', 'pipe'];
@@ -130,36 +94,43 @@ async function run({ name, program = 'mocha', args, niceness = 0, lane, route = 
 }
 
 /** Empties `runs`, which other lanes may share. */
-async function drain(runs, niceness) {
-  while (runs.length > 0) await run({ niceness, ...runs.shift() });
+async function drain(runs) {
+  while (runs.length > 0) await run(runs.shift());
 }
 
 /** Three lanes keep two cores busy, because tests of nodes wait about half of the time. */
 async function runShort() {
-  const networkRun = run(network);
-  const checksRun = drain([style, { name: 'simulation', args: shortSimulation }], BACKGROUND_NICENESS);
+  const networkRun = run(short('network'));
+  const checksRun = drain([style, short('simulation', BACKGROUND_NICENESS)]);
   await Promise.all([
-    drain([unit], BACKGROUND_NICENESS),
-    networkRun.then(() => run({ name: 'in-process nodes', args: shortInProcess })),
-    Promise.all([networkRun, checksRun]).then(() =>
-      run({ name: 'clusters', args: shortClusters, niceness: BACKGROUND_NICENESS }),
-    ),
+    run(short('unit', BACKGROUND_NICENESS)),
+    networkRun.then(() => run(short('in-process nodes'))),
+    Promise.all([networkRun, checksRun]).then(() => run(short('clusters', BACKGROUND_NICENESS))),
   ]);
 }
 
 async function runLong() {
-  const ignored = without([...shortInProcess, ...shortSimulation, ...shortClusters]);
-  const shared = [...queue.map((each) => ({ ...each, args: [...each.args, ...ignored] })), unusedCode];
-  await Promise.all([...freePortRanges].map(() => drain(shared, BACKGROUND_NICENESS)));
+  await Promise.all([...freePortRanges].map(() => drain(queue)));
   const lanes = Array.from({ length: SMOKE_LANES }, (_, index) => `${index}/${SMOKE_LANES}`);
-  await Promise.all(lanes.map((lane) => run({ name: `smoke ${lane}`, args: [smokeTests], lane })));
+  await Promise.all(lanes.map((lane) => run({ name: `smoke ${lane}`, args: files.long.smoke, lane })));
+}
+
+/** Mocha only warns of a path without tests if another path has some. Globs are left to it. */
+function refuseEmptyPaths() {
+  for (const path of paths.filter((each) => !/[*?[{(]/.test(each))) {
+    const full = resolve(root, path);
+    if (full.endsWith(TEST_SUFFIX) ? existsSync(full) : testFilesIn(full).length > 0) continue;
+    console.error(`error: "${path}" is neither a test file nor a folder with tests`);
+    console.error("  give a path from the repository's root, such as packages/tables");
+    process.exit(1);
+  }
 }
 
 function printTimes(counts) {
-  const files = counts.flatMap(({ fileMs }) => Object.entries(fileMs)).sort(([, left], [, right]) => right - left);
+  const times = counts.flatMap(({ fileMs }) => Object.entries(fileMs)).sort(([, left], [, right]) => right - left);
   const seconds = (value) => `${value.toFixed(0).padStart(5)} s`;
   console.log('slowest files:');
-  for (const [file, ms] of files.slice(0, SLOWEST_FILES))
+  for (const [file, ms] of times.slice(0, SLOWEST_FILES))
     console.log(`${seconds(ms / 1_000)}  ${relative(root, file)}`);
   console.log('runs, with start and end:');
   for (const { name, code, startS, endS } of results) {
@@ -167,10 +138,10 @@ function printTimes(counts) {
   }
 }
 
-const isUnitOnly = process.argv.includes('--unit');
-if (asked.some((word) => word.includes('.test.ts')))
-  await drain([...(isUnitOnly ? [] : [style, unusedCode]), { name: 'files', args: [] }]);
-else if (isUnitOnly) await run({ ...unit, args: ['--parallel', '--jobs', '2', ...unit.args] });
+refuseEmptyPaths();
+if (isSelection) await run({ name: 'selected tests', args: [] });
+else if (process.argv.includes('--unit'))
+  await run({ name: 'unit', args: ['--parallel', '--jobs', '2', ...files.short.unit] });
 else await (process.argv.includes('--long') ? runLong() : runShort());
 
 const lines = existsSync(countsPath) ? readFileSync(countsPath, 'utf8').trimEnd().split('\n') : [];

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { until } from '../../test-kit/src/waiting.ts';
 import { ClusterProcess, holdfast, succeed } from '../src/cluster-process.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 /** The settings that users copy from the manual are those that `npm run prove -- applications` and `logouts` run. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';

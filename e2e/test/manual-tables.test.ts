@@ -1,3 +1,4 @@
+// Tier: short
 /** Tables of the manual hold exactly what the program has: no alert or code is missing there, and none is left over. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

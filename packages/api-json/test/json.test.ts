@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { encodeValue } from '@holdfast/protocol';
 import fc from 'fast-check';

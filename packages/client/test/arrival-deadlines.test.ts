@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { decodeConfirm, encodeClock, frameKind } from '@holdfast/protocol';
 import type { Channel } from '@holdfast/transport';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Liveness } from '../src/failover/liveness.ts';
 import type { OpenRequest } from '../src/requests/open-request.ts';

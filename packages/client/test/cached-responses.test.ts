@@ -1,3 +1,4 @@
+// Tier: short
 /** The cluster keeps answers from the lowest unanswered write up, within bounds: a client stays within them, and never stops. */
 import assert from 'node:assert/strict';
 import { encodeValue, limits, RequestError, type Transaction } from '@holdfast/protocol';

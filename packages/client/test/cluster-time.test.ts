@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { ClusterTime } from '../src/identity/cluster-time.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Connection } from '../src/connections/connection.ts';
 import { Connector, type ConnectorOptions } from '../src/connections/connector.ts';

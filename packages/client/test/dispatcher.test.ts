@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { createdInFuture, encodeErrorFrame, encodeQuery, type Failure, timeouts } from '@holdfast/protocol';
 import { formatRequestId } from '../src/identity/identity.ts';
@@ -54,6 +55,9 @@ describe('a client in virtual time', () => {
   }
 
   describe('retries', () => {
+    // Each case gives the call, the nodes' replies to its attempts, how it ends, and a trace of the attempts. In a trace,
+    // `b 3:1` is an attempt at node b, under the client's third client ID, with sequence number 1. A request that needs
+    // no deduplication has sequence number 0.
     const cases: readonly [keyof typeof calls, Outcome[], outcome: string, trace: string][] = [
       ['read', [missing], 'ok', 'a 1:0'],
       ['read', [expired], 'CLIENT_EXPIRED', 'a 1:0'],
@@ -211,6 +215,7 @@ describe('a client in virtual time', () => {
         test.sleptMs += sleptMs;
         await test.outcome(write(), sleptMs === 0 ? 80 : 0);
       }
+      // Node a gets sequence numbers 1 and 2 under the first client ID, and then 1 under the second.
       assert.deepEqual(test.trace, ['a 1:1', 'a 1:2', 'a 2:1']);
     });
   });

@@ -1,3 +1,4 @@
+// Tier: short
 /** What a client may say of a write that was sent more than once. */
 import assert from 'node:assert/strict';
 import type { Failure } from '@holdfast/protocol';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { until } from '../../../test-kit/src/hosts.ts';
 import type { ClientOptions } from '../src/index.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { encodeChallenge, encodeWelcome, formatToken, frameKind } from '@holdfast/protocol';
 import { localChannel } from '../../node/src/clients/local-channel.ts';

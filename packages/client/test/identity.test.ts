@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { limits } from '@holdfast/protocol';
 import { EpochFence } from '../src/connections/epoch-fence.ts';

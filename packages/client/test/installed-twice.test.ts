@@ -1,3 +1,4 @@
+// Tier: short
 /** An application and a library of it may each have a copy of this package. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { Connection } from '../src/connections/connection.ts';
 import { LatencyLimit } from '../src/overload/latency-limit.ts';

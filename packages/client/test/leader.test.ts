@@ -1,3 +1,4 @@
+// Tier: short
 /** Writes go to the leader itself, once it is known. */
 import assert from 'node:assert/strict';
 import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
 import { until } from '../../../test-kit/src/hosts.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 /** A client leaves nothing behind. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

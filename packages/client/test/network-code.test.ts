@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { NodeClock } from '../src/proxy/node-clock.ts';
 

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { NodeList } from '../src/failover/node-list.ts';
 

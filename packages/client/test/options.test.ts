@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Client, type ClientOptions, isRequestError } from '../src/index.ts';
 import { settingsOf } from '../src/options.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';
 import { clientOf, closeAll, startNode } from './fake-node.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 /** What callers without TypeScript may get wrong ends in VALIDATION, at once, and says what is wrong. */
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';

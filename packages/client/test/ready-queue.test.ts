@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { Connection } from '../src/connections/connection.ts';
 import { ReadyQueue } from '../src/overload/ready-queue.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 /** A client never ends the process of an application: each failure is told to whoever asked, and to nobody else. */
 import assert from 'node:assert/strict';
 import type { EventEmitter } from 'node:events';

@@ -1,3 +1,4 @@
+// Tier: short
 /** Writes that are asked again under the id of an earlier attempt. */
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';

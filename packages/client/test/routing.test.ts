@@ -1,3 +1,4 @@
+// Tier: short
 /** When the dispatcher sends a request, and on which connection. */
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { encodeValue, RequestError } from '@holdfast/protocol';
 import { metadata } from '../../../test-kit/src/metadata.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 /** Deadlines, where the time of the process is not that of the world. */
 import assert from 'node:assert/strict';
 import { clientOf, closeAll, startNode } from './fake-node.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { createdInFuture, type Failure, type FailureCode, type RequestError } from '@holdfast/protocol';
 import { useSteppedTime } from '../../../test-kit/src/manual-time.ts';

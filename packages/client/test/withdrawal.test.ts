@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { Connection } from '../src/connections/connection.ts';
 import { withdraw, withdrawOverdue } from '../src/failover/leaving.ts';

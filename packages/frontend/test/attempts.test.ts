@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { ClientIdentity } from '@holdfast/client/internal';
 import { createdInFuture, type Failure, type ReplyTarget, storeCommand } from '@holdfast/protocol';

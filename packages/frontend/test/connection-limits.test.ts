@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { ConnectionMeter } from '@holdfast/monitoring';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';

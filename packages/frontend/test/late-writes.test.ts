@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { Clock } from '@holdfast/base';
 import { failureOf, type ReplyTarget, transferMs } from '@holdfast/protocol';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { timeouts } from '@holdfast/protocol';
 import { settled } from '../../../test-kit/src/manual-clock.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { isShed, type ReplyTarget } from '@holdfast/protocol';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 /** Sessions over HTTP, through a whole node. */
 import assert from 'node:assert/strict';
 import { useHttpNode } from './http-node.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { findAnomaly, type KeyAccess, type ObservedTransaction } from '../src/index.ts';
 

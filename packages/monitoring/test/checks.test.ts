@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { HealthCheck } from '@holdfast/protocol';
 import { type JudgedNode, judge, parseNodeInfo } from '../src/index.ts';

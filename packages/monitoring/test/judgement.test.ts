@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type JudgedCluster, judge } from '../src/index.ts';
 import { atMs, backup, clusterOf, codesOf, down, node } from './clusters.ts';

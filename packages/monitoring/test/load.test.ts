@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { operationCodes } from '@holdfast/protocol';
 import { type JudgedCluster, type JudgedNode, judge, mergeTraffic, parseNodeInfo } from '../src/index.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { PolicyInfo } from '@holdfast/protocol';
 import { judge, type NodeInfo } from '../src/index.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { security } from '../src/health/security.ts';
 import { clusterOf } from './clusters.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { SlowRequest } from '../src/index.ts';
 import { TestNode, web } from './test-node.ts';

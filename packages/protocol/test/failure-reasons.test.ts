@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { decodeArray, decodeFailure, encodeArray, encodeFailure, type Failure, reasonOf } from '../src/index.ts';
 

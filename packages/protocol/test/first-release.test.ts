@@ -1,3 +1,4 @@
+// Tier: short
 /** Nodes and clients of the first release run beside those of this one, and their logs are read by it. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { encodeValue } from '../src/bytes/encode-value.ts';
 import { decodeArray, encodeArray } from '../src/bytes/pack.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { pooledBytes, pooledCopy } from '../src/bytes/pooled-bytes.ts';
 

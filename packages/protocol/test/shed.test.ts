@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { decodeArray, decodeFailure, encodeArray, encodeFailure, isShed, notExecuted } from '../src/index.ts';
 

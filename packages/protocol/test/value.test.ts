@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { createContext, runInContext } from 'node:vm';
 import fc from 'fast-check';

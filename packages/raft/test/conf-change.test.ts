@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { decodeConfChange, encodeConfChange } from '../src/conf-change.ts';

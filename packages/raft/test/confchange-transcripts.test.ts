@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { ConfChanger } from '../src/conf-changer.ts';
 import { Tracker } from '../src/tracker.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { LeaseTiming, RaftConfig } from '../src/config.ts';
 import { checkConfig } from '../src/config.ts';

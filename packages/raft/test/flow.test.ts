@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { entrySizeBytes } from '../src/entry-size.ts';
 import type { Message } from '../src/types.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import { newInteraction } from './interaction.ts';
 import { describeTranscripts } from './testdata.ts';
 

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { jointCommittedIndex, jointVote, majorityCommittedIndex, majorityVote } from '../src/quorum.ts';
 import type { LogIndex, NodeId } from '../src/types.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { jointCommittedIndex, jointVote, majorityCommittedIndex, majorityVote } from '../src/quorum.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { entriesSizeBytes, entrySizeBytes, limitSize, payloadsSizeBytes } from '../src/entry-size.ts';

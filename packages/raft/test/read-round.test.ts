@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { ConfChange, Message } from '../src/types.ts';
 import { Cluster, led, PRODUCT, singleChange } from './cluster.ts';

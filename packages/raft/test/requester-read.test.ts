@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { bytes, type Cluster, led } from './cluster.ts';
 

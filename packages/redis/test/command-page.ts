@@ -1,10 +1,9 @@
-/** Renders the manual's list of Redis commands. `scripts/redis-commands.mjs` writes it. */
+/** Renders the manual's list of Redis commands. `npm run references` writes it. */
 import type { Command } from '../src/commands/definition.ts';
 import { commandGroups } from '../src/commands/table.ts';
 
 export const commandPageUrl = new URL('../../../docs/reference/redis-commands.md', import.meta.url);
-export const generateCommand =
-  'node --import ./scripts/typescript/register.mjs --conditions=@holdfast/source scripts/redis-commands.mjs';
+export const generateCommand = 'npm run references';
 
 const introduction = `# Redis commands
 

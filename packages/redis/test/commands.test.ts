@@ -1,3 +1,4 @@
+// Tier: short
 /** What single commands do in cases that random ones seldom meet. */
 import assert from 'node:assert/strict';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { literalStart, matches } from '../src/commands/glob.ts';
 import { Channels, type Subscriber } from '../src/messages/channels.ts';

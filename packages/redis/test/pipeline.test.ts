@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Requester, rootPrincipal } from '@holdfast/frontend';
 import { notExecuted, RequestError } from '@holdfast/protocol';

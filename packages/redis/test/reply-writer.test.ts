@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { encodeBulk } from '../src/protocol/encoded-bulk.ts';
 import { ok } from '../src/protocol/reply.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { ManualClock, settled } from '../../../test-kit/src/manual-clock.ts';
 import { AppliedWaiters } from '../src/state/applied-waiters.ts';

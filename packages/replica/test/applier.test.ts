@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { hintFor, RequestError } from '@holdfast/protocol';
 import { type ConfState, type Entry, encodeConfChange } from '@holdfast/raft';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { checksum, type InitialMember, MemoryDisk, type NodeRecord } from '@holdfast/storage';
 import { createLog, openStorage } from '../src/state/storage-boot.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { SessionMachine } from '@holdfast/sessions';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { ClusterClock } from '../src/time/cluster-clock.ts';

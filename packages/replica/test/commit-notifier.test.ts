@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { createMessage, type Message } from '@holdfast/raft';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';

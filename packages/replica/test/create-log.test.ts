@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Log, MemoryDisk, type NodeRecord } from '@holdfast/storage';
 import { createLog } from '../src/state/storage-boot.ts';

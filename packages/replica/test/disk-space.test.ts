@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Ballast, MemoryDisk, StorageError } from '@holdfast/storage';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';

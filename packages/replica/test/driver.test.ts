@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
 import { decodeBatch, encodeBatch } from '@holdfast/protocol';

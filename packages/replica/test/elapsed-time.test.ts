@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { ElapsedTime, type MachineTime } from '@holdfast/base';
 import { ClusterClock } from '../src/time/cluster-clock.ts';

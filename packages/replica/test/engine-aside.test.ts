@@ -1,3 +1,4 @@
+// Tier: short
 /** Nodes on real engines that are damaged. */
 
 import assert from 'node:assert/strict';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
 import { Meters } from '@holdfast/monitoring';

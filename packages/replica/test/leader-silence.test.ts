@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { LeaderSilence } from '../src/members/leader-silence.ts';
 

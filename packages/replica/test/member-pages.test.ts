@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { additions, edit, effects } from '../../sessions/test/collection-harness.ts';
 import { openAtVersion, openMachine } from '../../sessions/test/harness.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { Membership } from '../src/members/membership.ts';
 import { fakeMembers } from './fake-members.ts';

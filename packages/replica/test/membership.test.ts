@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { ConfState, NodeId } from '@holdfast/raft';
 import { isCode } from '../../protocol/test/comparisons.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { ConfState, Entry, Message } from '@holdfast/raft';
 import fc from 'fast-check';

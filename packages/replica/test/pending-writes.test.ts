@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Command, encodeBatch, encodeCommandBody, MACHINE_VERSION_MAX, operationCodes } from '@holdfast/protocol';
 import { PendingWrites } from '../src/writes/pending-writes.ts';

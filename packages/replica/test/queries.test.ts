@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Answers, isLinearizable, RequestError, type Session, type StateQuery } from '@holdfast/protocol';
 import type { SessionMachine, SessionRecord } from '@holdfast/sessions';

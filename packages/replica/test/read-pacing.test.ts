@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { QueryView } from '@holdfast/protocol';
 import type { SessionRecord } from '@holdfast/sessions';

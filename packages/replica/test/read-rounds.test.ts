@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { ReadRounds, type WaitingRead } from '../src/reads/read-rounds.ts';
 import { RecordingTarget } from './recording-target.ts';

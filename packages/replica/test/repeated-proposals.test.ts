@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
 import { createdInFuture, decodeBatch, type Failure } from '@holdfast/protocol';

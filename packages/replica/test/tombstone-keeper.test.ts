@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { sinceVersion } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type EventCursor, type EventPage, RequestError, type SessionEvent } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Command, encodeCommandBody, encodeValue, operationCodes, patchCommand } from '@holdfast/protocol';
 import { legacyRefusal } from '../src/index.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Command, retryRules } from '@holdfast/protocol';
 import { audit, openAtVersion, store } from './harness.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { AccessRows, encodeArray, encodeBatch, RequestError, type SessionMetadata } from '@holdfast/protocol';
 import { Driven, store } from './harness.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { legacyLimits, limits, type RequestIdentity } from '@holdfast/protocol';
 import { SessionMachine } from '../src/index.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Command, limits, txnCommand } from '@holdfast/protocol';
 import { Driven, store } from './harness.ts';

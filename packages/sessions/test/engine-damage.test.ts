@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { rootKey } from '@holdfast/tables';
 import { utf8 } from '../src/bytes.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type EventCursor, RequestError, type SessionEvent } from '@holdfast/protocol';
 import { type EventPageBounds, SessionMachine } from '../src/index.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { itWithEvents } from './event-bounds.ts';
 import { allDueIds, audit, Driven, LogMaker, openMachine, options, sessionOf, store } from './harness.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Answers, encodeValue, limits, patchCommand } from '@holdfast/protocol';
 import { audit, Driven, store, takeSnapshot } from './harness.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { Session, SessionMetadata } from '@holdfast/protocol';
 import { AccessRows } from '@holdfast/protocol';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { EffectsResult } from '@holdfast/protocol';
 import { LongOutputs } from '../src/clients/long-outputs.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Driven, LogMaker, openMachine, store } from './harness.ts';
 import { storedRows } from './stored-tables.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 /** The merge rule at its boundaries. Replicas must agree on each of these cases, also across releases. */
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';

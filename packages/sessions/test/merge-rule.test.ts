@@ -1,3 +1,4 @@
+// Tier: short
 /** What a restore may bring back from version 6: scopes, flushes, large users, and the bound of the record. */
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';

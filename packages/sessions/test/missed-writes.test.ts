@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Command, encodeCommandBody, operationCodes, RECOVERY_REVISION_GAP } from '@holdfast/protocol';
 import { TOMBSTONE_KEPT_MS } from '../src/index.ts';

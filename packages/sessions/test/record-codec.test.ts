@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { decodeValue, encodeValue, limits, patchCommand, saveCommand } from '@holdfast/protocol';
 import { BoundaryInputs } from '../../simulation/src/inputs/boundary-inputs.ts';

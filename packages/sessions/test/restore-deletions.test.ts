@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { REVISION_OF_OTHER_CLUSTER } from '../src/index.ts';
 import { audit, Driven, openAtVersion, store } from './harness.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { MACHINE_VERSION_MAX } from '@holdfast/protocol';
 import { openAtVersion, store } from './harness.ts';

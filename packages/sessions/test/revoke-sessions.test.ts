@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Command, encodeCommandBody, limits, operationCodes, versionNeededBy } from '@holdfast/protocol';
 import { openAtVersion, store } from './harness.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Command, encodeStreamRow, type MemberChange, sinceVersion } from '@holdfast/protocol';
 import { assertEmpty, edit, effects } from './collection-harness.ts';

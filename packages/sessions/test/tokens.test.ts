@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type CreateTokenCommand, checkCommand, TOKENS_MAX, verifierOf } from '@holdfast/protocol';
 import { SessionMachine } from '../src/index.ts';

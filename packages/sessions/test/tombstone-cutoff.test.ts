@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { positionOfOtherCluster, REVISION_OF_OTHER_CLUSTER, type SessionMachine } from '../src/index.ts';
 import { type Driven, openAtVersion, openMachine, store, takeSnapshot } from './harness.ts';

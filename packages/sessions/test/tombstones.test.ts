@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { sessionBatches } from '../src/index.ts';
 import { encodeRestoreChunk } from '../src/restore/restore-chunk.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Answers, decodeValue, encodeValue, type Transaction, txnCommand } from '@holdfast/protocol';
 import { audit, Driven, store } from './harness.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Answers, encodeValue, limits, type RequestOf, type SaveAnswer, saveCommand } from '@holdfast/protocol';
 import { SessionMachine } from '../src/index.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { encodeBatch, encodeCommandBody, operationCodes, RequestError } from '@holdfast/protocol';
 import { builtInVersions, type MachineVersions, SessionMachine } from '../src/index.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import { checkSeed } from './run-seeds.ts';
 
 /** Others with `HOLDFAST_SEEDS=7,8,9`. */

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import type { Machine } from '../src/cluster/machine.ts';

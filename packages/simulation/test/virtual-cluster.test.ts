@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { BackupDirectory, type BackupPart, Keyring, MasterKey, MemoryDisk, StorageError } from '../src/index.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Ballast, freeSpaceForStartup } from '../src/disk/ballast.ts';
 import { MemoryDisk } from '../src/index.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 /** An encrypted engine whose key table cannot be written. */
 
 import assert from 'node:assert/strict';

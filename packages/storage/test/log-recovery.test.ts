@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { checksum } from '../src/bytes/bytes.ts';
 import { MemoryDisk, StorageError } from '../src/index.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 /** The real disk on systems that differ from this one. */
 import assert from 'node:assert/strict';
 import { FreeSpace, type SpacePorts } from '../src/disk/free-space.ts';

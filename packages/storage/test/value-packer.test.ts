@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';

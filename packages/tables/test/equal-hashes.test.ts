@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { viewOf } from '@holdfast/base';
 import { Entries } from '../src/memory/entries.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { isLoopback } from '@holdfast/base';
 import { withCode } from '../../../test-kit/src/hosts.ts';

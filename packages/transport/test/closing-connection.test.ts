@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { Connection } from '@libp2p/interface';
 import { addressOf, closeHosts, listening, protocol } from '../../../test-kit/src/hosts.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { runInNewContext } from 'node:vm';
 import { abortedDialError, dialProblemOf } from '../src/errors.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { addressOf, closeHosts, dialling, directly, listening, protocol } from '../../../test-kit/src/hosts.ts';
 import { ManualTime } from '../../../test-kit/src/manual-time.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { storeEnvironmentOption } from '@holdfast/client/store-environment';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { ScriptedCluster } from '../../../../test-kit/src/scripted-cluster.ts';
 import { ClientProcess } from '../../../simulation/src/workload/native-client.ts';

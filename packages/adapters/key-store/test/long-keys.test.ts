@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { legacyLimits } from '@holdfast/protocol';
 import { headOf, idOf, isHashed } from '../src/long-keys.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { environmentOf } from '@holdfast/client/store-environment';
 import { metadata as unowned } from '../../../../test-kit/src/metadata.ts';

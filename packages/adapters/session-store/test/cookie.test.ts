@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { ScriptedClient } from '../../../../test-kit/src/stores/scripted-client.ts';
 import { isSameCookie, reviveExpiry, ttlMsOf } from '../src/index.ts';

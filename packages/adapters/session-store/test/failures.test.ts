@@ -1,3 +1,4 @@
+// Tier: short
 /** What a store does after each failure of its client. */
 import assert from 'node:assert/strict';
 import { metadata } from '../../../../test-kit/src/metadata.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { useVirtualNodes } from '../../../../test-kit/src/stores/virtual-nodes.ts';
 import { SessionStore, type SessionStoreOptions } from '../src/index.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { isRequestError, limits } from '@holdfast/protocol';
 import { absentClient, untakenOf } from '../../../../test-kit/src/stores/absent-client.ts';

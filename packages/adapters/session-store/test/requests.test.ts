@@ -1,3 +1,4 @@
+// Tier: short
 /** What a store sends for each call while nothing fails. */
 import assert from 'node:assert/strict';
 import { limits } from '@holdfast/protocol';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { sinceVersion, type UserLimit } from '@holdfast/protocol';
 import { useVirtualNodes, type VirtualNodes } from '../../../../test-kit/src/stores/virtual-nodes.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { inspect, isDeepStrictEqual } from 'node:util';

@@ -1,3 +1,4 @@
+// Tier: short
 /** The suite itself: express-session's own store conforms, but for what requests at the same time do to each other. */
 import assert from 'node:assert/strict';
 import session from 'express-session';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { Message } from '../../src/types.ts';
 import { bytes, Cluster, entriesOfTerms, led, stored, termsOf } from '../cluster.ts';

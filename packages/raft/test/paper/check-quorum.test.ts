@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { bytes, Cluster, led, PRODUCT, singleChange } from '../cluster.ts';
 

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { createMessage } from '../../src/message.ts';
 import { bytes, Cluster, entriesOfTerms, led, stored, termsOf } from '../cluster.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Cluster, led, singleChange } from '../cluster.ts';
 import { seededRandom } from '../seeded-random.ts';

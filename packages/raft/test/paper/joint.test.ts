@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { ConfChange, ConfChangeTransition, ConfChangeType, NodeId } from '../../src/types.ts';
 import { bytes, type Cluster, type ClusterOptions, led, singleChange } from '../cluster.ts';

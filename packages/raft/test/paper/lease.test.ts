@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Cluster, type ClusterOptions, PRODUCT } from '../cluster.ts';
 

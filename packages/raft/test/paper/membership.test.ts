@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { encodeConfChange } from '../../src/conf-change.ts';
 import type { ConfChangeType, NodeId } from '../../src/types.ts';

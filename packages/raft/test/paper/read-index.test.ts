@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { Message } from '../../src/types.ts';
 import { bytes, Cluster, led, PRODUCT, singleChange, stored } from '../cluster.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { LeaseTiming } from '../../src/config.ts';
 import type { NodeId } from '../../src/types.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { MessageType } from '../../src/types.ts';
 import { entriesOfTerms } from '../cluster.ts';

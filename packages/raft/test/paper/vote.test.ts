@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Cluster } from '../cluster.ts';
 import { voteResponse, voter } from './voter.ts';

@@ -41,7 +41,7 @@ import { replicasAt, wait } from './wait.ts';
 
 const commands = new Map<string, Command>();
 
-/** Keyed by the manual's headings. After a change, run `scripts/redis-commands.mjs` to update the manual. */
+/** Keyed by the manual's headings. After a change, run `npm run references` to update the manual. */
 export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   Strings: [...strings, ...counters, ...bitmaps, ...hyperLogLogs],
   Hashes: hashes,

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
