@@ -81,6 +81,25 @@ importers:
       ioredis:
         specifier: 5.11.1
         version: 5.11.1(supports-color@10.2.2)
+    devDependencies:
+      '@types/express':
+        specifier: 5.0.6
+        version: 5.0.6
+      '@types/express-session':
+        specifier: 1.19.0
+        version: 1.19.0
+      connect-redis:
+        specifier: 11.0.0
+        version: 11.0.0(express-session@1.19.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0))
+      express:
+        specifier: 5.3.0
+        version: 5.3.0(supports-color@10.2.2)
+      express-session:
+        specifier: 1.19.0
+        version: 1.19.0(supports-color@10.2.2)
+      redis:
+        specifier: 6.4.0
+        version: 6.4.0(@opentelemetry/api@1.10.0)
 
   e2e:
     dependencies:
