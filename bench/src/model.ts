@@ -36,6 +36,8 @@ export interface Traffic {
   /** Connections are spread over them. */
   readonly addresses: readonly string[];
   readonly connections: number;
+  /** Several requests are in flight on one connection. */
+  readonly isShared?: boolean;
   /** Redis commands that are sent at once. */
   readonly pipeline: number;
   readonly keys: number;

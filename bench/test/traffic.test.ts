@@ -74,6 +74,18 @@ describe('traffic benchmark', () => {
     await Promise.all(three().map((request) => assert.rejects(request, /unexpected reply: ":0/)));
   });
 
+  it('gives each caller on a shared connection its own reply, and fails all who wait after a wrong one', async () => {
+    const connection = await RedisConnection.open(await serve(([, word]) => `+${word}\r\n`), undefined, true);
+    const echo = (word: string, expected = word) =>
+      connection.exchange(encodeCommand('ECHO', word), Buffer.from(`+${expected}\r\n`), false);
+    await Promise.all(Array.from({ length: 500 }, (_, index) => echo(`${index}`.repeat(index))));
+    const results = await Promise.allSettled([echo('a'), echo('b', 'c'), echo('d')]);
+    assert.deepEqual(
+      results.map(({ status }) => status),
+      ['fulfilled', 'rejected', 'rejected'],
+    );
+  });
+
   it('alternates between GET and SET in the mixed workload', async () => {
     const commands: string[] = [];
     let stored = '';

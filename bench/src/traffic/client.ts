@@ -39,7 +39,7 @@ export class TrafficClient {
     this.#keys = keys;
   }
 
-  /** Uses an idle connection. A single connection takes all requests, which only a multiplexing driver allows. */
+  /** Uses an idle connection. A single connection takes all requests. */
   async request(): Promise<void> {
     const isShared = this.#senders.length === 1;
     const sender = isShared ? this.#senders[0] : this.#idle.shift();

@@ -77,7 +77,7 @@ async function preparePages({ skipsRefreshes = false }: Row, { system, client, w
 }
 
 async function prepare(
-  { connections, keys, pipeline = 1, reconnects }: Row,
+  { connections, inFlight = connections, keys, pipeline = 1, reconnects }: Row,
   request: Exclude<Row['request'], 'failover'>,
   { system, client }: Side,
   { through, valueBytes }: Options,
@@ -96,6 +96,7 @@ async function prepare(
             request,
             addresses,
             connections,
+            isShared: inFlight > connections,
             pipeline,
             keys,
             valueBytes,

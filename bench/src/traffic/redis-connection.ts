@@ -24,30 +24,34 @@ interface Exchange {
 
 export class RedisConnection {
   readonly #socket: Socket;
-  #exchange: Exchange | undefined;
+  readonly #isShared: boolean;
+  /** Those that await their replies, oldest first. */
+  readonly #exchanges: Exchange[] = [];
   #failure: Error | undefined;
 
-  private constructor(socket: Socket) {
+  private constructor(socket: Socket, isShared: boolean) {
     this.#socket = socket;
+    this.#isShared = isShared;
     socket.on('data', (bytes) => this.#receive(bytes));
     socket.on('error', (error) => this.#fail(error));
     socket.on('close', () => this.#fail(new Error('the server closed the connection')));
     socket.setTimeout(REPLY_TIMEOUT_MS).on('timeout', () => {
-      if (this.#exchange !== undefined) this.#fail(new Error(`no complete reply within ${REPLY_TIMEOUT_MS} ms`));
+      if (this.#exchanges.length > 0) this.#fail(new Error(`no complete reply within ${REPLY_TIMEOUT_MS} ms`));
     });
   }
 
-  static async open(address: string, password?: string): Promise<RedisConnection> {
+  /** @param isShared sends the commands of one event loop iteration together, as node-redis does */
+  static async open(address: string, password?: string, isShared = false): Promise<RedisConnection> {
     const [host = '', port = ''] = address.split(':');
     const socket = connect({ host, port: Number(port), noDelay: true });
     await once(socket, 'connect');
-    const connection = new RedisConnection(socket);
+    const connection = new RedisConnection(socket, isShared);
     if (password !== undefined) await connection.exchange(encodeCommand('AUTH', password), OK, false);
     return connection;
   }
 
   /**
-   * Sends encoded commands. One exchange runs at a time.
+   * Sends encoded commands. Exchanges may overlap.
    * @param waits appends `WAIT 1`, so that Redis replies once a replica has the writes
    * @throws {Error} unless the server sends exactly `reply`; the connection then stays closed
    */
@@ -55,7 +59,11 @@ export class RedisConnection {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) => {
       const totalBytes = reply.length + (waits ? WAIT_REPLY_BYTES : 0);
-      this.#exchange = { reply, totalBytes, receivedBytes: 0, resolve, reject };
+      this.#exchanges.push({ reply, totalBytes, receivedBytes: 0, resolve, reject });
+      if (this.#isShared && this.#socket.writableCorked === 0) {
+        this.#socket.cork();
+        setImmediate(() => this.#socket.uncork());
+      }
       this.#socket.write(waits ? commands + WAIT : commands, 'latin1');
     });
   }
@@ -65,22 +73,23 @@ export class RedisConnection {
   }
 
   #receive(bytes: Buffer): void {
-    const exchange = this.#exchange;
-    const expected = exchange?.reply.subarray(exchange.receivedBytes, exchange.receivedBytes + bytes.length);
-    if (exchange === undefined || expected?.equals(bytes.subarray(0, expected.length)) !== true) {
-      this.#fail(new Error(`unexpected reply: ${JSON.stringify(bytes.toString('latin1', 0, 200))}`));
-      return;
+    for (let at = 0; at < bytes.length; ) {
+      const [exchange] = this.#exchanges;
+      const expected = exchange?.reply.subarray(exchange.receivedBytes, exchange.receivedBytes + bytes.length - at);
+      if (exchange === undefined || expected?.equals(bytes.subarray(at, at + expected.length)) !== true) {
+        this.#fail(new Error(`unexpected reply: ${JSON.stringify(bytes.toString('latin1', at, at + 200))}`));
+        return;
+      }
+      const taken = Math.min(bytes.length - at, exchange.totalBytes - exchange.receivedBytes);
+      at += taken;
+      exchange.receivedBytes += taken;
+      if (exchange.receivedBytes === exchange.totalBytes) this.#exchanges.shift()?.resolve();
     }
-    exchange.receivedBytes += bytes.length;
-    if (exchange.receivedBytes < exchange.totalBytes) return;
-    this.#exchange = undefined;
-    exchange.resolve();
   }
 
   #fail(error: Error): void {
     this.#failure ??= error;
-    this.#exchange?.reject(this.#failure);
-    this.#exchange = undefined;
+    for (const { reject } of this.#exchanges.splice(0)) reject(this.#failure);
     this.close();
   }
 }

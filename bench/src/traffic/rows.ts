@@ -80,6 +80,8 @@ const pages = {
   keys: 10_001,
   metrics: ['total CPU', 'median', 'p99'],
 } as const;
+/** As node-redis, ioredis, Lettuce and StackExchange.Redis send the requests of one process. */
+const shared = { connections: 1, inFlight: 64 } as const;
 const skipping = { ...pages, skipsRefreshes: true } as const;
 
 /** Consecutive rows that need the same servers share them. */
@@ -121,6 +123,8 @@ export const rows: readonly Row[] = [
   { ...proxied, name: 'proxy-expire', title: '`EXPIRE`, 64 connections', request: 'EXPIRE' },
   { ...proxied, name: 'proxy-get', title: '`GET`, 64 connections' },
   { ...proxied, name: 'proxy-pipelined', title: '`GET`, pipelines of 16', pipeline: 16 },
+  { ...proxied, ...shared, name: 'shared-set', title: '`SET`, 64 callers on one connection', request: 'SET' },
+  { ...proxied, ...shared, name: 'shared-get', title: '`GET`, 64 callers on one connection' },
   { ...lone, name: 'proxy-get-1', group: 'proxy', title: 'lone `GET`' },
   { ...proxied, name: 'proxy-1000', title: '`GET`, 1,000 connections', connections: 1_000, metrics: ['proxy memory'] },
   {
@@ -146,6 +150,20 @@ export const rows: readonly Row[] = [
   { ...skipping, name: 'skip-expire', title: '`GET`, `EXPIRE`; `--touch-after`', request: 'PAGE EXPIRE' },
   { ...skipping, name: 'skip-set', title: '`GET`, `SET`; `--touch-after`', request: 'PAGE SET' },
   { ...skipping, name: 'skip-none', title: '`GET`, a change; `--touch-after`', request: 'PAGE CHANGE' },
+  {
+    ...pages,
+    ...shared,
+    name: 'shared-page',
+    title: '`GET`, `EXPIRE`; one connection; no policy',
+    request: 'PAGE EXPIRE',
+  },
+  {
+    ...skipping,
+    ...shared,
+    name: 'shared-skip',
+    title: '`GET`, `EXPIRE`; one connection; `--touch-after`',
+    request: 'PAGE EXPIRE',
+  },
 ];
 
 /** Whether the row's clones run with a proxy and a token. */
@@ -159,11 +177,14 @@ export function isHoldfast(system: SystemName): boolean {
 
 /** Whether the system has an equivalent of the row's workload. */
 export function appliesTo(
-  { request, pipeline, cachedShare, hasLease, storage, group, skipsRefreshes }: Row,
+  { request, pipeline, cachedShare, hasLease, storage, group, skipsRefreshes, connections }: Row,
   system: SystemName,
 ): boolean {
-  if (group === 'pages')
-    return system === 'proxy' || system === 'other' || (!skipsRefreshes && (system === 'redis' || system === 'etcd'));
+  if (group === 'pages') {
+    // On a shared connection, the `WAIT` that Redis gets after each write would hold up all other callers.
+    const hasPeers = !skipsRefreshes && connections > 1;
+    return system === 'proxy' || system === 'other' || (hasPeers && (system === 'redis' || system === 'etcd'));
+  }
   if (group === 'proxy' || system === 'proxy') return group === 'proxy' && isHoldfast(system);
   if (isHoldfast(system)) return true;
   if (request === 'realistic' || request === 'failover' || request === 'save' || storage) return false;

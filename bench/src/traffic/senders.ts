@@ -79,12 +79,12 @@ function nextChange(): string {
 }
 
 async function openRedisSender(
-  { system, pipeline, valueBytes, password, reconnects }: Traffic,
+  { system, pipeline, valueBytes, password, reconnects, isShared }: Traffic,
   command: RedisCommand,
   address: string,
   idOf: (key: number) => string,
 ): Promise<Sender> {
-  const connection = await RedisConnection.open(address, password);
+  const connection = await RedisConnection.open(address, password, isShared);
   const value = textOf(valueBytes);
   const bulk = `$${valueBytes}\r\n${value}\r\n`;
   const set = (id: string) => encodeCommand('SET', id, value, 'EX', TTL_SECONDS);
@@ -130,8 +130,8 @@ async function openPageSender(
   address: string,
   idOf: (key: number) => string,
 ): Promise<Sender> {
-  const { system, valueBytes, password, keys } = traffic;
-  const connection = await RedisConnection.open(address, password);
+  const { system, valueBytes, password, keys, isShared } = traffic;
+  const connection = await RedisConnection.open(address, password, isShared);
   const first = textOf(valueBytes);
   const set = (id: string, value: string) => encodeCommand('SET', id, value, 'EX', TTL_SECONDS);
   const write = (commands: string, replies: string) =>
