@@ -14,7 +14,7 @@ import { describeSubscriptions, publicationIn } from './messages.ts';
 import { audit, requireDatabase } from './permissions.ts';
 import { optionsIn } from './scan.ts';
 import { timeReply } from './server.ts';
-import { refusedSessionUsers } from './session-users.ts';
+import { refusedSessionCommands } from './sessions/index.ts';
 
 function idsMatching(
   keyspace: Keyspace,
@@ -144,7 +144,7 @@ const commands: readonly KeyCommand[] = [
   { ...reads, name: 'echo', arity: 2, run: (_, call) => call.bytes(1) },
   { ...reads, name: 'info', arity: -1, run: info },
   { ...reads, name: 'wait', arity: 3, run: (_, { requester }) => requester.service.state.committed().replicas },
-  ...refusedSessionUsers,
+  ...refusedSessionCommands,
 ];
 
 export const atomicCommands: ReadonlyMap<string, KeyCommand> = new Map(

@@ -4,15 +4,15 @@ import { fitsArity, type KeyPositions } from './call.ts';
 import type { Command, ConnectionCommand } from './definition.ts';
 import { helpFor } from './help.ts';
 import { keyPositionsOf } from './key-positions.ts';
+import { sessionCommands } from './sessions/index.ts';
 import { subcommands } from './subcommands.ts';
 
 const noKeys: KeyPositions = [0, 0, 0];
 /** The commands of other kinds than `keys` that cluster clients route by a key, a user or a shard channel. */
 const routedBy = new Map<string, KeyPositions>([
   ['watch', [1, -1, 1]],
-  ['session.setuser', [1, 1, 1]],
-  ['session.list', [1, 1, 1]],
-  ['session.deluser', [1, 1, 1]],
+  // SESSION.RENAME names only its first key, because clients refuse keys in different slots.
+  ...sessionCommands.map(({ name }): [string, KeyPositions] => [name, [1, 1, 1]]),
   ['spublish', [1, 1, 1]],
   ['ssubscribe', [1, -1, 1]],
   ['sunsubscribe', [1, -1, 1]],

@@ -28,7 +28,7 @@ import { keys } from './keys.ts';
 import { messages } from './messages.ts';
 import { scriptsOver } from './scripts.ts';
 import { server } from './server.ts';
-import { sessionUsers } from './session-users.ts';
+import { sessionCommands } from './sessions/index.ts';
 import { slowlog } from './slowlog.ts';
 import { streamEntries } from './streams/entries.ts';
 import { xgroup } from './streams/groups.ts';
@@ -52,7 +52,7 @@ export const commandGroups: Readonly<Record<string, readonly Command[]>> = {
   Keys: [...keys, ...sort],
   Expiry: expiry,
   Databases: databases,
-  "Sessions' users": sessionUsers,
+  "Sessions' users": sessionCommands,
   Transactions: transactions,
   Scripts: scriptsOver(commandOf),
   'Pub/sub': messages,

@@ -1,0 +1,175 @@
+/**
+ * The commands on login records, the keys that the frameworks' packages keep for each login. Only SESSION.CREATE creates one,
+ * so no request that is still running can undo a deletion, and the records need no policy.
+ */
+import { Threshold } from '@holdfast/base';
+import type { Requester } from '@holdfast/frontend';
+import {
+  checkCommand,
+  isRequestError,
+  limits,
+  type RequestOf,
+  type SessionMetadata,
+  storeCommand,
+  type UserLimit,
+} from '@holdfast/protocol';
+import { ok, type Reply, ReplyError } from '../../protocol/reply.ts';
+import { prefixOf } from '../../values/ids.ts';
+import { encodeText } from '../../values/text-value.ts';
+import type { Database } from '../definition.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
+import { integerIn } from '../numbers-in-text.ts';
+import { failAsRead, failWithHint, idIn, optionsIn, sessionsIn, textIn } from './arguments.ts';
+import { deviceTags, labelOfAgent } from './device-tags.ts';
+
+/** A check restarts the TTL once that moves the expiry by this share of the TTL, or by `slideMs`. */
+const SLIDE_SHARE = 0.01;
+const slideMs = new Threshold('redis.loginSlideMs', 300_000, [1, 50]);
+/** How often a login chooses the records to evict, while other logins of its user keep taking the free place. */
+const evictionAttempts = new Threshold('redis.loginEvictionAttempts', 4, [1, 2]);
+
+type Options = ReadonlyMap<string, Buffer>;
+type Store = RequestOf<'store'>;
+
+export async function create(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  const { requester } = database;
+  const store = storeIn(database, args);
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      await storeWithinLimit(requester, store, evictionAttempts.isReachedBy(attempt));
+      return ok;
+    } catch (error) {
+      if (!isRequestError(error) || !['USER_LIMIT', 'CONFLICT'].includes(error.code)) failWithHint(error);
+      if (error.code === 'USER_LIMIT') continue;
+      // A library that sends the command again finds its own record.
+      if ((await metadataOf(requester, store.id))?.user === store.user) return ok;
+      throw new ReplyError('ERR the key exists without this user, and nothing was written: use a new key');
+    }
+  }
+}
+
+function storeIn(database: Database, args: readonly Buffer[]): Store {
+  const id = idIn(args[1], database, 'session.create');
+  const user = userIn(args[2]);
+  const options = optionsIn(args, 4, { PX: 1, LIFETIME: 1, LIMIT: 1, PREFIX: 1, DEVICE: 1, AGENT: 1 });
+  if (!options.has('PX')) throw new ReplyError(`${SYNTAX_ERROR}: a login record needs a TTL, so add PX`);
+  const [device, agent] = [options.get('DEVICE'), options.get('AGENT')];
+  if (device && agent) throw new ReplyError(`${SYNTAX_ERROR}: give either DEVICE or AGENT`);
+  const label = agent ? labelOfAgent(agent) : device;
+  const store = storeCommand(id, encodeText(args[3] as Buffer), {
+    user,
+    ttlMs: durationIn(options, 'PX'),
+    lifetimeMs: durationIn(options, 'LIFETIME'),
+    userLimit: limitIn(options, database.number),
+    tags: label && deviceTags(label),
+    ifAbsent: true,
+  });
+  try {
+    checkCommand(store);
+  } catch (error) {
+    failWithHint(error);
+  }
+  return store;
+}
+
+/** The state machine counts a user's keys in all databases, so a limit needs a prefix. */
+function limitIn(options: Options, database: number): UserLimit | undefined {
+  const [limit, prefix] = [options.get('LIMIT'), options.get('PREFIX')];
+  if (limit === undefined && prefix === undefined) return undefined;
+  if (limit === undefined || !prefix?.length)
+    throw new ReplyError(`${SYNTAX_ERROR}: give LIMIT together with the PREFIX of the keys that it counts`);
+  return {
+    sessions: sessionsIn(limit),
+    whenFull: 'drop-oldest',
+    prefix: prefixOf(database) + textIn(prefix, 'prefix'),
+  };
+}
+
+/**
+ * The state machine's limit evicts the oldest sessions, which are often the devices in use. So this function deletes the
+ * least recently used ones in the same transaction, and lets that limit refuse the record if it still does not fit.
+ * @param isLastAttempt the limit evicts instead of refusing, so that a login always succeeds
+ */
+async function storeWithinLimit(requester: Requester, store: Store, isLastAttempt: boolean): Promise<void> {
+  const { userLimit: limit } = store;
+  const ids = await idsToEvict(requester, store).catch(failAsRead);
+  const userLimit = limit && !isLastAttempt ? ({ ...limit, whenFull: 'reject' } as const) : limit;
+  const deletions = ids.length === 0 ? [] : [{ type: 'delete', ids } as const];
+  await requester.execute({ type: 'txn', guards: [], thenDo: [...deletions, { ...store, userLimit }], elseDo: [] });
+}
+
+async function idsToEvict(requester: Requester, { id: own, user, userLimit }: Store): Promise<string[]> {
+  if (user === null || userLimit === null) return [];
+  const ids: string[] = [];
+  for await (const { id } of requester.listAll({ user, prefix: userLimit.prefix ?? '' })) {
+    if (id !== own) ids.push(id);
+    // The state machine refuses a limit for so many sessions, and names the remedy.
+    if (ids.length > limits.sessionsPerUserMax) return [];
+  }
+  if (ids.length < userLimit.sessions) return [];
+  // Unlike a list, the metadata includes the accesses that the node has not replicated yet.
+  const used = await Promise.all(
+    ids.map(async (id) => ({ id, atMs: (await requester.meta(id))?.lastAccessedAt ?? 0 })),
+  );
+  const surplus = Math.min(ids.length + 1 - userLimit.sessions, limits.txnOperationsMax - 1);
+  return used
+    .sort((left, right) => left.atMs - right.atMs)
+    .slice(0, surplus)
+    .map(({ id }) => id);
+}
+
+export async function check(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  const { requester } = database;
+  const id = idIn(args[1], database, 'session.check');
+  const user = userIn(args[2]);
+  const ttlMs = args.length === 3 ? null : (durationIn(optionsIn(args, 3, { PX: 1 }), 'PX') ?? null);
+  const found = await requester
+    .request<{ isDue: boolean; metadata: SessionMetadata }>({ type: 'touch-due', id, ttlMs, skipBelow: SLIDE_SHARE })
+    .catch((error: unknown) => (isRequestError(error) && error.code === 'NOT_FOUND' ? undefined : failAsRead(error)));
+  if (found?.metadata.user !== user) return 0;
+  if (!found.isDue && !slideMs.isReachedBy(slideOf(found.metadata))) return 1;
+  // The login was valid when it was read, and the next check tries again.
+  await requester.execute({ type: 'touch', id, ttlMs }).catch(() => {});
+  return 1;
+}
+
+/** How far restarting the TTL at the last access would move the expiry. */
+function slideOf({ createdAt, lastAccessedAt, expiresAt, ttlMs, lifetimeMs }: SessionMetadata): number {
+  if (ttlMs === null || expiresAt === null) return 0;
+  return Math.min(lastAccessedAt + ttlMs, createdAt + (lifetimeMs ?? Number.POSITIVE_INFINITY)) - expiresAt;
+}
+
+export async function rename(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  const { requester } = database;
+  const [id, newId] = [idIn(args[1], database, 'session.rename'), idIn(args[2], database, 'session.rename')];
+  const user = userIn(args[3]);
+  if (id === newId) throw new ReplyError('ERR the new key is the same as the old one: use a new key');
+  const found = await metadataOf(requester, id);
+  if (found !== undefined && found.user !== user) return 0;
+  const moved = found && (await requester.regenerate(id, newId).catch(failIfTaken));
+  // A library that sends the command again finds the record under its new key.
+  return Number(moved !== undefined || (await metadataOf(requester, newId))?.user === user);
+}
+
+function failIfTaken(error: unknown): never {
+  if (!isRequestError(error) || error.code !== 'CONFLICT') failWithHint(error);
+  throw new ReplyError('ERR the new key exists, and nothing was written: use a new key');
+}
+
+function metadataOf(requester: Requester, id: string): Promise<SessionMetadata | undefined> {
+  return requester.meta(id).catch(failAsRead);
+}
+
+function userIn(bytes: Buffer | undefined): string {
+  if (!bytes?.length || bytes.length > limits.userBytesMax)
+    throw new ReplyError(`ERR the user must have 1 to ${limits.userBytesMax} bytes`);
+  return textIn(bytes, 'user');
+}
+
+function durationIn(options: Options, name: string): number | undefined {
+  const given = options.get(name);
+  if (given === undefined) return undefined;
+  const durationMs = Number(integerIn(given) ?? 0);
+  if (durationMs >= 1 && durationMs <= limits.ttlMsMax) return durationMs;
+  throw new ReplyError(`ERR ${name} must be a whole number of milliseconds from 1 to ${limits.ttlMsMax}`);
+}

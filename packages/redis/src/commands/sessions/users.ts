@@ -1,0 +1,102 @@
+/** The commands that tie existing keys to users, and list and delete a user's keys. */
+import { type Answers, isInScope, limits, type RequestOf, type Scope, type UserLimit } from '@holdfast/protocol';
+import { type Reply, ReplyError } from '../../protocol/reply.ts';
+import { idOf, keyOf, prefixOf } from '../../values/ids.ts';
+import { textIn as bytesIn } from '../../values/text-value.ts';
+import type { Database } from '../definition.ts';
+import { SYNTAX_ERROR } from '../expiry-options.ts';
+import { failAfter } from '../many-keys.ts';
+import { requireKeys } from '../permissions.ts';
+import { failAsRead, failWithHint, idIn, optionsIn, sessionsIn, textIn } from './arguments.ts';
+import { deviceIn } from './device-tags.ts';
+
+/** Bound the reply of SESSION.LIST. */
+const LISTED_MAX = 100_000;
+const LISTED_VALUE_BYTES_MAX = 16 * 1_048_576;
+
+type Row = [key: Buffer, createdAt: number, lastAccessedAt: number, ...details: (Buffer | null)[]];
+
+function limitIn(options: ReadonlyMap<string, Buffer>, database: number): UserLimit | null {
+  const given = options.get('LIMIT');
+  if (given === undefined && options.size > 0) throw new ReplyError(`${SYNTAX_ERROR}: REJECT and PREFIX need a LIMIT`);
+  if (given === undefined) return null;
+  const sessions = sessionsIn(given);
+  const prefix = prefixOf(database) + textIn(options.get('PREFIX'), 'prefix');
+  return { sessions, whenFull: options.has('REJECT') ? 'reject' : 'drop-oldest', ...(prefix !== '' && { prefix }) };
+}
+
+export async function setUser(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  const { requester, number } = database;
+  const id = idIn(args[1], database, 'session.setuser');
+  const user = textIn(args[2], 'user') || null;
+  const limit = limitIn(optionsIn(args, 3, { LIMIT: 1, REJECT: 0, PREFIX: 1 }), number);
+  const userLimit = user === null ? null : limit;
+  const command: RequestOf<'set-user'> = { type: 'set-user', id, user, userLimit };
+  // Applications send this command after every request, and it rarely changes anything. A read then suffices.
+  const metadata = await requester.meta(id).catch(failAsRead);
+  if (metadata === undefined || metadata.user === user) return Number(metadata !== undefined);
+  const { outcome } = await requester.execute<'set-user'>(command).catch(failWithHint);
+  if (outcome !== 'rejected') return Number(outcome === 'set');
+  const problem =
+    limit?.whenFull === 'reject'
+      ? `has reached the limit of ${limit.sessions} sessions`
+      : `has over ${limits.sessionsPerUserMax} sessions, too many to keep a limit until SESSION.DELUSER deletes them`;
+  throw new ReplyError(`USERLIMIT the user ${problem}: this one was deleted`);
+}
+
+/** The keys that a command covers: those with the PREFIX in the selected database, as far as the token may use them. */
+function scopeIn(options: ReadonlyMap<string, Buffer>, { requester, number: db }: Database, command: string): Scope {
+  const prefix = textIn(options.get('PREFIX'), 'prefix');
+  const allowed = requester.principal.scope?.prefix ?? '';
+  if (allowed.startsWith(prefix)) return { prefix: allowed, db };
+  requireKeys(requester, command, [prefixOf(db) + prefix]);
+  return { prefix, db };
+}
+
+export async function list(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  const user = textIn(args[1], 'user');
+  const options = optionsIn(args, 2, { PREFIX: 1, WITHVALUES: 0 });
+  const scope = scopeIn(options, database, 'session.list');
+  const withData = options.has('WITHVALUES');
+  const rows: Row[] = [];
+  let [cursor, valueBytes]: [string | null, number] = [null, 0];
+  do {
+    const page: Answers['list'] = await database.requester
+      .list({ user }, { limit: limits.listLimitMax, cursor, withData })
+      .catch(failAsRead);
+    for (const { id, data, metadata } of page.items) {
+      const key = isInScope(scope, id) ? keyOf(scope.db, id) : undefined;
+      if (key === undefined) continue;
+      const details = withData ? [data && bytesIn(data), deviceIn(metadata.tags)] : [];
+      rows.push([key, metadata.createdAt, metadata.lastAccessedAt, ...details.map(bulkOf)]);
+      valueBytes += data?.length ?? 0;
+    }
+    if (rows.length > LISTED_MAX) throw tooMany(`over ${LISTED_MAX} sessions`);
+    if (valueBytes > LISTED_VALUE_BYTES_MAX) throw tooMany(`over ${LISTED_VALUE_BYTES_MAX} bytes of values`);
+    cursor = page.cursor;
+  } while (cursor !== null);
+  return rows.sort((left, right) => left[1] - right[1] || Buffer.compare(left[0], right[0]));
+}
+
+function bulkOf(value: Uint8Array | string | null | undefined): Buffer | null {
+  return value === null || value === undefined ? null : Buffer.from(value);
+}
+
+function tooMany(what: string): ReplyError {
+  return new ReplyError(`ERR the user has ${what}: use a longer PREFIX`);
+}
+
+export async function deleteUser(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  const { requester, number } = database;
+  const user = textIn(args[1], 'user');
+  const options = optionsIn(args, 2, { PREFIX: 1, EXCEPT: 1 });
+  const scope = scopeIn(options, database, 'session.deluser');
+  const kept = options.get('EXCEPT');
+  const exceptId = kept === undefined ? null : idOf(number, kept);
+  const command: RequestOf<'revoke-keys'> = { type: 'revoke-keys', user, ...scope, exceptId };
+  const { deleted, left }: Answers['revoke-keys'] = await requester.execute<'revoke-keys'>(command).catch(failWithHint);
+  if (left === 0) return deleted;
+  // The user has more sessions than the index lists.
+  const except = (id: string): boolean => id === exceptId || !isInScope(scope, id);
+  return deleted + (await requester.deleteMatching({ user }, { except }).catch(failAfter(deleted)));
+}
