@@ -61,7 +61,7 @@ describe('the monitoring of proxies', () => {
     });
     const redis = cluster.direct({ port: proxy.port, password: await cluster.createToken('jobs') });
     const probes = ['LATENCY LATEST', 'SENTINEL MASTERS', 'COMMAND DOCS', 'CLUSTER SLOTS'];
-    for (const line of ['XDELEX s', 'xdelex s', 'WAITAOF 0 0 0', 'CLIENT REPLY OFF', 'swordfish', ...probes])
+    for (const line of ['XDELEX s', 'xdelex s', 'WAITAOF 0 0 0', 'CLIENT PAUSE 10', 'swordfish', ...probes])
       await assert.rejects(redis.call(...(line.split(' ') as [string])));
     await assert.rejects(redis.eval("redis.call('LCS', 'p')", 0));
     await assert.rejects(redis.eval("redis.call('MEMORY', 'PURGE')", 0));
@@ -69,12 +69,12 @@ describe('the monitoring of proxies', () => {
     await assert.rejects(cluster.direct({ password: cluster.rootSecret }).call('GEOADD', 'g'));
     assert.deepEqual(
       logged,
-      ['XDELEX', 'WAITAOF', 'CLIENT REPLY', 'OTHER', ...probes.slice(0, 3)].map((name) => [name, 'jobs']),
+      ['XDELEX', 'WAITAOF', 'CLIENT PAUSE', 'OTHER', ...probes.slice(0, 3)].map((name) => [name, 'jobs']),
     );
     await until('the check names them', async () => {
       const { checks } = (await cluster.root.execute<'overview'>({ type: 'overview' })).overview;
       return JSON.stringify(checks ?? []).includes(
-        'sent CLIENT REPLY, GEOADD, HEXPIRE, LCS, MEMORY PURGE, a command of unknown name, WAITAOF and XDELEX,',
+        'sent CLIENT PAUSE, GEOADD, HEXPIRE, LCS, MEMORY PURGE, a command of unknown name, WAITAOF and XDELEX,',
       );
     });
     const countsAt = async (address: string | undefined, ...names: string[]) => {

@@ -74,6 +74,7 @@ describe('import and export: hosted services', () => {
       'cl.throttle',
       'xgroup|create',
       'client|reply',
+      'client|import-source',
       'config|get',
       'xinfo|stream',
     ];
@@ -82,7 +83,7 @@ describe('import and export: hosted services', () => {
     const { findings } = await checkSource(from(service));
     assert.deepEqual(
       findings.flatMap(({ text }) => /Calls: (.*)\./.exec(text)?.[1] ?? []),
-      ['FT.SEARCH (1), CL.THROTTLE (1)', 'CLIENT REPLY (1)'],
+      ['FT.SEARCH (1), CL.THROTTLE (1)', 'CLIENT IMPORT-SOURCE (1)'],
     );
   });
 

@@ -16,9 +16,15 @@ require. Any other command returns an error. See also the
 Administrative commands support only some subcommands. \`CLUSTER\` and \`ASKING\` need a proxy in
 [cluster mode](../operating/proxy.md#cluster-mode).
 \`FUNCTION\` accepts only \`LIST\` and \`FLUSH\`, and no functions can be loaded. \`CLIENT\` includes \`TRACKING\`,
-\`CACHING\`, \`GETREDIR\` and \`TRACKINGINFO\` for [client-side caching](../using/redis-caching.md). Libraries can send
-\`READONLY\`, \`READWRITE\` and \`CLIENT CAPA\`, \`NO-EVICT\` or \`NO-TOUCH\` when they connect. These are accepted and change
-nothing, because every node serves reads and writes.
+\`CACHING\`, \`GETREDIR\` and \`TRACKINGINFO\` for [client-side caching](../using/redis-caching.md). It also includes
+[\`REPLY\`](../using/redis.md#commands-without-replies) and [\`NO-TOUCH\`](../using/redis.md#reads-that-are-not-accesses).
+
+These commands reply \`OK\` and change nothing, because libraries and tools send them to any server:
+
+- \`READONLY\`, \`READWRITE\` and \`CLIENT CAPA\`: every node serves reads and writes.
+- \`CLIENT NO-EVICT\`: no client is exempt from being disconnected when the [memory budget](../operating/sizing.md#memory-budget) runs out.
+- \`CONFIG RESETSTAT\`: counters only grow.
+- \`CONFIG SET\` of a limit of Redis's encodings, such as \`hash-max-listpack-entries\`: Holdfast has other encodings.
 
 For locks, \`SET\` and \`DELEX\` accept the conditions \`IFEQ\` and \`IFNE\` of Redis 8, and \`DELIFEQ\` works as in Valkey 9.
 For example, \`DELEX lock IFEQ owner\` releases a lock only if it still holds the value \`owner\`. The conditions \`IFDEQ\`

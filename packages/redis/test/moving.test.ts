@@ -35,6 +35,7 @@ describe('a node that is stopped', () => {
     const balanced = await connected(leaving, 'HELLO 3', `${OPT_IN} none`);
     const staying = await Promise.all([
       connected(leaving, 'HELLO 3'),
+      connected(leaving, 'HELLO 3', `${OPT_IN} internal-ip`, 'CLIENT NO-TOUCH ON'),
       ...['HELLO 2', 'SELECT 1', 'SUBSCRIBE a', 'WATCH a', 'CLIENT MAINT_NOTIFICATIONS OFF'].map((line) =>
         connected(leaving, 'HELLO 3', `${OPT_IN} internal-ip`, line),
       ),

@@ -41,6 +41,11 @@ describe('the Sentinel port', () => {
   });
   afterEach(() => sentinel.close());
 
+  it('closes the connection after refusing CLIENT REPLY, whose sender would miscount the replies', async () => {
+    const reply = await connect().send('CLIENT REPLY SKIP\r\nECHO hidden\r\nPING\r\n', '+PONG\r\n');
+    assert.match(reply, /^-ERR unknown command[^\n]*\n$/);
+  });
+
   it('lists its peers, and announces a new one', async () => {
     assert.match(await query('sentinels'), /^name n2:26379 ip n2 port 26379 runid \w{40} flags sentinel .* ip n3 /);
     assert.match(await query('master'), / ip 127.0.0.1 port 6379 .* num-other-sentinels 2 /);

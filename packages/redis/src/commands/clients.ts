@@ -29,9 +29,9 @@ const subcommands: Readonly<Record<string, readonly [arity: number, run: Subcomm
   maint_notifications: [-3, setMaintNotifications],
   // CLIENT CAPA REDIRECT has no effect, because every node accepts writes.
   capa: [-3, () => ok],
-  // Accepted for compatibility, without effect.
-  'no-evict': [3, () => ok],
-  'no-touch': [3, () => ok],
+  reply: [3, setReplyMode],
+  'no-evict': [3, setNoEvict],
+  'no-touch': [3, setNoTouch],
 };
 
 const subcommandNames = Object.keys(subcommands).map((name) => name.toUpperCase());
@@ -60,6 +60,29 @@ function setInfo(session: ClientSession, args: readonly Buffer[]): Reply {
   else if (field === 'lib-ver') session.libraryVersion = value;
   else throw new ReplyError(`ERR Unrecognized option '${String(args[2])}'`);
   return ok;
+}
+
+function setReplyMode({ replyMode }: ClientSession, args: readonly Buffer[]): Reply {
+  replyMode.set(choiceIn(args, ['on', 'off', 'skip']));
+  return ok;
+}
+
+/** CLIENT NO-EVICT has no effect: any token may send it, and must not exempt its client from the memory budget. */
+function setNoEvict(_: ClientSession, args: readonly Buffer[]): Reply {
+  choiceIn(args, ['on', 'off']);
+  return ok;
+}
+
+function setNoTouch(session: ClientSession, args: readonly Buffer[]): Reply {
+  session.isNoTouch = choiceIn(args, ['on', 'off']) === 'on';
+  return ok;
+}
+
+function choiceIn<Choice extends string>(args: readonly Buffer[], choices: readonly Choice[]): Choice {
+  const given = String(args[2]).toLowerCase();
+  const choice = choices.find((each) => each === given);
+  if (choice === undefined) throw new ReplyError(SYNTAX_ERROR);
+  return choice;
 }
 
 function setMaintNotifications(session: ClientSession, args: readonly Buffer[]): Reply {
@@ -104,7 +127,7 @@ function lineOf(session: ClientSession): string {
     age: ageOf(session),
     idle: Math.floor(session.idleMs / 1_000),
     flags:
-      `${session.subscriptions > 0 ? 'P' : ''}${session.waiter?.isBlocked ? 'b' : ''}${session.transaction === undefined ? '' : 'x'}${trackingFlags(session)}` ||
+      `${session.subscriptions > 0 ? 'P' : ''}${session.waiter?.isBlocked ? 'b' : ''}${session.transaction === undefined ? '' : 'x'}${trackingFlags(session)}${session.isNoTouch ? 'T' : ''}` ||
       'N',
     db: session.database,
     sub: session.server.channels.named.of(session).size,
@@ -197,7 +220,7 @@ export const clients: readonly ConnectionCommand[] = [
       ['unblock', 'admin'],
     ]),
     arity: -2,
-    isImmediate: (args) => String(args[1]).toLowerCase() === 'caching',
+    isImmediate: (args) => /^(caching|reply)$/i.test(String(args[1])),
     run: client,
   },
 ];

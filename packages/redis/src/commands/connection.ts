@@ -117,6 +117,8 @@ function reset(session: ClientSession): Reply {
   session.watched.clear();
   session.unsubscribe();
   session.moving = undefined;
+  session.replyMode.reset();
+  session.isNoTouch = false;
   session.server.tracking.disable(session);
   session.database = 0;
   session.name = '';

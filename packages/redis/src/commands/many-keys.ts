@@ -1,9 +1,9 @@
 /** MSET and DEL are split into several writes (steps) if they have too many keys for one atomic write. */
 
 import { checkCommand, IdMap, isRequestError, isShed, limits, storeCommand } from '@holdfast/protocol';
-import { isResultDropped } from '../execution/problems.ts';
+import { isResultDropped, PartlyDone } from '../execution/problems.ts';
 import { writeEffects } from '../execution/requests.ts';
-import { ok, type Reply, ReplyError } from '../protocol/reply.ts';
+import { ok, type Reply } from '../protocol/reply.ts';
 import { encodeText } from '../values/text-value.ts';
 import { type Call, wrongArity } from './call.ts';
 
@@ -56,8 +56,8 @@ export function failAfter(keys: number): (error: unknown) => never {
     if (!isRequestError(error) || error.code === 'OUTCOME_UNKNOWN' || isResultDropped(error)) throw error;
     // `Requester.delete` splits a deletion of large values further, so even the first batch may be partly done.
     if (error.failure.code === 'TIMEOUT' && error.failure.problem !== undefined)
-      throw new ReplyError('ERR only some keys were processed: repeat the command');
+      throw new PartlyDone('ERR only some keys were processed: repeat the command');
     if (keys === 0) throw error;
-    throw new ReplyError(`ERR only the first ${keys} keys were processed (${error.code}): repeat the command`);
+    throw new PartlyDone(`ERR only the first ${keys} keys were processed (${error.code}): repeat the command`);
   };
 }

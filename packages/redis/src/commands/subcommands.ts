@@ -14,6 +14,7 @@ const arities: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     maint_notifications: -3,
     'no-evict': 3,
     'no-touch': 3,
+    reply: 3,
     setinfo: 4,
     setname: 3,
     tracking: -3,

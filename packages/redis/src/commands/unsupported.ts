@@ -70,7 +70,7 @@ export function isProbe(command: string): boolean {
   return probes.has(command) || probes.has(command.replace(/\|.*/, ''));
 }
 
-/** A name such as `client|reply`, as people write it. */
+/** A name such as `client|pause`, as people write it. */
 export function shownCommand(command: string): string {
   return command.replace('|', ' ').toUpperCase();
 }

@@ -13,6 +13,7 @@ import type { TrackedClient } from '../tracking/client-tracker.ts';
 import type { Tracking } from '../tracking/tracking.ts';
 import type { IdleTimeout } from './idle-timeout.ts';
 import type { Login } from './login.ts';
+import type { ReplyMode } from './reply-mode.ts';
 import type { Transaction } from './transaction.ts';
 
 /** The state of one client connection, as commands see it. */
@@ -49,6 +50,9 @@ export interface ClientSession extends TrackedClient {
   libraryName: string;
   libraryVersion: string;
   lastCommand: string;
+  readonly replyMode: ReplyMode;
+  /** Set by CLIENT NO-TOUCH. */
+  isNoTouch: boolean;
   /** Set between MULTI and EXEC. */
   transaction: Transaction | undefined;
   readonly watched: Map<string, WatchedKey>;

@@ -379,6 +379,7 @@ export class CommandRouter {
       watched,
       version: this.#session.version,
       tracking: tracked?.tracking,
+      isNoTouch: this.#session.isNoTouch,
       sizeBytes,
       cost: areReads(calls) ? 0 : writeCost(sizeBytes),
       settle,

@@ -18,6 +18,8 @@ export function movingPush(session: ClientSession, targets: readonly string[], n
   if (subscriptions > 0 || watched.size > 0 || transaction !== undefined || database !== moving.database) {
     return undefined;
   }
+  // The next node would send replies that the client does not expect, or count its reads as accesses.
+  if (!session.replyMode.isOn || session.isNoTouch) return undefined;
   // A client that moves might keep its cache, which the next node does not track.
   if (session.tracker !== undefined) return undefined;
   // A null address crashes node-redis, so send null only to a client that asked for it.

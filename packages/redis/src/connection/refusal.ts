@@ -3,8 +3,10 @@
 import { fitsArity, wrongArity } from '../commands/call.ts';
 import type { Command } from '../commands/definition.ts';
 import { requireAccess, requireDatabase } from '../commands/permissions.ts';
+import { subcommands } from '../commands/subcommands.ts';
 import { missingSubcommandIn, reportUnsupported, unknownName, withUnsupportedHint } from '../commands/unsupported.ts';
 import type { ClientSession } from './client-session.ts';
+import { changesReplyCount } from './reply-mode.ts';
 
 export const NO_AUTH = 'NOAUTH Authentication required.';
 export const NO_QUORUM = 'LOADING this node cannot reach a quorum';
@@ -21,8 +23,15 @@ export function refusalOf(
   const { arity, name } = command;
   if (!fitsArity(arity, args)) return wrongArity(name).message;
   if (isOnlyListening(session) && own?.isForSubscribers !== true) {
-    return `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`;
+    // Redis refuses a subscriber's CLIENT REPLY too, so its client counts on this error.
+    if (name === 'client') session.replyMode.closesIfRefused = false;
+    const subcommand = args[1]?.toString('latin1', 0, 32).toLowerCase() ?? '';
+    const fullName = subcommands.get(name)?.has(subcommand) ? `${name}|${subcommand}` : name;
+    return `ERR Can't execute '${fullName}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`;
   }
+  // Redis would queue CLIENT REPLY, and then send EXEC's array with fewer elements than it announces.
+  if (name === 'client' && session.transaction !== undefined && changesReplyCount(args))
+    return 'ERR Command not allowed inside a transaction: send CLIENT REPLY before MULTI or after EXEC';
   // The command itself replies to a subcommand that it lacks.
   const missing = missingSubcommandIn(name, args);
   if (missing !== undefined) report(missing, session);

@@ -1,13 +1,17 @@
 import type { MemoryBudget } from '@holdfast/frontend';
-import type { Reply } from '../protocol/reply.ts';
+import { isError, type Reply } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 import type { ProtocolVersion } from '../protocol/reply-writer.ts';
+import { isOutage, pushesIn, ReplyMode } from './reply-mode.ts';
 
 /** The position of a reply among the others. */
 export interface Slot {
   reply: Reply | undefined;
   version: ProtocolVersion;
   readonly requestBytes: number;
+  /** As `ReplyMode` had them for the slot's request. */
+  readonly isSuppressed: boolean;
+  readonly closesIfRefused: boolean;
   replyBytes: number;
   onSent: (() => void) | undefined;
   /** Tested once the earlier replies have been sent. Whoever makes it true must schedule a flush. */
@@ -16,16 +20,25 @@ export interface Slot {
 
 /** Keeps the replies of one connection in the order of their requests. */
 export class ReplyQueue {
+  /** Applies to a slot when it is opened, so a request must open its slot before the next request is read. */
+  readonly mode = new ReplyMode();
+  /** A suppressed reply has reported an outage. No later reply is sent, and the connection must close. */
+  hasHiddenOutage = false;
   /** The size of the requests whose replies have not been sent. */
   requestBytes = 0;
   /** The size of the queued replies and messages. */
   replyBytes = 0;
   #slots: Slot[] = [];
   readonly #onReady: () => void;
+  readonly #close: () => void;
   readonly #memory: MemoryBudget;
 
-  /** @param onReady called when the first reply can be sent */
-  constructor(memory: MemoryBudget, onReady: () => void) {
+  /**
+   * @param onReady called when the first reply can be sent
+   * @param close must close the connection after the pending replies, and read no further request
+   */
+  constructor(memory: MemoryBudget, onReady: () => void, close = (): void => {}) {
+    this.#close = close;
     this.#memory = memory;
     this.#onReady = onReady;
   }
@@ -40,6 +53,8 @@ export class ReplyQueue {
       reply: undefined,
       version,
       requestBytes,
+      isSuppressed: this.mode.isSuppressed,
+      closesIfRefused: this.mode.closesIfRefused,
       replyBytes: 0,
       onSent: undefined,
       condition: undefined,
@@ -54,6 +69,7 @@ export class ReplyQueue {
     slot.reply = reply;
     slot.replyBytes = sizeBytes;
     this.replyBytes += sizeBytes;
+    if (slot.closesIfRefused && isError(reply)) this.#close();
     if (this.#slots[0] === slot) this.#onReady();
     this.#memory.allocated(sizeBytes);
   }
@@ -80,11 +96,14 @@ export class ReplyQueue {
   /** Sends and removes replies, up to the first that is not ready. */
   drain(send: (reply: Reply, version: ProtocolVersion) => void): void {
     let count = 0;
-    for (const { reply, version, requestBytes, replyBytes, onSent, condition } of this.#slots) {
+    for (const { reply, version, requestBytes, replyBytes, isSuppressed, onSent, condition } of this.#slots) {
       if (reply === undefined || condition?.() === false) break;
       this.requestBytes -= requestBytes;
       this.replyBytes -= replyBytes;
-      send(reply, version);
+      if (isSuppressed || this.hasHiddenOutage) {
+        for (const push of pushesIn(reply)) send(push, version);
+        this.hasHiddenOutage ||= isOutage(reply);
+      } else send(reply, version);
       onSent?.();
       count += 1;
     }

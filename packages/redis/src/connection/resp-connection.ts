@@ -17,6 +17,7 @@ import { ClientSocket, UNSENT_BYTES_MAX } from './client-socket.ts';
 import { CommandRouter, type CommandRouterPorts } from './command-router.ts';
 import { Login } from './login.ts';
 import { NO_AUTH } from './refusal.ts';
+import type { ReplyMode } from './reply-mode.ts';
 import { ReplyQueue } from './reply-queue.ts';
 import { isForAdministrators, TOO_MANY_CLIENTS } from './reserved-commands.ts';
 import type { Transaction } from './transaction.ts';
@@ -77,6 +78,7 @@ export class RespConnection implements ClientSession, BufferHolder {
   libraryName = '';
   libraryVersion = '';
   lastCommand = '';
+  isNoTouch = false;
   transaction: Transaction | undefined;
   readonly #socket: ClientSocket;
   readonly #ports: ConnectionPorts;
@@ -105,7 +107,7 @@ export class RespConnection implements ClientSession, BufferHolder {
     this.sender = new Sender(pauses, this.lastReadAtMs);
     this.#socket = new ClientSocket(socket, this.sender, clock, (sizeBytes) => this.#received(sizeBytes), wake);
     this.#ports = ports;
-    this.#replies = new ReplyQueue(ports.requests.resources.memory, wake);
+    this.#replies = new ReplyQueue(ports.requests.resources.memory, wake, () => this.close());
     this.#busyUnits = ports.requests.resources.memory.share(BUSY_UNITS_PER_BYTE, 1_024, BUSY_UNITS);
     const isClosing = (): boolean => this.#isEnding || this.#isClosed;
     this.#router = new CommandRouter(this, this.#socket.reader, this.#replies, { ...ports, wake, isClosing });
@@ -138,11 +140,14 @@ export class RespConnection implements ClientSession, BufferHolder {
     return this.#router.waiter;
   }
 
-  /** Whether the client is between requests, with no MULTI or WATCH state that reconnecting would lose. */
+  get replyMode(): ReplyMode {
+    return this.#replies.mode;
+  }
+
+  /** Whether the client is between requests, with no MULTI, WATCH or CLIENT REPLY state that reconnecting would lose. */
   get isAtRest(): boolean {
-    return (
-      this.inputBytes === 0 && !this.#router.isBlocked && this.transaction === undefined && this.watched.size === 0
-    );
+    const hasState = this.transaction !== undefined || this.watched.size > 0 || !this.replyMode.isOn;
+    return this.inputBytes === 0 && !this.#router.isBlocked && !hasState;
   }
 
   get isOnlySendingMessages(): boolean {
@@ -263,6 +268,10 @@ export class RespConnection implements ClientSession, BufferHolder {
       this.#drain(writer);
     }
     if (writer.length > 0) this.#write(writer);
+    if (this.#replies.hasHiddenOutage) {
+      this.#isEnding = true;
+      this.#router.discard();
+    }
     if (this.transaction === undefined) this.#commandOverheadBytes *= this.#replies.length / Math.max(1, pending);
     this.#router.onFlushed();
     this.#readOn();
@@ -309,11 +318,13 @@ export class RespConnection implements ClientSession, BufferHolder {
         const args = this.#socket.reader.next();
         isStarved = args === undefined;
         if (args === undefined) break;
+        this.#replies.mode.onRequest(args);
         if (args.length > 0) this.#take(args);
         if (count === ABANDONED_PER_TURN && this.#socket.isClosed) this.#yieldTurn();
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
+      this.#replies.mode.onRequest([]);
       this.#replies.add(new ReplyError(`ERR Protocol error: ${error.message}`), this.version);
       this.close();
     }

@@ -63,11 +63,12 @@ function packUnits(units: readonly Unit[], marksBulk = false): Packed[] {
     return number ?? arg;
   };
   const { resultBytes, omitsScripts } = units[0] ?? {};
-  const packed = units.map(({ version, watched, calls, tracking }) => [
+  const packed = units.map(({ version, watched, calls, tracking, isNoTouch }) => [
     version,
     watched?.map(({ id, revision, expiresAt }) => [id, revision, expiresAt]) ?? null,
     calls.map((call) => [call.database, ...(omitsScripts ? argumentsBySha(call) : call.args).map(packArgument)]),
-    ...(tracking === undefined ? [] : [tracking]),
+    // Older nodes ignore `isNoTouch`, but refuse a null before it. `shared` only adds the keys read to the output.
+    ...(isNoTouch ? [tracking ?? 'shared', true] : tracking === undefined ? [] : [tracking]),
   ]);
   if (omitsScripts || marksBulk) return [packed, resultBytes ?? null, omitsScripts === true];
   return resultBytes === undefined ? [packed] : [packed, resultBytes];
@@ -126,6 +127,7 @@ function readUnits(
         })),
     calls: readCalls(unit),
     tracking: unit.left > 0 ? unit.choice('tracking', ['shared', 'exclusive']) : undefined,
+    isNoTouch: unit.left > 0 ? unit.boolean('isNoTouch') : undefined,
   }));
   if (units[0] === undefined) return units;
   if (fields.left > 0 && !fields.skipNull()) units[0].resultBytes = fields.integer('resultBytes');

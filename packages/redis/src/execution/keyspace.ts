@@ -74,6 +74,8 @@ export class Keyspace {
   readonly environment: ExecutionEnvironment;
   /** Collects the keys that read-only commands name, for CLIENT TRACKING. */
   readIds: IdMap<true> | undefined;
+  /** Reads do not count as accesses, for CLIENT NO-TOUCH. */
+  isNoTouch = false;
   flushes: FlushCommand[] | undefined;
   /** Undefined unless this is the leader, and the cluster has a policy. */
   readonly guard: PolicyGuard | undefined;
@@ -106,7 +108,7 @@ export class Keyspace {
     // Read again if only the metadata was loaded. Only a read with data updates the key's access statistics.
     const lacksData = withData && loaded !== null && (loaded?.data ?? loaded?.collection) === undefined;
     if (loaded === undefined || lacksData) {
-      key.loaded = this.view.read(id, withData);
+      key.loaded = this.view.read(id, withData, withData && !this.isNoTouch);
       this.#memory.count(key.loaded?.data?.length ?? 0);
     }
     return key.loaded !== null;

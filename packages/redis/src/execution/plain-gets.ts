@@ -26,12 +26,12 @@ import { type OnOutcomes, type Outcome, plainCall, type Unit } from './unit.ts';
 const absent: Outcome = { reply: null };
 const notFound: Failure = { code: 'NOT_FOUND', id: '' };
 
-/** The keys of the commands. Undefined unless all are GETs. */
+/** The keys of the commands. Undefined unless all are GETs that count as accesses. */
 export function plainGets(units: readonly Unit[]): string[] | undefined {
   return units.every(isPlainGet) ? units.map(keyOf) : undefined;
 }
 
-const isPlainGet = (unit: Unit): boolean => plainCall(unit)?.isGet === true;
+const isPlainGet = (unit: Unit): boolean => plainCall(unit)?.isGet === true && unit.isNoTouch !== true;
 const keyOf = ({ calls }: Unit): string => calls[0]?.key ?? '';
 
 /**

@@ -22,6 +22,9 @@ export class LateWrite extends ReplyError {
   }
 }
 
+/** A command that runs in steps has failed after some of them. */
+export class PartlyDone extends ReplyError {}
+
 /** A queue was full, and nothing was written. */
 export class Overloaded extends ReplyError {}
 

@@ -137,7 +137,7 @@ export class RunDispatcher {
     };
     const run = { ...given, done };
     const costMs = () => this.#slowRuns.costMs(history, script);
-    if (mayJoin && costMs() === 0 && !units.some(({ tracking }) => tracking === 'exclusive')) this.#join(run);
+    if (mayJoin && costMs() === 0 && !units.some(needsOwnRequest)) this.#join(run);
     else this.#execute([run], costMs);
   }
 
@@ -176,6 +176,11 @@ export class RunDispatcher {
     const sizeBytes = Math.max(requestBytes, unit.resultBytes);
     run.requester.service.fairQueue.add({ sizeBytes, costMs, start, refuse: (error) => settle(failed(units, error)) });
   }
+}
+
+/** Merged batches load each key once, so a NO-TOUCH read would hide another connection's access. */
+function needsOwnRequest({ tracking, isNoTouch }: Unit): boolean {
+  return tracking === 'exclusive' || isNoTouch === true;
 }
 
 function outageIn([first]: readonly Outcome[]): Unavailable | undefined {

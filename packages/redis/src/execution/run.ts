@@ -118,6 +118,7 @@ function executeSlice(
   for (const unit of units) {
     let reply: Reply;
     keyspace.readIds = unit.tracking && new IdMap();
+    keyspace.isNoTouch = unit.isNoTouch === true;
     keyspace.guard?.beginUnit();
     try {
       reply = executeUnit(unit, keyspace, clock);

@@ -16,6 +16,8 @@ export interface Unit {
    * so that NOLOOP can recognize the client's own changes by their revision.
    */
   readonly tracking?: 'shared' | 'exclusive' | undefined;
+  /** Set for CLIENT NO-TOUCH: only TOUCH counts as an access of a key. */
+  readonly isNoTouch?: boolean | undefined;
   /**
    * Set in a request's first unit: the expected size of its effects and replies, or 0 if unknown. If the result is much
    * larger, the leader may discard it and make the request queue again. If unset, the leader skips this check.

@@ -100,9 +100,9 @@ export class RequestReader {
       this.isTruncated = false;
     }
     while (this.#argumentsLeft > 0) if (!this.#nextArgument()) return undefined;
-    const read = this.#arguments;
+    // Even if the name itself was discarded, the request must not look empty, because it needs a reply.
+    const read = this.isTruncated ? [this.#arguments[0] ?? nothing] : this.#arguments;
     this.#arguments = [];
-    if (this.isTruncated) read.length = Math.min(read.length, 1);
     this.#releaseBuffer();
     return read;
   }

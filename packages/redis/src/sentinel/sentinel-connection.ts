@@ -5,6 +5,7 @@ import { greetingIn, loginIn } from '../commands/connection.ts';
 import { matches } from '../commands/glob.ts';
 import { Login } from '../connection/login.ts';
 import { NO_AUTH } from '../connection/refusal.ts';
+import { changesReplyCount } from '../connection/reply-mode.ts';
 import { replyErrorOf } from '../execution/problems.ts';
 import { CHANNEL_BYTES_MAX } from '../protocol/limits.ts';
 import { MapReply, ok, Push, type Reply, ReplyError, Status, VerbatimText } from '../protocol/reply.ts';
@@ -111,6 +112,8 @@ export class SentinelConnection implements BufferHolder {
         if (this.#login !== undefined && /^(auth|hello)$/i.test(String(args[0])))
           void this.#authenticate(this.#login, args);
         else if (args.length > 0) this.#handle(args.map(String));
+        // This port refuses all such commands.
+        if (changesReplyCount(args)) this.end();
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;

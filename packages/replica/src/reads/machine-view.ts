@@ -76,6 +76,7 @@ export class MachineView implements QueryView {
     const record = this.#live(id);
     if (record === null) return null;
     if (isAccess) this.#count(record);
+    else if (withData) this.readBytes += record.sizeBytes;
     const metadata = this.#metadataOf(record);
     if (record.collectionBytes === 0) return { metadata, data: withData ? pooledCopy(record.data) : undefined };
     const collectionKind = collectionKindOf(record.data);

@@ -17,6 +17,21 @@ export const redisBugs: readonly PlantedBug[] = [
     foundBy: ['watched keys are unchanged', ...wrongReplies],
   },
   {
+    name: 'CLIENT REPLY is refused like any unknown subcommand',
+    source: 'a session store that logs out with CLIENT REPLY OFF',
+    breaks: "the callers of a shared connection get each other's replies",
+    patches: [
+      { file: 'packages/redis/src/commands/clients.ts', find: '  reply: [3, setReplyMode],', replace: '' },
+      {
+        file: 'packages/redis/src/connection/reply-queue.ts',
+        find: 'if (slot.closesIfRefused && isError(reply)) this.#close();',
+        replace: '',
+      },
+    ],
+    foundBy: ['replies match their requests'],
+    options: { workload: 'queues' },
+  },
+  {
     name: 'a key missing from the pending set',
     source: 'a request may run ahead of the log only if no unapplied entry changes what it reads',
     breaks: 'the leader overlooks the keys of native increments, and the replicas must refuse its effects',

@@ -52,6 +52,18 @@ export class RespClient {
   /** Sends a command. Synchronous calls are pipelined in one write. Arguments have one character per byte. */
   send(...args: readonly string[]): Promise<Resp> {
     if (this.isClosed) return Promise.resolve(undefined);
+    this.post(...args);
+    return new Promise((resolve) =>
+      this.#waiting.push((reply) => {
+        this.isAuthenticated ||= args[0] === 'AUTH' && reply === 'OK';
+        resolve(reply);
+      }),
+    );
+  }
+
+  /** Like `send`, for a command that gets no reply. */
+  post(...args: readonly string[]): void {
+    if (this.isClosed) return;
     if (this.#unsent === '') {
       queueMicrotask(() => {
         this.#write(this.#unsent);
@@ -59,12 +71,6 @@ export class RespClient {
       });
     }
     this.#unsent += `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`;
-    return new Promise((resolve) =>
-      this.#waiting.push((reply) => {
-        this.isAuthenticated ||= args[0] === 'AUTH' && reply === 'OK';
-        resolve(reply);
-      }),
-    );
   }
 
   /** Sends a subscription in RESP3, where success arrives as a push. A reply can only be an error, so it ends the connection. */

@@ -11,6 +11,7 @@ import { CachingWorkload } from '../redis/caching-workload.ts';
 import { MessageWorkload } from '../redis/message-workload.ts';
 import { NotificationWorkload } from '../redis/notification-workload.ts';
 import { QueueWorkload } from '../redis/queue-workload.ts';
+import { SharedConnection } from '../redis/shared-connection.ts';
 import { StreamWorkload } from '../redis/stream-workload.ts';
 import { StoreWorkload } from '../stores/store-workload.ts';
 import type { World } from '../world/world.ts';
@@ -105,7 +106,10 @@ function scenarioOf(kind: WorkloadKind, world: World, machines: readonly Machine
     case 'iterators':
       return new Iterators(world, machines, random);
     case 'queues':
-      return new QueueWorkload(world, machines, random);
+      return [
+        new QueueWorkload(world, machines, random),
+        new SharedConnection(world, machines, world.random.clients.stream('shared connection')),
+      ];
     case 'streams':
       return new StreamWorkload(world, machines, random);
     case 'caching':

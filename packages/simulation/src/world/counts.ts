@@ -106,6 +106,8 @@ export function newCounts() {
     redisAcknowledged: 0,
     invalidations: 0,
     auditedCacheEntries: 0,
+    /** Logouts that were sent with CLIENT REPLY OFF or SKIP, and then verified. */
+    suppressedLogouts: 0,
     reads: 0,
     unknown: 0,
     /** Native and HTTP writes refused for lack of disk space or memory. */
