@@ -86,6 +86,39 @@ describe('import and export against a node', () => {
     assert.match((await check('')).stdout, /^TIP .* Express .*express\.md.*\n +holdfast policy set 'sess:\*'$/m);
   });
 
+  it("warns of Django's cached_db engine, without naming a session or failing --strict", async () => {
+    const id = 'zk3v'.repeat(8);
+    await t.source.multi().config('RESETSTAT').set(`:1:django.contrib.sessions.cache${id}`, 'x').exec();
+    const check = () => new FakeIo().run(`import ${url()} --check --strict`);
+    assert.doesNotMatch((await check()).stdout, /cached_db/);
+    await t.source.set(`shop:2:django.contrib.sessions.cached_db${id}`, 'x');
+    const { exitCode, stdout } = await check();
+    assert.match(
+      `${exitCode} ${stdout}`,
+      /^0 .*\nWARNING .*cached_db.*logs everybody out.*django\.md.*read the warnings/s,
+    );
+    assert.ok(!stdout.includes(id));
+    assert.match((await connected().run(`import ${url()}`)).stderr, /warning: .*cached_db/);
+  });
+
+  it('ends with the database numbers that the URLs must keep', async () => {
+    const lastLine = async (line: string) => (await connected().run(line)).stderr.trimEnd().split('\n').at(-1) ?? '';
+    await t.source.set('sess:0', 'x');
+    assert.doesNotMatch(await lastLine(`import ${url()}`), /database/);
+    await t.source.multi().select(10).set('page', 'x').select(2).set('sess:2', 'x').select(0).exec();
+    // The second run finds its keys unchanged.
+    for (const line of [`import ${url()}/2`, `import ${url()} --prefix sess:2`])
+      assert.match(await lastLine(line), /^the keys are in database 2, .* redis:\/\/:TOKEN@127\.0\.0\.1:6379\/2$/);
+    assert.match(await lastLine(`import ${url()}`), /^the keys are in databases 0, 2, 10, .*6379\/2$/);
+    assert.deepEqual(JSON.parse((await connected().run(`import ${url()} --json`)).stdout).databases, [0, 2, 10]);
+  });
+
+  it('says what the disk space for deleted keys is for', async () => {
+    await t.source.del('k');
+    const { stdout } = await new FakeIo().run(`import ${url()} --check`);
+    assert.match(stdout, /^deletes .*; add .* of disk, because each node remembers a deleted key for 7 days$/m);
+  });
+
   it('exits with 10 under --strict if a key is skipped', async () => {
     await t.source.multi().set('k', '1').setrange('large', 9_000_000, 'x').exec();
     assert.equal((await connected().run(`import ${url()}`)).exitCode, 0);

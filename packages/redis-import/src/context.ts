@@ -15,6 +15,8 @@ export interface ImportContext {
   readonly lock: ImportLock;
   readonly applicationWrites: ApplicationWrites;
   readonly outcomes: Record<Outcome, number>;
+  /** The databases of the keys that were copied or found in the cluster. */
+  readonly databases: Set<number>;
   readonly skipped: KeyNotes;
   /**
    * Keys that are gone from Redis, but stay in Holdfast because an application wrote them. Unlike `skipped`, this list

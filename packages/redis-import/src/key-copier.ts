@@ -105,7 +105,7 @@ export class KeyCopier {
 
   /** Writes one key to the cluster. If the key is missing or skipped, deletes its stale copy instead. */
   async #write(database: number, found: SourceKey, isFirstCopy: boolean): Promise<void> {
-    const { applicationWrites, outcomes, skipped } = this.#context;
+    const { applicationWrites, outcomes, databases, skipped } = this.#context;
     const { key, skipReason } = found;
     const id = tryIdOf(database, key);
     if (id === undefined) {
@@ -123,6 +123,7 @@ export class KeyCopier {
     skipped.set(database, key, result === 'foreign' ? 'already imported from another source' : skipReason);
     const isRepeat = wasCounted && (result === 'unchanged' || result === 'kept');
     if (result !== 'foreign' && result !== 'absent' && !isRepeat) outcomes[result] += 1;
+    if (result !== 'foreign' && found.data !== undefined) databases.add(database);
     if (isPresent(found) && applicationWrites.has(id)) applicationWrites.onBothSides.set(id, Buffer.from(key));
     if (result === 'kept' && !isPresent(found)) await this.#reportIfUndeleted(database, key, id);
   }
@@ -148,7 +149,7 @@ export class KeyCopier {
       if (isRequestError(error) && isStaysDeleted(error.failure)) {
         this.#context.warn(
           'keys that were deleted in Holdfast stay deleted under a policy, and are skipped: ' +
-            'to import them too, remove the policy, import again, and then set it',
+            'to import them too, set the policy with --stay-deleted 1s, import again, and then set it as it was',
         );
         return { reason: 'deleted in Holdfast under a policy' };
       }

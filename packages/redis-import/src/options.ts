@@ -18,6 +18,8 @@ export interface ImportOptions extends MigrationOptions {
 export interface ImportReport {
   readonly sourceName: string;
   readonly outcomes: Readonly<Record<Outcome, number>>;
+  /** The databases of the keys that were copied or found in the cluster, in ascending order. */
+  readonly databases: readonly number[];
   readonly skipped: readonly NotedKeys[];
   /** Every key that is gone from Redis, but stays because an application wrote it. They are also in `skipped`. */
   readonly undeleted: readonly string[];

@@ -35,14 +35,16 @@ export async function runImport(client: ClusterClient, options: ImportOptions): 
   const applicationWrites = new ApplicationWrites(client, scope, warn, await currentPosition(client));
   const [lock, skipped, undeleted] = [new ImportLock(client), new KeyNotes(), new KeyNotes('all')];
   const outcomes = { created: 0, updated: 0, deleted: 0, unchanged: 0, kept: 0 };
+  const databases = new Set<number>();
   try {
-    const context = { client, options, scope, tls, lock, applicationWrites, outcomes, skipped, undeleted, warn };
-    const result = await syncWithRetries(context);
+    const records = { outcomes, databases, skipped, undeleted, warn };
+    const result = await syncWithRetries({ client, options, scope, tls, lock, applicationWrites, ...records });
     const notes = [...skipped.list(), ...undeleted.list()];
     const names = undeleted.list().flatMap(({ keys }) => keys);
     return {
       ...result,
       outcomes,
+      databases: [...databases].sort((left, right) => left - right),
       skipped: notes,
       undeleted: names,
       change: applicationWrites.change,

@@ -3,7 +3,9 @@ import { Fixture, until } from './fixture.ts';
 
 describe('import under a policy', () => {
   const t = new Fixture();
-  before(() => t.client.execute<'set-policy'>({ type: 'set-policy', pattern: '*', db: 0, stayDeletedMs: 3_600_000 }));
+  const setPolicy = (stayDeletedMs: number) =>
+    t.client.execute<'set-policy'>({ type: 'set-policy', pattern: '*', db: 0, stayDeletedMs });
+  beforeEach(() => setPolicy(3_600_000));
 
   it('follows updated keys, and keys that the source deletes and creates again', async () => {
     const has = (key: string, count: number) => until(async () => (await t.target.exists(key)) === count);
@@ -29,6 +31,11 @@ describe('import under a policy', () => {
     const { skipped, warnings } = await t.run({ again: true });
     assert.deepEqual(skipped.flatMap(({ keys }) => keys).sort(), ['ann', 'cart']);
     assert.deepEqual(await t.target.keys('*'), ['bob']);
-    assert.match(warnings.join(), /stay deleted under a policy/);
+    assert.match(warnings.join(), /stay deleted under a policy.*--stay-deleted 1s/);
+
+    // Removing the policy instead would fail every login that sends SESSION.SETUSER.
+    await setPolicy(1_000);
+    await until(async () => (await t.run({ again: true })).skipped.length === 0);
+    assert.deepEqual((await t.target.keys('*')).sort(), ['ann', 'bob', 'cart']);
   });
 });

@@ -73,11 +73,12 @@ async function importRedis(io: Io, url: string, flags: ImportFlags): Promise<voi
 }
 
 function print(output: Output, report: ImportReport): void {
-  const { sourceName, outcomes, skipped, upToDateAtMs, isExact, change, warnings } = report;
+  const { sourceName, outcomes, databases, skipped, upToDateAtMs, isExact, change, warnings } = report;
   if (output.json) {
     const upToDateAt = formatTime(upToDateAtMs);
     output.document({
       ...outcomes,
+      databases,
       refused: skipped,
       upToDateAt,
       exact: isExact,
@@ -101,4 +102,15 @@ function print(output: Output, report: ImportReport): void {
   if (kept > 0) output.hint('kept: keys that an application has written or deleted in the cluster');
   printNotes(output, 'not taken', skipped);
   if (change !== undefined) output.hint(`an application already uses these keys in the cluster: ${printable(change)}`);
+  remindOfDatabases(output, databases);
+}
+
+/** A URL without a number selects database 0, where an application would find none of its sessions. */
+function remindOfDatabases(output: Output, databases: readonly number[]): void {
+  const example = databases.find((database) => database !== 0);
+  if (example === undefined) return;
+  output.hint(
+    `the keys are in ${databases.length === 1 ? 'database' : 'databases'} ${databases.join(', ')}, as in Redis: ` +
+      `keep the number in each application's URL, such as redis://:TOKEN@127.0.0.1:6379/${example}`,
+  );
 }

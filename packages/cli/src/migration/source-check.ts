@@ -13,8 +13,8 @@ const verdicts = {
   good: 'No problem was found.',
 };
 
-/** These findings do not fail `--strict`: they report Redis settings for which Holdfast has equivalent options. */
-const advisoryCodes = ['idle-timeout', 'client-certificates', 'cluster'];
+/** These findings do not fail `--strict`: they report what works in Holdfast, with the right option or recipe. */
+const advisoryCodes = ['idle-timeout', 'client-certificates', 'cluster', 'django-cached-db'];
 
 export function reportCheck(
   output: Output,
@@ -43,7 +43,7 @@ function* linesOf(check: SourceCheck): Generator<string> {
   }
   if (tombstones !== null && tombstones.deletionsPerDay > 0) {
     const { deletionsPerDay, diskBytes, days } = tombstones;
-    yield `deletes  about ${deletionsPerDay} keys a day; add ${formatBytes(diskBytes)} of disk for their tombstones, to merge backups of the last ${days} days safely`;
+    yield `deletes  about ${deletionsPerDay} keys a day; add ${formatBytes(diskBytes)} of disk, because each node remembers a deleted key for ${days} days`;
   }
   if (ignoredCommands.length > 0)
     yield `ignored  ${ignoredCommands.join(', ')}: unsupported, but usually sent by operators and tools`;

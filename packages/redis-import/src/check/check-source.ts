@@ -57,6 +57,12 @@ const missedSlots = finding(
   'The server does not list keys by slot, so the sample may cover only the lowest slots.',
   'Grant the user +cluster|countkeysinslot +cluster|getkeysinslot.',
 );
+const djangoCachedDb = finding(
+  'warning',
+  'django-cached-db',
+  "Django keeps sessions here with its cached_db engine. The cache engine has other keys and ignores Django's database, so changing to it logs everybody out.",
+  'Keep cached_db, as docs/using/frameworks/django.md shows.',
+);
 
 /**
  * @param onKey called for each sampled key
@@ -123,6 +129,7 @@ async function examine(
   }
   if (sample.hasGuessedSizes) findings.push(guessedSizes);
   if (sample.mayMissSlots) findings.push(missedSlots);
+  if (sample.hasDjangoCachedDb) findings.push(djangoCachedDb);
   if (size?.keys === 0) {
     const text = sample.isComplete ? 'No key was found.' : 'No key of the sample has the prefix.';
     findings.push(finding('unknown', 'no-keys', text, 'Check the URL, and --prefix, which is literal.'));

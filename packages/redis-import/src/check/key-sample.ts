@@ -30,6 +30,8 @@ const MEMBER_BYTES = 64;
  * scripts can time out.
  */
 export const FINISHED_JOBS_MAX = 5_000;
+/** Django's cache puts its own prefix and version before this, and the session's ID after it. */
+const DJANGO_CACHED_DB = 'django.contrib.sessions.cached_db';
 
 export type KeyVisitor = (database: number, key: Buffer) => void;
 
@@ -43,6 +45,7 @@ export class KeySample {
   sizeBytes = 0;
   isComplete = true;
   hasGuessedSizes = false;
+  hasDjangoCachedDb = false;
   /** Set if the sample of a Redis Cluster may cover only its lowest slots. */
   mayMissSlots = false;
   readonly #prefix: Buffer;
@@ -72,6 +75,7 @@ export class KeySample {
       const keys = page.filter(isSelected);
       sizeBytes += await this.#measure(connection, database, keys);
       for (const key of keys) this.#onKey?.(database, key);
+      this.hasDjangoCachedDb ||= keys.some((key) => key.includes(DJANGO_CACHED_DB));
       scanned += page.length;
       measured += keys.length;
       isCut = scanned < totalKeys && (measured >= KEYS_MAX / databases || performance.now() >= deadlineMs);
