@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
 import { freePorts } from '../../../test-kit/src/free-port.ts';
@@ -37,7 +38,9 @@ async function failLeaders(npm: Program): Promise<void> {
   };
   const [kill, freeze] = [await printed('kill the leader:'), await printed('or freeze it:')];
   const revive = await printed('bring it back:');
-  assert.match(npm.stdout, /^ {2}npx holdfast status/m);
+  const [, first = ''] = await npm.printed(/in another terminal:\n( {2}alias .*\n {2}holdfast status .*\n)/);
+  const status = await runProgram(['sh'], { input: first, cwd: tmpdir(), env: plainEnvironment() });
+  assert.match(status.stdout, /leader/, status.stderr);
   const dashboard = await printed('watch from the last one:');
   assert.notEqual(dashboard, await printed('See it in a browser:'));
   assert.equal((await fetch(dashboard, { method: 'HEAD' })).status, 200);

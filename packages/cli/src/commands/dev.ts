@@ -5,7 +5,7 @@ import type { TemporaryDirectory } from '@holdfast/backup';
 import { storeCommand } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { DEFAULT_PORT, newCommand } from '../command.ts';
-import { asTyped, shellWord } from '../command-name.ts';
+import { aliasOf, asTyped, shellWord } from '../command-name.ts';
 import { exitAfter, exitCodes } from '../exit-codes.ts';
 import type { Io, StopReason } from '../io.ts';
 import { LocalCluster, type LocalClusterOptions } from '../local-cluster.ts';
@@ -130,9 +130,11 @@ function printWhatNext(io: Io, cluster: LocalCluster, keptDirectory: string | un
   const node = ` --node ${cluster.nodes.map(({ address }) => address).join(',')}`;
   const proxy = cluster.proxyUrl;
   const end = keptDirectory === undefined ? 'its data is removed' : `the data stays in ${keptDirectory}`;
+  const alias = aliasOf();
   const lines = [
     '',
     'Try, in another terminal:',
+    ...(alias === undefined ? [] : [`  ${alias}`]),
     ...[
       `  holdfast status${node}`,
       `  holdfast store user:42 '{"cart":["book"]}' --ttl 30m${node}`,
