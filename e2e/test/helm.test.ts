@@ -8,6 +8,7 @@ import type { EnvVar, Secret } from 'kubernetes-types/core/v1.js';
 import type { NetworkPolicy } from 'kubernetes-types/networking/v1.js';
 import type { PolicyRule } from 'kubernetes-types/rbac/v1.js';
 import { parse, parseAllDocuments } from 'yaml';
+import { parseDurationMs } from '../../packages/api-json/src/parse-units.ts';
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
 import { hasPromtool, promtool } from '../../test-kit/src/promtool.ts';
 import { skip } from '../../test-kit/src/skip.ts';
@@ -82,6 +83,8 @@ describe('the Helm chart', function () {
       [{ offsiteBackup, fullnameOverride: 'a'.repeat(38) }, /that a CronJob allows/],
       [{ policies: [{ pattern: 'a*' }, { pattern: 'a*', db: 0 }] }, /policies lists a\* in database 0 twice/],
       [{ policies: [{ pattern: 'a*', stayDeleted: 'long' }] }, /policies.0.stayDeleted/],
+      [{ policies: [{ pattern: 'a*', stayDeleted: '1.h' }] }, /policies.0.stayDeleted/],
+      [{ offsiteBackup: { ...offsiteBackup, alertAfter: '0.5m' } }, /alertAfter must be at least 1m/],
       [{ tokens: [token, token] }, /tokens lists a twice/],
       [{ tokens: [{ ...token, maxSessions: 5 }] }, /needs a scope: add prefix or db/],
       [{ podLabels: { 'app.kubernetes.io/name': 'a' } }, /podLabels cannot set app\.kubernetes\.io\/name/],
@@ -89,6 +92,29 @@ describe('the Helm chart', function () {
       const { status, stderr } = helm(['template', 'holdfast'], values);
       assert.equal(status, 1, JSON.stringify(values));
       assert.match(stderr, cause);
+    }
+  });
+
+  it('accepts every form of duration and size that the command does', () => {
+    const durations = ['1.5h', '1h30m', '0.5d', '1h29.5m30s', '5400s', '5400000ms', '5400000000us'];
+    const sizes = ['1.5G', '512MB', '2Gi', '1.5GiB', '10k', '1000', '64b'];
+    for (const [at, duration] of durations.entries()) {
+      const limits = { expires: duration, evictAfter: duration, maxBytes: sizes[at] };
+      const { text, named } = render({
+        ...EVERY_OPTION,
+        tokens: [{ name: 'a', role: 'app', existingSecret: 'a', prefix: 'a:', ...limits }],
+        policies: [{ pattern: 'a*', stayDeleted: duration, touchAfter: duration }],
+        backup: { ...EVERY_OPTION.backup, every: duration },
+        offsiteBackup: { ...EVERY_OPTION.offsiteBackup, alertAfter: duration },
+      });
+      for (const part of [`--touch-after ${duration} --stay-deleted ${duration} `, `--max-bytes '${sizes[at]}'`])
+        assert.ok(text.includes(part), part);
+      const seconds = parseDurationMs(duration) / 1_000;
+      const { jobTemplate } = named('CronJob', 'holdfast-offsite-backup').spec;
+      assert.equal(jobTemplate.spec.activeDeadlineSeconds, seconds);
+      // Prometheus accepts no fractions.
+      const [old, absent] = named('PrometheusRule', 'holdfast-offsite-backup').spec.groups[0].rules;
+      assert.deepEqual([/> (\S+)/.exec(old.expr)?.[1], absent.for], [`${seconds}`, `${seconds}s`]);
     }
   });
 

@@ -94,5 +94,13 @@ spec:
 
 {{- define "holdfast.alertAfterSeconds" -}}
 {{- $age := (include "holdfast.offsiteBackup" . | fromYaml).alertAfter -}}
-{{ mul (regexFind "[0-9]+" $age | atoi) (get (dict "m" 60 "h" 3600 "d" 86400) (regexFind "[mhd]" $age)) }}
+{{- $unitSeconds := dict "us" 0.000001 "ms" 0.001 "s" 1 "m" 60 "h" 3600 "d" 86400 -}}
+{{- $seconds := 0 -}}
+{{- range regexFindAll "[0-9.]+[a-z]+" $age -1 -}}
+{{- $seconds = addf $seconds (mulf (regexFind "[0-9.]+" .) (get $unitSeconds (regexFind "[a-z]+" .))) -}}
+{{- end -}}
+{{- if lt (int64 $seconds) 60 -}}
+{{- fail (printf "offsiteBackup.alertAfter must be at least 1m, because it also limits a run of the job: raise it from %s" $age) -}}
+{{- end -}}
+{{ int64 $seconds }}
 {{- end -}}

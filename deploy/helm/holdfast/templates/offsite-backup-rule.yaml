@@ -28,7 +28,7 @@ spec:
             command: kubectl --namespace {{ .Release.Namespace }} logs --selector app.kubernetes.io/name={{ $name }} --all-containers --ignore-errors
         - alert: HoldfastOffsiteBackupAbsent
           expr: absent(kube_cronjob_created{{ $cronJob }})
-          for: {{ $backup.alertAfter }}
+          for: {{ include "holdfast.alertAfterSeconds" . }}s
           labels: { severity: warning }
           annotations:
             summary: "The CronJob {{ $name }} in {{ .Release.Namespace }} is not reported. Either awaitRestore is still set, or Prometheus does not scrape kube-state-metrics."
