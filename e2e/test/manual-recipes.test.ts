@@ -4,8 +4,10 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { blockNames, frameworkPages, readFromClone, recipe } from '../src/applications/recipes.ts';
 import { routesOf, type Stack, stacks } from '../src/applications/stacks.ts';
+import { aspNetBlocks } from '../src/aspnet-core/application.ts';
 import { blocksOf } from '../src/logouts/framework.ts';
 import { frameworks } from '../src/logouts/frameworks.ts';
+import { oauth2ProxyBlocks } from '../src/oauth2-proxy/returning-users.ts';
 
 describe('the recipes', () => {
   it('configure every application of the stress test, on each of its routes', () => {
@@ -23,6 +25,7 @@ describe('the recipes', () => {
   it('have no code block that no stress test runs', () => {
     const used = Object.values<Stack>(stacks).flatMap(({ blocks }) => blocks);
     used.push(...Object.values(frameworks).flatMap(blocksOf));
+    used.push(...aspNetBlocks, ...oauth2ProxyBlocks);
     // Symfony and Laravel write these blocks to further files.
     assert.deepEqual(
       blockNames,

@@ -9,11 +9,12 @@ export const defaultIssuer = 'http://127.0.0.1:9000';
 
 /**
  * An OpenID Connect provider on loopback that logs in whoever asks, each time as a new subject.
- * @param beforeRefresh is awaited before a subject's tokens are renewed
+ * @param hasEnded whether a subject's session has ended, so that its tokens are not renewed
  */
 export async function startIdentityProvider(
   issuer = defaultIssuer,
-  beforeRefresh = async (_subject: string): Promise<void> => {},
+  tokenLifetimeS = 86_400,
+  hasEnded = (_subject: string): boolean => false,
 ): Promise<Disposable> {
   const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 });
   const idToken = (sub: string): string => {
@@ -34,7 +35,7 @@ export async function startIdentityProvider(
       access_token: 'access',
       refresh_token: subject,
       token_type: 'Bearer',
-      expires_in: 86_400,
+      expires_in: tokenLifetimeS,
       id_token: idToken(subject),
     }),
   };
@@ -42,12 +43,13 @@ export async function startIdentityProvider(
     const { pathname, searchParams } = new URL(request.url ?? '', issuer);
     const form = new URLSearchParams(await text(request).catch(() => ''));
     const refreshed = form.get('refresh_token');
-    if (refreshed !== null) await beforeRefresh(refreshed);
     const document = documents[pathname]?.(refreshed ?? form.get('code') ?? '');
     if (pathname === '/authorize') {
       const query = new URLSearchParams({ code: crypto.randomUUID(), state: searchParams.get('state') ?? '' });
       response.writeHead(302, { location: `${searchParams.get('redirect_uri')}?${query}` }).end();
-    } else if (document === undefined) response.writeHead(404).end();
+    } else if (refreshed !== null && hasEnded(refreshed))
+      response.writeHead(400, { 'content-type': 'application/json' }).end('{"error":"invalid_grant"}');
+    else if (document === undefined) response.writeHead(404).end();
     else response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(document));
   });
   await once(server.listen(Number(new URL(issuer).port), '127.0.0.1'), 'listening');

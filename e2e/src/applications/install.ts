@@ -16,10 +16,13 @@ const conda = {
   python: ['python=3.13', 'pip'],
   valkey: ['valkey-server=9'],
   'oauth2-proxy': ['oauth2-proxy=7.15'],
+  nginx: ['nginx'],
+  dotnet: ['dotnet-sdk=10.0', 'dotnet-aspnetcore=10.0'],
   go: ['go'],
 };
 const prefixOf = (name: string): string => join(cache, 'environments', name);
 export const valkeyBin = join(prefixOf('valkey'), 'bin');
+export const dotnet = join(prefixOf('dotnet'), 'lib/dotnet/dotnet');
 /** Finds the installed programs. */
 export const PATH = [...Object.keys(conda).map((name) => join(prefixOf(name), 'bin')), process.env.PATH].join(':');
 export const java = ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx200m', '-cp'].concat(

@@ -35,8 +35,6 @@ export interface Framework {
   readonly prepare?: (directory: string, sibling: string | undefined) => Promise<void>;
   readonly command: Stack['command'];
   readonly shop?: (origin: string) => Shop;
-  /** Starts a server that the application depends on. */
-  readonly startService?: () => Promise<Disposable>;
   /** How many rounds run at once, unless the default suits it. */
   readonly concurrency?: number;
   /** The races that it loses without a policy, which shows that the test can fail. */
@@ -89,10 +87,8 @@ export async function startPair(
 ): Promise<RunningPair> {
   const { command, prepare, shop = plainShop } = framework;
   const [applications, directories]: [Application[], string[]] = [[], []];
-  const service = await framework.startService?.();
   const stop = async (): Promise<void> => {
     await Promise.all(applications.map((application) => application.kill()));
-    service?.[Symbol.dispose]();
   };
   try {
     for (const host of hosts) {

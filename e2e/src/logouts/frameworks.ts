@@ -9,7 +9,6 @@ import { installMediaWiki, mediaWikiRoot, mediaWikiSite } from '../applications/
 import { phpServer, rackup } from '../applications/stacks.ts';
 import { Program } from '../program.ts';
 import type { Framework } from './framework.ts';
-import { oauth2Proxy } from './oauth2-proxy.ts';
 import { checkLocksAndCache, checkSpringIndex } from './ordinary.ts';
 import { plainShop } from './shop.ts';
 
@@ -206,5 +205,4 @@ export const frameworks = {
     command: () => ['./scs'],
     loses: everyRace,
   },
-  'oauth2-proxy': oauth2Proxy,
 } satisfies Record<string, Framework>;

@@ -16,6 +16,21 @@ export const applicationTests: StressTests = {
     minutes: 20,
     program: 'e2e/src/logouts/main.ts',
   },
+  'oauth2-proxy': {
+    does: 'Runs oauth2-proxy with cookie_refresh behind nginx, and ends the sessions of SIZE users at the identity provider. Installs its programs.',
+    passesIf: 'all users log in again, although none can under a policy until it is removed',
+    minutes: 1,
+    size: 10,
+    load: async () => (await import('../../oauth2-proxy/returning-users.ts')).proveReturningUsers,
+  },
+  'aspnet-core': {
+    does: 'Compiles the recipe for ASP.NET Core over a stand-in for its Redis client, races SIZE logouts, kills the leader under SIZE visitors, and loses the quorum. Installs the .NET SDK.',
+    passesIf:
+      'no logout is undone under the policy, although all are without it; no cookie works after a deletion by user; a failover fails no request; and an outage logs nobody out',
+    minutes: 2,
+    size: 20,
+    load: async () => (await import('../../aspnet-core/scenarios.ts')).proveAspNetCore,
+  },
   'proxy-restarts': {
     does: 'Restarts a proxy ten times behind a held socket, beside a blocked BRPOP: under a client that never pauses, under all recipes, and under Django with eight times the users. Shows the faults of libraries on Valkey too. Needs root, and installs its programs. Options: --only, --cases, --restarts.',
     passesIf:
