@@ -154,6 +154,14 @@ describe('health checks', () => {
       assert.equal(checkOf(name, {}, down(9_000), down(9_000)).level, 'unknown');
   });
 
+  it("list the proxies' releases in order, with 0.10.0 after 0.9.0", () => {
+    const proxies = ['0.10.0 a 1', '0.9.0 b 2', '0.9.0 b 3', '0.8.0 c 4'];
+    assert.match(
+      checkOf('versions', { info: { proxies } }).summary,
+      /; 1 proxy of 0\.8\.0 on c; 2 proxies of 0\.9\.0 on b; 1 proxy of 0\.10\.0 on a$/,
+    );
+  });
+
   it('ignore fields of an unknown name or type', () => {
     const json = '{"leaseReads":true,"future":1,"memoryLimitBytes":"1","reachableAddresses":[1]}';
     assert.deepEqual([parseNodeInfo(json), parseNodeInfo('null')], [{ leaseReads: true }, {}]);

@@ -31,12 +31,13 @@ function proxyVersions({ nodes }: JudgedCluster): string[] {
     const [version = '', host = '', id = ''] = proxy.split(' ');
     hostsByVersion.set(version, (hostsByVersion.get(version) ?? new Map()).set(id, host));
   }
-  return Array.from(hostsByVersion, ([version, hostById]) => {
+  const oldestFirst = [...hostsByVersion].sort(([left], [right]) => left.localeCompare(right, 'en', { numeric: true }));
+  return oldestFirst.map(([version, hostById]) => {
     const hosts = [...new Set(hostById.values())].sort();
     const others = hosts.length > SHOWN_HOSTS_MAX ? [`${hosts.length - SHOWN_HOSTS_MAX} more`] : [];
     const proxies = hostById.size === 1 ? '1 proxy' : `${hostById.size} proxies`;
     return `${proxies} of ${version} on ${listed([...hosts.slice(0, SHOWN_HOSTS_MAX), ...others])}`;
-  }).sort();
+  });
 }
 
 function mixedVersions(cluster: JudgedCluster): TitledFinding[] {
