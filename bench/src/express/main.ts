@@ -99,7 +99,8 @@ async function skippedWrites({ servers }: Scene): Promise<number> {
   let total = 0;
   for (const node of servers.filter((server) => server instanceof NodeProcess)) {
     const metrics = await (await fetch(new URL('/metrics', await node.httpOrigin()))).text();
-    total += Number(/^holdfast_policy_skipped_writes_total\S* (\d+)$/m.exec(metrics)?.[1] ?? 0);
+    for (const [, count] of metrics.matchAll(/^holdfast_policy_skipped_writes_total.* (\d+)$/gm))
+      total += Number(count);
   }
   return total;
 }
