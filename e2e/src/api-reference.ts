@@ -18,7 +18,7 @@ import { packageFolder } from './package-folder.ts';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const modules = [
   ...['client', 'node', 'session-store', 'express-session', 'fastify-session', 'koa-session', 'hono-session'],
-  ...['react-router', 'keyv', 'unstorage', 'better-auth'],
+  ...['react-router', 'keyv', 'unstorage', 'better-auth', 'express-logins'],
 ];
 const introduction = `# API reference
 

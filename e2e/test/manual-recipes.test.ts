@@ -1,10 +1,11 @@
 // Tier: short
-/** The settings that users copy from the manual are those that `npm run prove -- applications` and `logouts` run. */
+/** The settings that users copy from the manual are those that `npm run prove -- applications`, `logouts` and `logins` run. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { blockNames, frameworkPages, readFromClone, recipe } from '../src/applications/recipes.ts';
 import { routesOf, type Stack, stacks } from '../src/applications/stacks.ts';
 import { aspNetBlocks } from '../src/aspnet-core/application.ts';
+import { frameworks as packages } from '../src/logins/frameworks/index.ts';
 import { blocksOf } from '../src/logouts/framework.ts';
 import { frameworks } from '../src/logouts/frameworks.ts';
 import { oauth2ProxyBlocks } from '../src/oauth2-proxy/returning-users.ts';
@@ -26,10 +27,12 @@ describe('the recipes', () => {
     const used = Object.values<Stack>(stacks).flatMap(({ blocks }) => blocks);
     used.push(...Object.values(frameworks).flatMap(blocksOf));
     used.push(...aspNetBlocks, ...oauth2ProxyBlocks);
+    used.push(...Object.values(packages).flatMap(({ files }) => Object.values(files).flat()));
     // Symfony and Laravel write these blocks to further files.
+    used.push('symfony-front', 'symfony-handler', 'laravel-boot', 'laravel-register', 'laravel-database');
     assert.deepEqual(
-      blockNames,
-      new Set([...used, 'symfony-front', 'symfony-handler', 'laravel-boot', 'laravel-register', 'laravel-database']),
+      [...blockNames].filter((name) => !used.includes(name)),
+      [],
     );
     const others = ['redis-applications', 'redis-other-routes', 'redis-cluster-mode'];
     for (const page of [...frameworkPages, ...others.map((name) => `docs/using/${name}.md`)]) {

@@ -70,10 +70,14 @@ export class Application extends Program {
     this.site = (stack.site ?? plainSite)(this.origin);
   }
 
-  /** PHP's workers would outlive their server, and keep serving on its port. */
   override async kill(): Promise<void> {
-    const workers = this.hasEnded ? '' : readFileSync(`/proc/${this.pid}/task/${this.pid}/children`, 'utf8');
-    for (const pid of workers.match(/\d+/g) ?? []) process.kill(Number(pid), 'SIGKILL');
+    if (!this.hasEnded) killWorkers(this.pid);
     await super.kill();
   }
+}
+
+/** PHP's workers would outlive their server, and keep serving on its port. */
+export function killWorkers(server: number | undefined): void {
+  const workers = readFileSync(`/proc/${server}/task/${server}/children`, 'utf8');
+  for (const pid of workers.match(/\d+/g) ?? []) process.kill(Number(pid), 'SIGKILL');
 }

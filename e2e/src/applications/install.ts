@@ -64,7 +64,7 @@ const npm = [
   ...['connect-redis@11.0.0', 'ioredis@5.11.1', 'ioredis@6.2.0'].map(aliased),
   ...['redis@4.7.1', 'redis@5.8.3', 'redis@6.4.0'].map(aliased),
   ...['@socket.io/redis-streams-adapter@0.3.1', 'bullmq@6.9.0', 'ioredis@5.11.1'],
-  ...['bull@4.16.5', 'express-session@1.19.0', 'rate-limiter-flexible@11.7.1'],
+  ...['bull@4.16.5', 'express@5.3.0', 'express-session@1.19.0', 'rate-limiter-flexible@11.7.1'],
 ];
 
 /** Installs `redis@5.8.3` as `redis5`. */

@@ -1,7 +1,7 @@
 /** Applications that know nothing of Holdfast, and how each is started from its recipe. */
 import { appendFile, copyFile, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { expressProgram } from '../logins/frameworks/express.ts';
 import { Program } from '../program.ts';
 import type { EventName } from './events.ts';
 import { cache, java, PATH, programs } from './install.ts';
@@ -102,8 +102,6 @@ const rails = (block: string): Stack => ({
   command: rackup('rails.ru'),
 });
 
-const loader = process.execArgv.map((word) => (word.startsWith('./') ? resolve(word) : word));
-
 /** @param client an alias of `install.ts` */
 const express = (release: number, client: string, ...blocks: string[]): Stack => ({
   blocks: [client.startsWith('io') ? 'ioredis' : 'node-redis', 'express', ...blocks],
@@ -114,7 +112,7 @@ const express = (release: number, client: string, ...blocks: string[]): Stack =>
     "'connect-redis'": `'connect-redis${release}'`,
     [`'${client.slice(0, -1)}'`]: `'${client}'`,
   },
-  command: () => [process.execPath, ...loader, fileURLToPath(new URL('express-main.ts', import.meta.url))],
+  command: () => [process.execPath, expressProgram],
   hasCounter: true,
   onClose: client.startsWith('io') ? [] : ['requests fail'],
 });

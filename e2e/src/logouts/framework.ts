@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Application } from '../applications/application.ts';
 import type { Need } from '../applications/install.ts';
-import { movedTo, type Replacements, recipe, replaced } from '../applications/recipes.ts';
+import { movedTo, type Replacements, recipe, releasedRecipe, replaced } from '../applications/recipes.ts';
 import { plainSite, type Site } from '../applications/site.ts';
 import type { Stack } from '../applications/stacks.ts';
 import type { Gates } from './gates.ts';
@@ -20,7 +20,7 @@ export interface Framework {
   readonly policy: string;
   readonly files: Files;
   readonly replacements?: Replacements;
-  /** The recipe that ties sessions to users. */
+  /** The recipe of 0.9.0 that ties sessions to users. With it, all blocks come from `recipes-0.9.0.md`. */
   readonly users?: {
     /** Appended to files of the same name. */
     readonly files: Files;
@@ -59,7 +59,8 @@ function sourcesOf(
   const added = extent === 'logouts' ? undefined : users;
   const sources = new Map<string, string>();
   for (const file of Object.keys({ ...files, ...added?.files })) {
-    const code = recipe([...(files[file] ?? []), ...(added?.files[file] ?? [])], 'proxy');
+    const names = [...(files[file] ?? []), ...(added?.files[file] ?? [])];
+    const code = added === undefined ? recipe(names, 'proxy') : releasedRecipe(names);
     const changes = { ...setting, ...replacements, ...added?.replacements, ...(extent === 'limit' && added?.limit) };
     const opening = { php: '<?php\n', java: 'package shop;\n' }[file.split('.').at(-1) ?? ''] ?? '';
     sources.set(file, opening + replaced(code, changes));

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { cache, java, programs as otherPrograms, PATH } from '../applications/install.ts';
 import { installMediaWiki, mediaWikiRoot, mediaWikiSite } from '../applications/mediawiki.ts';
 import { phpServer, rackup } from '../applications/stacks.ts';
+import { expressProgram } from '../logins/frameworks/express.ts';
 import { Program } from '../program.ts';
 import type { Framework } from './framework.ts';
 import { checkLocksAndCache, checkSpringIndex } from './ordinary.ts';
@@ -29,7 +30,7 @@ const express: Framework = {
     await rm(join(directory, 'node_modules'));
     await symlink(fileURLToPath(new URL('../../node_modules', import.meta.url)), join(directory, 'node_modules'));
   },
-  command: () => ['env', 'RESAVE=true', process.execPath, program('express.mjs')],
+  command: () => ['env', 'RESAVE=true', 'LIFETIME_S=', process.execPath, expressProgram],
   loses: everyRace,
 };
 
@@ -88,7 +89,7 @@ export const frameworks = {
       replacements: { 'sendCommand(command.map(String))': 'call(...command)' },
       limit: { 'id, user)': "id, user, 'LIMIT', 2)" },
     },
-    command: () => [process.execPath, program('express.mjs')],
+    command: () => ['env', 'LIFETIME_S=', process.execPath, expressProgram],
     loses: ['slow write', 'old ID', 'busy'],
   },
   Django: {

@@ -50,14 +50,14 @@ export class Holdfast implements Store {
   readonly client: Client;
   readonly redis: Redis;
   readonly token: string;
-  readonly #proxies: ProxyProcess[] = [];
+  readonly proxies: ProxyProcess[] = [];
 
   static async start(nodes: number): Promise<Holdfast> {
     const cluster = await ClusterProcess.start(nodes, ['--http', '127.0.0.1:0']);
     const store = new Holdfast(cluster, (await cluster.run('token', 'create', 'web', '--role', 'app')).trim());
     try {
       for (const host of store.hosts)
-        store.#proxies.push(await ProxyProcess.start(cluster.addresses, ['--redis', `${host}:6379`]));
+        store.proxies.push(await ProxyProcess.start(cluster.addresses, ['--redis', `${host}:6379`]));
     } catch (error) {
       await store[Symbol.asyncDispose]();
       throw error;
@@ -113,6 +113,6 @@ export class Holdfast implements Store {
   async [Symbol.asyncDispose](): Promise<void> {
     this.redis.disconnect();
     await this.client[Symbol.asyncDispose]();
-    await Promise.all([this.cluster[Symbol.asyncDispose](), ...this.#proxies.map((proxy) => proxy.kill())]);
+    await Promise.all([this.cluster[Symbol.asyncDispose](), ...this.proxies.map((proxy) => proxy.kill())]);
   }
 }

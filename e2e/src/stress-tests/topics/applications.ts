@@ -31,6 +31,13 @@ export const applicationTests: StressTests = {
     size: 20,
     load: async () => (await import('../../aspnet-core/scenarios.ts')).proveAspNetCore,
   },
+  logins: {
+    does: "Runs the conformance test for each framework's package, through two proxies: a thief with a user's cookies, every rule of the specification, outages, and the page of devices in Chromium. Then removes each rule from each package, and installs each from a file and a git URL. Installs its programs. Options: --only, --cases, --steps, --rounds.",
+    passesIf:
+      'no cookie works after a deletion by user, also while the leader is killed; nobody is logged out by mistake; and each removed rule fails its case',
+    minutes: 60,
+    program: 'e2e/src/logins/main.ts',
+  },
   'proxy-restarts': {
     does: 'Restarts a proxy ten times behind a held socket, beside a blocked BRPOP: under a client that never pauses, under all recipes, and under Django with eight times the users. Shows the faults of libraries on Valkey too. Needs root, and installs its programs. Options: --only, --cases, --restarts.',
     passesIf:

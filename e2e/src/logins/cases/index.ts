@@ -1,0 +1,60 @@
+import type { CaseName } from '../framework.ts';
+import type { Site } from '../site.ts';
+import * as devices from './devices.ts';
+import * as endings from './endings.ts';
+import * as outages from './outages.ts';
+import { pageOfDevices } from './page.ts';
+import * as rules from './rules.ts';
+import * as settings from './settings.ts';
+import { control, thief } from './thief.ts';
+
+export interface Case {
+  /** Throws if the package fails. It may resolve to its figures. */
+  readonly run: (site: Site, rounds: number) => Promise<unknown>;
+  /** CI leaves it out, because it starts further instances, or takes seconds. */
+  readonly isSlow?: boolean;
+  /** It runs after the others, and by itself. The others run at the same time, each with accounts of its own. */
+  readonly isAlone?: boolean;
+  readonly needs?: 'tap' | 'chromium' | 'redis-server' | 'three nodes';
+}
+
+export const cases: Readonly<Record<CaseName, Case>> = {
+  page: { run: pageOfDevices, needs: 'chromium' },
+  limit: { run: devices.deviceLimit },
+  'rule-1': { run: rules.onlyFreshLoginsCreate },
+  'rule-2': { run: rules.secretsChangeTheId },
+  'rule-3': { run: rules.everyRequestChecks, needs: 'tap' },
+  'rule-4': { run: rules.refusalIsNoLogout },
+  'rule-5': { run: rules.explicitStart },
+  'rule-6': { run: endings.endingDevices },
+  'rule-7': { run: endings.impersonation },
+  'rule-8': { run: rules.statelessRequests },
+  'rule-9': { run: rules.failuresHaveNoUser, needs: 'tap' },
+  'rule-10': { run: rules.oddHeaders },
+  'rule-11': { run: rules.oldLoginsAreRefused },
+  'odd-user': { run: rules.oddUser },
+  'two-applications': { run: devices.twoApplications },
+  devices: { run: devices.listOfDevices },
+  logout: { run: endings.logout },
+  password: { run: endings.passwordChange },
+  'two-factor': { run: devices.twoFactors },
+  lifetime: { run: devices.lifetime },
+  'round-trips': { run: devices.roundTrips, needs: 'tap' },
+  control: { run: control },
+  'wrong-url': { run: settings.wrongUrl, isSlow: true },
+  'wrong-token': { run: settings.wrongToken, isSlow: true },
+  'wrong-scope': { run: settings.wrongScope, isSlow: true, needs: 'tap' },
+  'old-server': { run: settings.oldServer, isSlow: true, needs: 'redis-server' },
+  'stand-in': { run: settings.standIn, isSlow: true },
+  'stand-in-production': { run: settings.standInInProduction, isSlow: true },
+  'parallel-logins': { run: devices.parallelLogins, isAlone: true },
+  thief: { run: thief, isAlone: true },
+  // It gives all accounts so far a transition record.
+  transition: { run: endings.transition, isAlone: true },
+  failover: { run: outages.failover, isSlow: true, isAlone: true, needs: 'three nodes' },
+  'lost-quorum': { run: outages.lostQuorum, isSlow: true, isAlone: true, needs: 'three nodes' },
+  'proxy-restart': { run: outages.proxyRestart, isSlow: true, isAlone: true },
+};
+
+export const caseNames = Object.keys(cases) as CaseName[];
+export const quickCases = caseNames.filter((name) => !cases[name].isSlow);

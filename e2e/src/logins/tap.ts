@@ -1,0 +1,80 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+
+type Command = readonly string[];
+
+export interface Watch extends Disposable {
+  readonly commands: readonly Command[];
+}
+
+interface Watcher {
+  readonly matches: (command: Command) => boolean;
+  readonly isFailing: boolean;
+  readonly commands: Command[];
+}
+
+/** The first command in `input`, which is Latin-1 text, and its length. Undefined if it is incomplete. */
+function firstCommand(input: string): { readonly words: Command; readonly length: number } | undefined {
+  let at = input.indexOf('\r\n') + 2;
+  if (at === 1) return undefined;
+  if (!input.startsWith('*')) return { words: input.slice(0, at - 2).split(' '), length: at };
+  const words: string[] = [];
+  for (let left = Number(input.slice(1, at)); left > 0; left -= 1) {
+    const start = input.indexOf('\r\n', at) + 2;
+    const end = start + Number(input.slice(at + 1, start));
+    if (start === 1 || end + 2 > input.length) return undefined;
+    words.push(input.slice(start, end));
+    at = end + 2;
+  }
+  return { words: words.with(0, words[0]?.toUpperCase() ?? ''), length: at };
+}
+
+/** Stands between the packages and their proxies. It shows a case the commands for its own users, and can fail them. */
+export class Tap implements Disposable {
+  readonly #watchers = new Set<Watcher>();
+  readonly #closers: (() => void)[] = [];
+
+  /** Resolves to an address that leads to the proxy. */
+  async listen(host: string, port: number): Promise<string> {
+    const server = createServer((near) => this.#relay(near, connect(port, host)));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    this.#closers.push(() => server.close());
+    return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  }
+
+  watch(matches: Watcher['matches'], isFailing = false): Watch {
+    const watcher = { matches, isFailing, commands: [] };
+    this.#watchers.add(watcher);
+    return { commands: watcher.commands, [Symbol.dispose]: () => this.#watchers.delete(watcher) };
+  }
+
+  [Symbol.dispose](): void {
+    for (const close of this.#closers) close();
+  }
+
+  #relay(near: Socket, far: Socket): void {
+    const close = (): void => {
+      near.destroy();
+      far.destroy();
+    };
+    for (const socket of [near, far]) socket.setNoDelay(true).on('error', close).unref();
+    near.on('close', close);
+    far.pipe(near);
+    let input = '';
+    near.setEncoding('latin1').on('data', (chunk: string) => {
+      input += chunk;
+      let output = '';
+      for (let command = firstCommand(input); command !== undefined; command = firstCommand(input)) {
+        const { words, length } = command;
+        const watchers = [...this.#watchers].filter(({ matches }) => matches(words));
+        for (const { commands } of watchers) commands.push(words);
+        // Without its arguments, a command gets an ERR in its place among the replies. phpredis does not even throw for that.
+        const [name = ''] = words;
+        const isFailing = watchers.some((watcher) => watcher.isFailing);
+        output += isFailing ? `*1\r\n$${name.length}\r\n${name}\r\n` : input.slice(0, length);
+        input = input.slice(length);
+      }
+      far.write(output, 'latin1');
+    });
+  }
+}

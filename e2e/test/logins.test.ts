@@ -1,0 +1,62 @@
+/** The quick cases of the conformance test, for each package. `npm run prove -- logins` runs all cases, and more rounds. */
+import assert from 'node:assert/strict';
+import { skip } from '../../test-kit/src/skip.ts';
+import { quickCases } from '../src/logins/cases/index.ts';
+import { rules } from '../src/logins/framework.ts';
+import { frameworks } from '../src/logins/frameworks/index.ts';
+import { runCases } from '../src/logins/runner.ts';
+import { Servers } from '../src/logins/servers.ts';
+import { editedFiles, inClone } from '../src/logins/workspace.ts';
+
+const ROUNDS = 4;
+
+describe('the packages for logins', function () {
+  // The first run installs toolchains.
+  this.timeout(1_200_000);
+  let servers: Promise<Servers> | undefined;
+  after(async () => (await servers)?.[Symbol.asyncDispose]());
+
+  const linters = new Set<unknown>([undefined]);
+  for (const [name, framework] of Object.entries(frameworks)) {
+    const install = async (context: Mocha.Context): Promise<void> => {
+      if (process.platform !== 'linux') skip(context, 'the proxies need further loopback addresses');
+      const reason = await framework.install?.();
+      if (reason !== undefined) skip(context, reason);
+    };
+    const { removals = [], notApplicable, keptByFramework, lint } = framework;
+
+    if (removals.length > 0) {
+      it(`${name} has a removal that applies for each rule`, async () => {
+        for (const removal of removals) await editedFiles(inClone(framework.source), removal);
+        const isCovered = (rule: (typeof rules)[number]) =>
+          removals.some((removal) => removal.case === rule) || notApplicable?.[rule] || keptByFramework?.[rule];
+        assert.deepEqual(
+          rules.filter((rule) => !isCovered(rule)),
+          [],
+        );
+      });
+    }
+    if (!linters.has(lint)) {
+      linters.add(lint);
+      it(`${name} passes its linter`, async function () {
+        await install(this);
+        await lint?.();
+      });
+    }
+    if (framework.isInCi) {
+      it(`${name} passes the conformance test`, async function () {
+        await install(this);
+        servers ??= Servers.start(1);
+        const { results, logs } = await runCases(framework, {
+          servers: await servers,
+          names: quickCases,
+          rounds: ROUNDS,
+        });
+        const failures = results
+          .filter(({ outcome }) => outcome === 'fails')
+          .map((one) => `${one.name}: ${one.details}`);
+        assert.ok(failures.length === 0, [...failures, logs].join('\n'));
+      });
+    }
+  }
+});

@@ -1,0 +1,72 @@
+import { explained, misconfigured } from './errors.ts';
+
+/** A standalone or cluster client of node-redis or ioredis. */
+export interface RedisClient {
+  sendCommand(...words: never[]): unknown;
+}
+
+/** Sends one command, and resolves to its reply. */
+export type Send = (...words: string[]) => Promise<unknown>;
+
+/** Outlasts the proxy's timeout. Without it, a client could queue a command for as long as the proxy is down. */
+const TIMEOUT_MS = 10_000;
+
+interface AnyClient {
+  readonly options?: { readonly keyPrefix?: string };
+  readonly call?: Send;
+  readonly sendCommand?: (...words: unknown[]) => Promise<unknown>;
+}
+
+export function sendThrough(redisClient: RedisClient): Send {
+  const client = redisClient as AnyClient;
+  const { call, sendCommand } = client ?? {};
+  if (typeof sendCommand !== 'function') throw misconfigured('the option client must be one of node-redis or ioredis.');
+  if (call !== undefined) {
+    // ioredis would add its prefix to the key of a DEL, but not to that of a SESSION.CREATE.
+    if (client.options?.keyPrefix) throw misconfigured('the client must have no keyPrefix. Use the option prefix.');
+    return guarded((...words) => call.apply(client, words));
+  }
+  const isCluster = 'getSlotMaster' in client || 'masters' in client;
+  if (isCluster) return guarded((...words) => sendCommand.call(client, words[1], false, words));
+  return guarded((...words) => sendCommand.call(client, words));
+}
+
+/** Connects at the first command, and again at the first one after a failure, so that each request learns why it cannot. */
+export function sendTo(url: string): Send {
+  if (!URL.canParse(url) || !/^rediss?:/.test(url))
+    throw misconfigured('the URL must look like redis://:TOKEN@127.0.0.1:6379, or be memory://.');
+  let connection: Promise<Send> | undefined;
+  const connect = async (): Promise<Send> => {
+    const { createClient } = await import('redis').catch(() => {
+      throw misconfigured('the option url needs `npm install redis`. With ioredis, use the option client.');
+    });
+    const client = createClient({ url, socket: { reconnectStrategy: false } }).on('error', () => {});
+    // Only a running command's timer keeps the process alive.
+    client.unref();
+    await client.connect();
+    const own = connection;
+    return (...words) => {
+      if (client.isOpen) return client.sendCommand(words);
+      if (connection === own) connection = undefined;
+      return send(...words);
+    };
+  };
+  const send: Send = async (...words) => {
+    connection ??= connect().catch((error: unknown) => {
+      connection = undefined;
+      throw error;
+    });
+    return (await connection)(...words);
+  };
+  return guarded(send);
+}
+
+function guarded(send: Send): Send {
+  return (...words) =>
+    new Promise((resolve, reject) => {
+      const fail = (error: unknown): void => reject(explained(error));
+      const reply = send(...words);
+      const timer = setTimeout(() => fail(new Error(`no reply within ${TIMEOUT_MS / 1_000} s`)), TIMEOUT_MS);
+      reply.then(resolve, fail).then(() => clearTimeout(timer));
+    });
+}

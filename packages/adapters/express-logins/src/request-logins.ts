@@ -1,0 +1,29 @@
+import type { Device } from './records.ts';
+
+/** `req.logins`. Each method that needs a user throws a `LoginsError` with the status 401 without one. */
+export interface RequestLogins {
+  /** Whether the user has authenticated in the last ten minutes, which `end` and `endOthers` require. */
+  readonly isConfirmed: boolean;
+  /**
+   * Records the login of the session's user now, and saves the session. Otherwise that happens when the response ends.
+   * @param options `isAuthenticated` says that the request has presented this user's credentials. A login from another user's
+   * session is then no impersonation, and a repeated one counts as a confirmation.
+   */
+  start(options?: { readonly isAuthenticated?: boolean }): Promise<void>;
+  /** Call it when the user has entered the password again. */
+  confirm(): void;
+  /** The user's devices, oldest first. */
+  devices(): Promise<Device[]>;
+  /** Ends one of the user's devices, and resolves to whether there was one with this ID. */
+  end(id: string): Promise<boolean>;
+  /** Ends the user's other devices, and any copy of this one's cookie. Resolves to the number of devices. */
+  endOthers(): Promise<number>;
+}
+
+declare global {
+  namespace Express {
+    interface Request {
+      logins: RequestLogins;
+    }
+  }
+}
