@@ -32,6 +32,7 @@ describe('the pipeline of a client that has gone', () => {
         watched: undefined,
         version: 2,
         sizeBytes: 1,
+        lastHold: 0,
         cost: calls[0]?.isRead ? 0 : 1,
         settle: () => settled.push(line),
       });
@@ -48,7 +49,16 @@ describe('the pipeline of a client that has gone', () => {
     const requester = new Requester(testService(), rootPrincipal('test'));
     const pipeline = new Pipeline(dispatcher as unknown as RunDispatcher, requester.service);
     for (let i = 0; i < 3; i += 1)
-      pipeline.add({ requester, calls: [], watched: undefined, version: 2, sizeBytes: 1, cost: 0, settle: () => {} });
+      pipeline.add({
+        requester,
+        calls: [],
+        watched: undefined,
+        version: 2,
+        sizeBytes: 1,
+        cost: 0,
+        lastHold: 0,
+        settle: () => {},
+      });
     pipeline.advance();
     pipeline.discard();
     runs[0]?.done([{ reply: 1 }]);
@@ -75,6 +85,7 @@ describe('a run that a node hands back', () => {
         version: 2,
         sizeBytes,
         cost: 1,
+        lastHold: 0,
         settle: () => assert.fail(),
       });
       pipeline.advance();

@@ -45,7 +45,10 @@ export interface ConnectionCommand extends Named {
   readonly run: (session: ClientSession, args: readonly Buffer[]) => Reply | Promise<Reply> | Transaction;
 }
 
-/** A command on a whole database. It waits for earlier commands, and later commands wait for it. */
+/**
+ * A command on a whole database, or one that sends native operations. It waits for earlier commands, and later commands
+ * wait for it.
+ */
 export interface DatabaseCommand extends Named {
   readonly kind: 'database';
   /**
@@ -54,6 +57,13 @@ export interface DatabaseCommand extends Named {
    */
   readonly access: 'read' | 'write';
   readonly run: (database: Database, args: readonly Buffer[]) => Promise<Reply>;
+  /** Its first two arguments are a key and a user, and it overlaps with other commands: see `session-queue.ts`. */
+  readonly isShared?: boolean;
+  /**
+   * Lets a shared command reply before earlier commands on other keys have ended. It must write nothing that would do harm
+   * if it came late. If it returns undefined, `run` follows.
+   */
+  readonly runEarly?: (database: Database, args: readonly Buffer[]) => Promise<Reply | undefined>;
 }
 
 export interface Database {

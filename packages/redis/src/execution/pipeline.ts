@@ -1,4 +1,5 @@
 import type { Requester, RequestService, Share } from '@holdfast/frontend';
+import type { Call } from '../commands/call.ts';
 import { ReplyError } from '../protocol/reply.ts';
 import { Abort } from './interruptions.ts';
 import { HandedBack, Overloaded } from './problems.ts';
@@ -6,7 +7,7 @@ import { type RunDispatcher, runBytes, runUnits } from './run-dispatcher.ts';
 import { RunLength } from './run-length.ts';
 import type { Outcome, Run, RunHistory, Unit } from './unit.ts';
 
-const discarded: Outcome = {
+export const discarded: Outcome = {
   reply: new ReplyError(
     'ERR not executed: an earlier command was late or has an unknown outcome, and nothing was written',
   ),
@@ -32,7 +33,19 @@ interface QueuedUnit extends Unit {
   readonly sizeBytes: number;
   /** The load that admission control counts for a write (`writeCost`). 0 for a read. */
   readonly cost: number;
-  readonly settle: (outcome: Outcome) => void;
+  /** The number of the last hold before it. */
+  readonly lastHold: number;
+  settle: (outcome: Outcome) => void;
+}
+
+function settled(unit: QueuedUnit): Promise<void> {
+  const { settle } = unit;
+  return new Promise((resolve) => {
+    unit.settle = (outcome) => {
+      settle(outcome);
+      resolve();
+    };
+  });
 }
 
 function isOverloaded({ reply }: Outcome): boolean {
@@ -48,6 +61,8 @@ export class Pipeline implements Share, RunHistory {
   inFlight = 0;
   isWaiting = false;
   lastRunMs: number | undefined;
+  /** The number of the last hold. */
+  lastHold = 0;
   readonly #dispatcher: RunDispatcher;
   readonly #service: RequestService;
   readonly #length = new RunLength();
@@ -58,6 +73,7 @@ export class Pipeline implements Share, RunHistory {
   /** The size of the queued commands that are not in flight. */
   #waitingBytes = 0;
   #waitingCost = 0;
+  #lastReleased = 0;
   #isAbandoned = false;
   #isDiscarded = false;
 
@@ -67,7 +83,7 @@ export class Pipeline implements Share, RunHistory {
   }
 
   get isIdle(): boolean {
-    return this.#queue.length === 0;
+    return this.#queue.length === 0 && this.#lastReleased === this.lastHold;
   }
 
   /** Whether the next batch is full. Further commands then stay unparsed, which takes less memory. */
@@ -83,11 +99,31 @@ export class Pipeline implements Share, RunHistory {
     this.#dispatcher.openUnits += 1;
   }
 
+  /** Makes the units that are added from now on wait for a command outside the pipeline. Returns the hold's number. */
+  hold(): number {
+    this.lastHold += 1;
+    return this.lastHold;
+  }
+
+  /** Holds are released in the order of their numbers. */
+  release(hold: number): void {
+    this.#lastReleased = hold;
+  }
+
+  /** Resolves when no unit from before the hold is left that has a matching call or watches keys. */
+  async finished(hold: number, matches: (call: Call) => boolean): Promise<void> {
+    const isAwaited = ({ lastHold, calls, watched }: QueuedUnit): boolean =>
+      lastHold < hold && (Boolean(watched?.length) || calls.some(matches));
+    // A read of a disconnected client is dropped ahead of earlier writes, so look again after each wait.
+    for (let unit = this.#queue.findLast(isAwaited); unit !== undefined; unit = this.#queue.findLast(isAwaited))
+      await settled(unit);
+  }
+
   /** Submits the next batch of commands, unless one is in flight. */
   advance(isAlone = false): void {
     const first = this.#queue[0];
     if (first === undefined) this.#setWaiting(false);
-    else if (this.#running === 0) this.#start(first, isAlone);
+    else if (this.#running === 0 && first.lastHold <= this.#lastReleased) this.#start(first, isAlone);
   }
 
   #start(first: QueuedUnit, isAlone: boolean): void {
@@ -100,7 +136,7 @@ export class Pipeline implements Share, RunHistory {
       if (unit === first) continue;
       const isFull = isAlone || runUnits.isReachedBy(units.length) || runBytes.isExceededBy(sizeBytes + unit.sizeBytes);
       if (isFull || cost >= capacity || unit.requester !== requester) break;
-      if (!this.#length.admits(units.length, unit)) break;
+      if (unit.lastHold > this.#lastReleased || !this.#length.admits(units.length, unit)) break;
       units.push(unit);
       sizeBytes += unit.sizeBytes;
       cost += unit.cost;

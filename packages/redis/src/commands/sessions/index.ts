@@ -3,13 +3,15 @@ import { Refusal } from '../../execution/interruptions.ts';
 import { type KeyCommand, readsKey } from '../call.ts';
 import type { DatabaseCommand } from '../definition.ts';
 import { check, create, rename } from './login-records.ts';
-import { deleteUser, list, setUser } from './users.ts';
+import { deleteUser, list, replyIfUnchanged, setUser } from './users.ts';
+
+const shared = { kind: 'database', access: 'write', isShared: true } as const;
 
 export const sessionCommands: readonly DatabaseCommand[] = [
-  { kind: 'database', name: 'session.create', access: 'write', arity: -4, run: create },
-  { kind: 'database', name: 'session.check', access: 'write', arity: -3, run: check },
+  { ...shared, name: 'session.create', arity: -4, run: create },
+  { ...shared, name: 'session.check', arity: -3, runEarly: check, run: check },
   { kind: 'database', name: 'session.rename', access: 'write', arity: 4, run: rename },
-  { kind: 'database', name: 'session.setuser', access: 'write', arity: -3, run: setUser },
+  { ...shared, name: 'session.setuser', arity: -3, runEarly: replyIfUnchanged, run: setUser },
   { kind: 'database', name: 'session.list', access: 'read', arity: -2, run: list },
   { kind: 'database', name: 'session.deluser', access: 'write', arity: -2, run: deleteUser },
 ];

@@ -25,17 +25,24 @@ function limitIn(options: ReadonlyMap<string, Buffer>, database: number): UserLi
   return { sessions, whenFull: options.has('REJECT') ? 'reject' : 'drop-oldest', ...(prefix !== '' && { prefix }) };
 }
 
-export async function setUser(database: Database, args: readonly Buffer[]): Promise<Reply> {
-  const { requester, number } = database;
+function setUserIn(database: Database, args: readonly Buffer[]): RequestOf<'set-user'> {
   const id = idIn(args[1], database, 'session.setuser');
   const user = textIn(args[2], 'user') || null;
-  const limit = limitIn(optionsIn(args, 3, { LIMIT: 1, REJECT: 0, PREFIX: 1 }), number);
-  const userLimit = user === null ? null : limit;
-  const command: RequestOf<'set-user'> = { type: 'set-user', id, user, userLimit };
-  // Applications send this command after every request, and it rarely changes anything. A read then suffices.
-  const metadata = await requester.meta(id).catch(failAsRead);
-  if (metadata === undefined || metadata.user === user) return Number(metadata !== undefined);
-  const { outcome } = await requester.execute<'set-user'>(command).catch(failWithHint);
+  const limit = limitIn(optionsIn(args, 3, { LIMIT: 1, REJECT: 0, PREFIX: 1 }), database.number);
+  return { type: 'set-user', id, user, userLimit: user === null ? null : limit };
+}
+
+/** Applications send SESSION.SETUSER after every request, and it rarely changes anything. A read then suffices. */
+export async function replyIfUnchanged(database: Database, args: readonly Buffer[]): Promise<Reply | undefined> {
+  const { id, user } = setUserIn(database, args);
+  const metadata = await database.requester.meta(id).catch(failAsRead);
+  return metadata === undefined || metadata.user === user ? Number(metadata !== undefined) : undefined;
+}
+
+export async function setUser(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  const command = setUserIn(database, args);
+  const { userLimit: limit } = command;
+  const { outcome } = await database.requester.execute<'set-user'>(command).catch(failWithHint);
   if (outcome !== 'rejected') return Number(outcome === 'set');
   const problem =
     limit?.whenFull === 'reject'

@@ -1,0 +1,105 @@
+/**
+ * Runs the SESSION commands that applications send with every request or login. They are native operations, and so cannot
+ * join a batch of the pipeline. If each ran alone, a process with one connection would serve one request at a time.
+ *
+ * So a command first does what it can early, usually a read, once the earlier commands on its key or its user have ended.
+ * If that does not settle it, it waits for all earlier commands, except that creations overlap. Later commands of the
+ * pipeline wait for it in either case.
+ */
+import { Requester } from '@holdfast/frontend';
+import { timeouts } from '@holdfast/protocol';
+import type { Call } from '../commands/call.ts';
+import type { Database, DatabaseCommand } from '../commands/definition.ts';
+import { discarded, type Pipeline } from '../execution/pipeline.ts';
+import { replyErrorOf } from '../execution/problems.ts';
+import type { Reply } from '../protocol/reply.ts';
+import type { Settle } from './responder.ts';
+
+/** Commands that can reach keys which they do not declare, or which are in another database. */
+const reachesOtherKeys = /^(eval|sort|copy$|move$)/;
+
+export interface SessionCall {
+  readonly command: DatabaseCommand;
+  readonly args: readonly Buffer[];
+  /** The ID of its key. */
+  readonly id: string;
+  readonly database: Database;
+  readonly settle: Settle;
+}
+
+type Done = Promise<unknown> | undefined;
+
+export class SessionQueue {
+  readonly #pipeline: Pipeline;
+  readonly #wake: () => void;
+  /** The last unfinished command on each key, and for each user. */
+  readonly #lastOnKey = new Map<string, Done>();
+  readonly #lastOfUser = new Map<string, Done>();
+  #all: Done;
+  #allButCreations: Done;
+  #earlyRequester: Requester | undefined;
+  #isDiscarded = false;
+
+  constructor(pipeline: Pipeline, wake: () => void) {
+    this.#pipeline = pipeline;
+    this.#wake = wake;
+  }
+
+  add(call: SessionCall): void {
+    const { id, args, command } = call;
+    const user = args[2]?.toString('latin1', 0, 64) ?? '';
+    const isCreation = command.name === 'session.create';
+    const hold = this.#pipeline.hold();
+    const related = [this.#lastOnKey.get(id), this.#lastOfUser.get(user)];
+    const done: Done = this.#run(call, hold, related, isCreation ? this.#allButCreations : this.#all)
+      .catch((error) => replyErrorOf(error, false))
+      .then((reply) => {
+        if (this.#lastOnKey.get(id) === done) this.#lastOnKey.delete(id);
+        if (this.#lastOfUser.get(user) === done) this.#lastOfUser.delete(user);
+        call.settle(reply);
+      });
+    this.#lastOnKey.set(id, done);
+    this.#lastOfUser.set(user, done);
+    this.#all = Promise.resolve(this.#all)
+      .then(() => done)
+      .then(() => {
+        this.#pipeline.release(hold);
+        this.#wake();
+      });
+    if (!isCreation) this.#allButCreations = this.#all;
+  }
+
+  /** Fails the commands that have not started. */
+  discard(): void {
+    this.#isDiscarded = true;
+  }
+
+  async #run(
+    { command, args, id, database }: SessionCall,
+    hold: number,
+    related: Done[],
+    earlier: Done,
+  ): Promise<Reply> {
+    for (const other of related) if (other !== undefined) await other;
+    if (command.runEarly !== undefined) {
+      await this.#pipeline.finished(hold, (call) => mayReach(call, id));
+      if (this.#isDiscarded) return discarded.reply;
+      const reply = await command.runEarly({ ...database, requester: this.#withoutSender(database.requester) }, args);
+      if (reply !== undefined) return reply;
+    }
+    await earlier;
+    await this.#pipeline.finished(hold, () => true);
+    return this.#isDiscarded ? discarded.reply : command.run(database, args);
+  }
+
+  /** Each response would restart the client's wait, although the client may be giving up on an earlier write. */
+  #withoutSender({ service, principal }: Requester): Requester {
+    if (this.#earlyRequester?.principal !== principal)
+      this.#earlyRequester = new Requester(service, principal, service.totalWaitMs(timeouts.redisMs));
+    return this.#earlyRequester;
+  }
+}
+
+function mayReach({ keys, command }: Call, id: string): boolean {
+  return keys.length === 0 || keys.includes(id) || reachesOtherKeys.test(command.name);
+}
