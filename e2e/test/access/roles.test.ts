@@ -225,6 +225,9 @@ describe('roles', function () {
     const onKeys = commands.filter((name) => commandOf(Buffer.from(name))?.kind === 'keys');
     for (const name of [
       ...onKeys,
+      'session.create',
+      'session.check',
+      'session.rename',
       'session.setuser',
       'watch',
       'select',

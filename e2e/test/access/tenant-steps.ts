@@ -77,6 +77,12 @@ export function tenantSteps(
     () => redis.call('session.setuser', key, user, 'LIMIT', 1, ...(n % 3 === 0 ? ['REJECT'] : [])),
     async () => keysIn(await redis.call('session.list', user)),
     async () => keysIn(await redis.call('session.list', user, 'PREFIX', key.slice(0, 1 + (n % 4)))),
+    () => redis.call('session.create', key, user, value, 'PX', 600_000),
+    () =>
+      redis.call('session.create', key, user, value, 'PX', 600_000, 'LIMIT', 1, 'PREFIX', key.slice(0, 1 + (n % 4))),
+    () => redis.call('session.check', key, user),
+    () => redis.call('session.rename', key, key2, user),
+    async () => keysIn(await redis.call('session.list', user, 'WITHVALUES')),
     () => redis.call('session.deluser', user),
     () => redis.call('session.deluser', user, 'PREFIX', key.slice(0, 1 + (n % 4)), 'EXCEPT', key2),
     () => redis.set(binaryKey, value),

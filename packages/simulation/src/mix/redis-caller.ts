@@ -3,9 +3,9 @@ import { commandGroups } from '@holdfast/redis/simulated';
 import { idOf } from '@holdfast/redis/values';
 import { Violation } from '../invariants/violation.ts';
 import { show } from '../model/compare.ts';
+import { ConnectionOrder } from '../model/connection-order.ts';
 import { acknowledgedByReply, flushesIn } from '../model/deletions.ts';
-import type { Position } from '../model/history.ts';
-import { type Account, nameOfUnit } from '../model/ledger.ts';
+import { nameOfUnit } from '../model/ledger.ts';
 import { scriptShas, scripts, type Unit, type Words } from '../model/redis-units.ts';
 import { checkReply, type Watched } from '../model/replies.ts';
 import { isUserCommand, userWriteOf } from '../model/user-commands.ts';
@@ -42,13 +42,7 @@ interface Session {
    */
   readonly isUnchecked: boolean;
   database: number;
-  /**
-   * The index, in the model's history of states, of the last completed command or transaction. Later ones must not take
-   * effect before it.
-   */
-  position: Position;
-  /** Commands and transactions with an unknown outcome. None may take effect after a later, acknowledged write. */
-  readonly unknown: Account[];
+  readonly order: ConnectionOrder;
 }
 
 /** A Redis connection that pipelines commands, transactions and scripts. */
@@ -135,7 +129,7 @@ export class RedisCaller implements Caller {
     const database = givenDatabase ?? principal.scope?.db ?? Number(inputs.random.chance(0.1));
     const replies = await Promise.all([client.send('AUTH', token), client.send('SELECT', String(database))]);
     if (replies.every((reply) => reply === 'OK'))
-      return { client, isProxied: isProxy(server), isUnchecked, database, position: 0, unknown: [] };
+      return { client, isProxied: isProxy(server), isUnchecked, database, order: new ConnectionOrder() };
     client.end();
     return undefined;
   }
@@ -242,18 +236,19 @@ export class RedisCaller implements Caller {
     const status = form === 'abandoned' ? 'refusedWrites' : this.#statusOf(unit, reply, session);
     if (status !== 'unknown') endFlushes();
     if (status === 'answered') {
-      const ordered = { ...window, from: Math.max(window.from, session.position) };
-      session.position = isUserCommand(unit)
+      const ordered = { ...window, from: Math.max(window.from, session.order.earliest(unit, account)) };
+      const position = isUserCommand(unit)
         ? checkUserReply(world.model, unit, reply, ordered, account, session.isUnchecked)
         : checkReply(world.model, unit, reply, ordered, account, watched);
+      session.order.answered(unit, position);
       world.model.oracle.acknowledged(acknowledgedByReply(unit, reply), window);
       const isWrite = !(reply instanceof Error) && commands.some(([command = '']) => writeNames.has(command));
-      if (isWrite) for (const earlier of session.unknown) earlier.fence(window.to);
+      if (isWrite) session.order.acknowledged(unit, account, window.to);
       world.counts[isWrite ? 'acknowledged' : 'reads'] += 1;
       world.counts.redisAcknowledged += 1;
     } else {
       world.counts[status] += 1;
-      if (status === 'unknown') session.unknown.push(account);
+      if (status === 'unknown') session.order.unanswered(unit, account);
       account.end(status === 'unknown', () => show(reply));
     }
     return status === 'answered';

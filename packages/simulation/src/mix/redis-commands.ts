@@ -112,8 +112,11 @@ const syntax: Readonly<Record<string, string>> = {
   expireat: 'k at [NX|XX|GT|LT]',
   pexpireat: 'k atms [NX|XX|GT|LT]',
   // These run only outside transactions and scripts.
+  'session.create': 'k user v PX ms [LIFETIME ms] [LIMIT n PREFIX prefix] [DEVICE m|AGENT m]',
+  'session.check': 'k user [PX ms]',
+  'session.rename': 'k any user',
   'session.setuser': 'k (user|user|user|nobody) [LIMIT n|LIMIT n REJECT|LIMIT n PREFIX prefix]',
-  'session.list': 'user [PREFIX prefix]',
+  'session.list': 'user [PREFIX prefix] [WITHVALUES]',
   'session.deluser': 'user [PREFIX prefix] [EXCEPT k]',
   // These are atomic only in a transaction or script.
   keys: 'pattern',

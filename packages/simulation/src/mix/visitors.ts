@@ -39,7 +39,23 @@ async function visit(ports: CallerPorts, number: number, isOver: () => boolean):
       ['set', id, 'cart'],
       ['rename', id, `${id}-next`],
     ]);
-  await random.pick([logOut, logOut, logOut, expire, evict, changeId, changeId])();
+  const useRecords = async (): Promise<void> => {
+    const [user, prefix] = [inputs.user(), `${VISITOR_PREFIX}${number}-`];
+    const create = (key: string) => ['session.create', key, user, '{}', 'PX', '60000', 'LIMIT', '2', 'PREFIX', prefix];
+    await Promise.all([id, `${id}-b`, `${id}-c`].map((key) => new RedisCaller(ports).run([create(key)])));
+    await scheduler.sleep(random.between(0, 100));
+    await new RedisCaller(ports).run([
+      ['session.check', `${id}-b`, user],
+      ['session.rename', `${id}-b`, `${id}-next`, user],
+      ['del', `${id}-next`],
+      ['session.check', `${id}-next`, user],
+      create(`${id}-d`),
+      ['session.check', `${id}-c`, user],
+      ['session.deluser', user, 'PREFIX', prefix],
+      ['session.check', id, user],
+    ]);
+  };
+  await random.pick([logOut, logOut, logOut, expire, evict, changeId, changeId, useRecords])();
   await scheduler.sleep(random.between(0, ABSENCE_MS_MAX));
   // The replies to conditional writes show whether the key stays deleted.
   const load = { ...sessionRequests['load-members'](inputs.begin(undefined, [id])), base: null };

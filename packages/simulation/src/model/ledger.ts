@@ -17,7 +17,7 @@ import type { Resp } from '../redis/resp-client.ts';
 import type { Position } from './history.ts';
 import { callOf, type Unit } from './redis-units.ts';
 import type { Expected } from './session-writes.ts';
-import { userWriteOf } from './user-commands.ts';
+import { userWriteOf, withoutEvictions } from './user-commands.ts';
 
 /** One execution of a request in the log. */
 export interface Application {
@@ -127,7 +127,8 @@ export function watchExecutions(
 export function nameOfCommand(command: Command, scope?: Scope): string {
   // A compromised proxy ignores the token's scope, so it does not narrow the prefix. The node's effect is the same.
   const isWider = command.type === 'revoke-keys' && scope?.prefix.startsWith(command.prefix) === true;
-  const body = encodeCommandBody(isWider ? { ...command, prefix: scope.prefix } : command);
+  const named = command.type === 'txn' ? withoutEvictions(command) : command;
+  const body = encodeCommandBody(isWider ? { ...command, prefix: scope.prefix } : named);
   const isScoped = scope !== undefined && affectedUsers(command as never).length > 0;
   const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString('latin1');
   return `${command.type} ${isScoped ? `${scope.db}:${scope.prefix}` : ''} ${text}`;

@@ -1,7 +1,8 @@
-/** What the Redis commands SESSION.SETUSER, SESSION.LIST and SESSION.DELUSER mean, in terms of native operations. */
-import type { RequestOf, Scope, UserLimit } from '@holdfast/protocol';
-import { idOf } from '@holdfast/redis/values';
+/** What the Redis commands that begin with SESSION. mean, in terms of native operations. */
+import { type RequestOf, type Scope, storeCommand, type UserLimit } from '@holdfast/protocol';
+import { encodeText, idOf } from '@holdfast/redis/values';
 import type { Resp } from '../redis/resp-client.ts';
+import type { LoginWrite } from './login-replies.ts';
 import type { Unit, Words } from './redis-units.ts';
 import type { Expected } from './session-writes.ts';
 
@@ -10,7 +11,7 @@ export function isUserCommand({ commands, isTransaction }: Unit): boolean {
 }
 
 /** The write that a command sends, if any. */
-export function userWriteOf(unit: Unit): RequestOf<'set-user' | 'revoke-keys'> | undefined {
+export function userWriteOf(unit: Unit): RequestOf<'set-user' | 'revoke-keys'> | LoginWrite | undefined {
   if (!isUserCommand(unit)) return undefined;
   const { database, commands } = unit;
   const [name, first = '', second = '', ...options] = commands[0] ?? [];
@@ -19,9 +20,31 @@ export function userWriteOf(unit: Unit): RequestOf<'set-user' | 'revoke-keys'> |
     const userLimit = second === '' ? null : limitOf(options, database);
     return { type: 'set-user', id: idOfKey(first), user: second || null, userLimit };
   }
+  if (name === 'session.check') return { type: 'touch', id: idOfKey(first), ttlMs: durationOf(options, 'PX') ?? null };
+  if (name === 'session.rename') return { type: 'regenerate', id: idOfKey(first), newId: idOfKey(second) };
+  if (name === 'session.create') {
+    const [value = '', ...rest] = options;
+    const store = storeCommand(idOfKey(first), encodeText(Buffer.from(value, 'latin1')), {
+      user: second,
+      ttlMs: durationOf(rest, 'PX'),
+      lifetimeMs: durationOf(rest, 'LIFETIME'),
+      userLimit: limitOf(rest, database) ?? undefined,
+      ifAbsent: true,
+    });
+    return { type: 'txn', guards: [], thenDo: [store], elseDo: [] };
+  }
   if (name !== 'session.deluser') return undefined;
   const kept = optionOf([second, ...options], 'EXCEPT');
   return { type: 'revoke-keys', user: first, ...keysOf(unit), exceptId: kept === undefined ? null : idOfKey(kept) };
+}
+
+/** Reduces a transaction of SESSION.CREATE to what `userWriteOf` predicts: no evictions, no label, and a plain limit. */
+export function withoutEvictions(command: RequestOf<'txn'>): RequestOf<'txn'> {
+  const store = command.thenDo.at(-1);
+  const isCreation = store?.type === 'store' && store.ifAbsent && store.user !== null;
+  if (!isCreation || !command.thenDo.slice(0, -1).every(({ type }) => type === 'delete')) return command;
+  const userLimit = store.userLimit && ({ ...store.userLimit, whenFull: 'drop-oldest' } as const);
+  return { ...command, thenDo: [{ ...store, tags: [], userLimit }] };
 }
 
 /** The keys that SESSION.LIST or SESSION.DELUSER covers: those that have both its prefix and the token's. */
@@ -48,6 +71,10 @@ function limitOf(options: Words, database: number): UserLimit | null {
   const prefix = idOf(database, Buffer.from(`${optionOf(options, 'PREFIX') ?? ''}.`)).slice(0, -1);
   const whenFull = options.includes('REJECT') ? 'reject' : 'drop-oldest';
   return { sessions: Number(sessions), whenFull, ...(prefix !== '' && { prefix }) };
+}
+
+function durationOf(options: Words, name: string): number | undefined {
+  return options.includes(name) ? Number(optionOf(options, name)) : undefined;
 }
 
 function optionOf(options: Words, name: string): string | undefined {

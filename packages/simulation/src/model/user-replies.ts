@@ -1,10 +1,11 @@
-/** Checks the replies to SESSION.SETUSER, SESSION.LIST and SESSION.DELUSER. */
+/** Checks the replies to the commands that begin with SESSION. */
 import { idOf } from '@holdfast/redis/values';
 import { Violation } from '../invariants/violation.ts';
 import type { Resp } from '../redis/resp-client.ts';
 import { show } from './compare.ts';
 import { isWithin, type Position, type State } from './history.ts';
 import type { Account } from './ledger.ts';
+import { checkLoginReply } from './login-replies.ts';
 import type { Model } from './model.ts';
 import type { Unit } from './redis-units.ts';
 import { checkResponse, firstFit, unexplained, type Window } from './replies.ts';
@@ -30,6 +31,8 @@ export function checkUserReply(
     account.end(false, () => show(reply));
     return window.from;
   }
+  if (write.type !== 'set-user' && write.type !== 'revoke-keys')
+    return checkLoginReply(model, unit, write, reply, window, account);
   // Such a proxy lets a reader's SESSION.SETUSER through, as long as it only reads.
   const isRead = write.type === 'set-user' && account.applications.length === 0;
   if ((role === 'read' && !(isRead && isUnchecked)) || (write.type === 'set-user' && !isWithin(scope, write.id)))
