@@ -107,7 +107,7 @@ export const commandTable: readonly CommandEntry[] = [
   },
   {
     name: 'delete',
-    summary: 'delete sessions by id, user or prefix',
+    summary: 'delete sessions by id, user or filter',
     elsewhere: ['rm', 'del', 'destroy', 'logout', 'clear', 'drop', 'flush'],
     load: async (io) => (await import('./commands/delete.ts')).deleteCommand(io),
   },

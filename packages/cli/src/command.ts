@@ -4,6 +4,7 @@ import { Command, Option } from 'commander';
 import { ExitWith, exitCodes } from './exit-codes.ts';
 import { printable } from './format.ts';
 import type { Io, SessionClient } from './io.ts';
+import { deferJsonWarnings } from './json-stderr.ts';
 import { Output } from './output.ts';
 import { packageTokenFile } from './package-secret.ts';
 import { addressList, durationOption, isAddressList, pathOption, usageError } from './parse.ts';
@@ -62,6 +63,13 @@ export interface ClusterOptions {
   readonly json?: true;
   readonly timeout: number;
   readonly tokenFile?: string;
+  /** Set by `audited`. */
+  readonly isAudited?: true;
+}
+
+/** Asks the nodes to log the command's deletions, which they could otherwise not tell from an application's. */
+export function audited<Options extends ClusterOptions>(options: Options): Options {
+  return { ...options, isAudited: true };
 }
 
 /** A command tries its nodes in order, so a `--node` that was meant to override another must come first. */
@@ -96,6 +104,12 @@ export function warningsOf(io: Io, { json }: { readonly json?: true }): (warning
   };
 }
 
+/** With `--json`, the warnings join the document on stderr. */
+export function warnAfterResult(io: Io, { json }: ClusterOptions, warnings: readonly string[]): void {
+  if (json) deferJsonWarnings(io, warnings);
+  else for (const warning of warnings) warningsOf(io, {})(warning);
+}
+
 /** @param connectTo opens another client with the same credentials, which the action must close */
 export type ClientAction = (
   client: SessionClient,
@@ -113,7 +127,12 @@ export async function withClient(io: Io, options: ClusterOptions, action: Client
   const tokenFile = options.tokenFile ?? tokenFileOf(io.env) ?? (await packageTokenFile(io, nodes, options.timeout));
   const secrets = tokenFile === undefined ? undefined : await readSecrets(tokenFile, warningsOf(io, options));
   const token = secrets && (() => secrets);
-  const client = await io.connect({ nodes, timeoutMs: options.timeout, token });
+  const client = await io.connect({
+    nodes,
+    timeoutMs: options.timeout,
+    token,
+    ...(options.isAudited && { tool: 'cli' }),
+  });
   const connectTo = (address: string, timeoutMs: number) => io.connect({ nodes: [address], timeoutMs, token });
   try {
     await action(client, new Output(io, options.json === true, client), connectTo);

@@ -1,7 +1,9 @@
 /** Creates the cluster client. Only commands that talk to a cluster load this module. */
 import { Client } from '@holdfast/client';
+import { toolOption } from '@holdfast/client/internal';
 import type { ConnectOptions, SessionClient } from './io.ts';
 
-export function connectClient({ nodes, timeoutMs, token }: ConnectOptions): SessionClient {
-  return new Client({ nodes: [...nodes], timeoutMs, ...(token === undefined ? {} : { token }) });
+export function connectClient({ nodes, timeoutMs, token, tool }: ConnectOptions): SessionClient {
+  const options = { nodes: [...nodes], timeoutMs, token, [toolOption]: tool };
+  return new Client(options);
 }

@@ -31,6 +31,8 @@ export interface ConnectOptions {
   readonly timeoutMs: number;
   /** Returns the secrets to authenticate with. It is called for each new connection. */
   readonly token: (() => readonly Uint8Array[]) | undefined;
+  /** Makes the nodes audit this client's deletions under this name. */
+  readonly tool?: string;
 }
 
 /** The part of the client that commands use. Nothing is dialled before the first request. */

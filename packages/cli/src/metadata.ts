@@ -4,6 +4,7 @@ import { itemDocument } from '@holdfast/api-json';
 import { formatDuration } from '@holdfast/base';
 import type { SessionMetadata } from '@holdfast/protocol';
 import { type Cell, type Output, size, text } from './output.ts';
+import { idCell } from './session-ids.ts';
 
 const none: Cell = { human: 'none', plain: '' };
 
@@ -13,7 +14,7 @@ export function printMetadata(output: Output, id: string, metadata: SessionMetad
     return;
   }
   output.fields([
-    ['id', text(id)],
+    ['id', idCell(id)],
     ['createdAt', output.logTime(metadata.createdAt)],
     ['lastAccessedAt', output.logTime(metadata.lastAccessedAt)],
     ['expiresAt', output.logTime(metadata.expiresAt)],
@@ -39,10 +40,10 @@ export function printChange(output: Output, verb: string, id: string, metadata: 
   }
   const expiry = output.logTime(metadata.expiresAt);
   if (!output.isTTY) {
-    output.line([text(id).plain, metadata.revision, metadata.sizeBytes, expiry.plain].join('\t'));
+    output.line([idCell(id).plain, metadata.revision, metadata.sizeBytes, expiry.plain].join('\t'));
     return;
   }
   const parts = [`revision ${metadata.revision}`, size(metadata.sizeBytes).human];
   parts.push(metadata.expiresAt === null ? 'does not expire' : `expires ${expiry.human}`);
-  output.line(`${verb} ${text(id).human}  ${parts.join(', ')}`);
+  output.line(`${verb} ${idCell(id).human}  ${parts.join(', ')}`);
 }

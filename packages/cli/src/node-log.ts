@@ -1,19 +1,19 @@
 /** A node's log, on stderr: readable lines, or JSON lines. */
 import { logLevels } from '@holdfast/base';
-import { printable } from './format.ts';
+import { escapeUnicodeControls, printable } from './format.ts';
 import type { Io, LogLevel, NodeSettings } from './io.ts';
 
 /** Log lines are dropped while this many bytes await the reader of stderr, to bound the node's memory. */
 const BACKLOG_BYTES_MAX = 1_048_576;
-/** Mass deletions ignore the log level, because an operator needs the timestamp to restore the data from just before. */
-const massDeletions: ReadonlySet<unknown> = new Set(['flushall', 'flushdb', 'delete-matching']);
+/** Deletions ignore the log level, because an operator needs them to explain a logout, or to restore from just before. */
+const deletions: ReadonlySet<unknown> = new Set(['flushall', 'flushdb', 'delete-matching', 'delete-by-user', 'delete']);
 
 /**
  * Whether an entry is printed at every log level. Audited actions are, but for unauthenticated callers (`local`) only
- * mass deletions.
+ * deletions.
  */
 export function isAudited(fields: Readonly<Record<string, unknown>>): boolean {
-  return fields.audit === 'action' && (fields.token !== 'local' || massDeletions.has(fields.action));
+  return fields.audit === 'action' && (fields.token !== 'local' || deletions.has(fields.action));
 }
 
 /** Returns a logger that prints messages of level `lowest` or higher, and those for which `isAudited` is true. */
@@ -23,7 +23,7 @@ export function nodeLogger(io: Pick<Io, 'stderr' | 'nowMs'>, lowest: LogLevel, j
   const print: NodeSettings['log'] = (level, message, fields = {}) => {
     const time = new Date(io.nowMs()).toISOString();
     if (json) {
-      io.stderr.write(`${JSON.stringify({ ...fields, time, level, message })}\n`);
+      io.stderr.write(`${escapeUnicodeControls(JSON.stringify({ ...fields, time, level, message }))}\n`);
       return;
     }
     const details = Object.entries(fields).map(([name, value]) => ` ${name}=${value}`);

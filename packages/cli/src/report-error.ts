@@ -28,7 +28,7 @@ interface Invocation {
   readonly takesRequestId?: boolean;
 }
 
-/** Whether a parsed command can be repeated with `--request-id`. A deletion by user or prefix cannot. */
+/** Whether a parsed command can be repeated with `--request-id`. A deletion by filter cannot. */
 export function takesRequestId(command: Command): boolean {
   if (command.name() === 'delete') return command.args.length > 0;
   return command.options.some(({ long }) => long === '--request-id');

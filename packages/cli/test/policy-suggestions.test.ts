@@ -66,7 +66,7 @@ describe('advice on Redis applications', () => {
   it('is left out for sessions of the Node.js stores, and if all sessions have users', async () => {
     await server.node.client().store(`sess:${id(32)}`, { cookie: {} }, { user: 'bob' });
     assert.deepEqual(await commands(), []);
-    assert.equal((await run('delete --user ann')).stderr, '');
+    assert.doesNotMatch((await run('delete --user ann')).stderr, /have no user/);
   });
 
   it('suggests a policy in doctor until one covers the keys, with the same exit code', async () => {
@@ -87,8 +87,8 @@ describe('advice on Redis applications', () => {
     assert.deepEqual([stdout, exitCode], ['0\n', 0]);
     assert.match(stderr, /some sessions have no user.*redis-users\.md/);
     const json = await run('delete --user ann --json');
-    assert.deepEqual([json.stdout, json.stderr], ['{"deleted":0}\n', '']);
-    assert.equal((await run('delete --user bob')).stderr, '');
+    assert.equal(json.stdout, '{"deleted":0}\n');
+    assert.match(JSON.parse(json.stderr).warnings.join(), /some sessions have no user/);
   });
 
   it("reveals nothing about keys outside the token's scope or role", async () => {
@@ -100,7 +100,7 @@ describe('advice on Redis applications', () => {
       assert.ok(exitCode === 0 || exitCode === 10, stderr);
       return stdout + stderr;
     };
-    assert.equal(await runAs('shop --role app --prefix shop:', 'delete --user ann'), '0\n');
+    assert.doesNotMatch(await runAs('shop --role app --prefix shop:', 'delete --user ann'), /have no user/);
     assert.match(await runAs('second --role app --db 2', 'delete --user ann'), /some sessions have no user/);
     assert.doesNotMatch(await runAs('ops --role monitor', 'doctor'), /TIP/);
   });

@@ -243,7 +243,7 @@ describe('list', () => {
     const io = new FakeIo();
     io.respond = () => ({ items: [], cursor: null });
     await io.run(
-      'list --prefix a --user u --tag t --shard 3 --min-size 1k --max-size 2M --created-after 2026-01-02 --created-before 2026-01-03T04:05:06Z --accessed-before 1000 --idle-for 2s --expiring-in 5m --limit 7 --cursor c',
+      'list --db 0 --prefix a --user u --tag t --shard 3 --min-size 1k --max-size 2M --created-after 2026-01-02 --created-before 2026-01-03T04:05:06Z --accessed-before 1000 --idle-for 2s --expiring-in 5m --limit 7 --cursor c',
     );
     assert.deepEqual(io.requests.at(-1)?.request, {
       type: 'list',
@@ -284,7 +284,7 @@ describe('list', () => {
     const json = new FakeIo();
     json.respond = io.respond;
     assert.deepEqual(JSON.parse((await json.run('list --json')).stdout), {
-      items: [{ id: 's1', metadata: metadataJson }],
+      items: [{ id: 's1', db: 0, key: 's1', metadata: metadataJson }],
       cursor: 'next',
     });
   });
@@ -298,7 +298,7 @@ describe('list', () => {
     const json = new FakeIo();
     json.respond = io.respond;
     assert.deepEqual(JSON.parse((await json.run('list --data --json')).stdout), {
-      items: [{ id: 's1', data: { cart: [1] }, metadata: metadataJson }],
+      items: [{ id: 's1', db: 0, key: 's1', data: { cart: [1] }, metadata: metadataJson }],
       cursor: null,
     });
   });

@@ -180,6 +180,7 @@ describe('bulk deletion', () => {
     assert.deepEqual(JSON.parse(stdout), { deleted: 1_500 });
     assert.equal(stderr, 'deleted 1500 so far\n');
     const one = new FakeIo();
+    one.respond = () => ({ items: [], cursor: null, count: 0 });
     assert.deepEqual(JSON.parse((await one.run('delete --user ann --json')).stdout), { deleted: 0 });
     assert.deepEqual(one.deletions, [{ user: 'ann' }]);
   });
@@ -187,7 +188,10 @@ describe('bulk deletion', () => {
   for (const line of [
     'delete',
     'delete a --user u',
-    'delete --user u --prefix p',
+    'delete --db 5',
+    'delete --idle-for 1h',
+    'delete --db 5 --prefix \\u00105:',
+    'delete --tag a --tag b',
     'delete --prefix=',
     'delete --user=',
   ]) {

@@ -10,7 +10,7 @@ export {
   parseRequestId,
 } from './identity/identity.ts';
 export { Operations } from './operations/operations.ts';
-export { nodeListOption, proxyOption, type RelayOptions, senderOption } from './options.ts';
+export { nodeListOption, proxyOption, type RelayOptions, senderOption, toolOption } from './options.ts';
 export type { ResponseDecoder } from './requests/open-request.ts';
 export { GracefulAbort } from './requests/signal-watch.ts';
 export { type Environment, environmentOption } from './runtime/environment.ts';

@@ -65,6 +65,9 @@ export interface RequestOptions {
  */
 export const proxyOption = Symbol('proxy');
 
+/** The key of the option that names an operator's tool, whose deletions nodes audit. It is not part of the public API. */
+export const toolOption = Symbol('tool');
+
 /** The key of the option that names the clients of a proxy's write. It is not part of the public API. */
 export const senderOption = Symbol('sender');
 
@@ -77,6 +80,7 @@ export const nodeListOption = Symbol('node list');
 
 export interface Settings {
   readonly proxy?: Extensions | undefined;
+  readonly tool?: string | undefined;
   readonly environment: Environment;
   readonly nodes: NodeList;
   readonly timeoutMs: number | undefined;
@@ -97,6 +101,7 @@ export function settingsOf(options: ClientOptions): Settings {
   const given: Partial<ClientOptions> & {
     [environmentOption]?: Environment;
     [proxyOption]?: Extensions;
+    [toolOption]?: string;
     [nodeListOption]?: NodeList;
   } = Object(options);
   const { timeoutMs, token, inFlightMax = 1_024, leaderWrites = true } = given;
@@ -109,6 +114,7 @@ export function settingsOf(options: ClientOptions): Settings {
   return {
     environment,
     proxy: given[proxyOption],
+    tool: given[toolOption],
     nodes: given[nodeListOption] ?? new NodeList(nodes, given.spread === true ? environment.random : undefined),
     timeoutMs,
     token: credentialSource(token),

@@ -14,6 +14,13 @@ export interface Principal {
   readonly address: string;
   /** The node has no quorum to confirm the token, and allows it only stale reads by ID. */
   readonly isUnconfirmed?: true;
+  /** Set if the caller has announced itself as an operator's tool. All of its deletions are then audited. */
+  readonly tool?: string;
+}
+
+/** Notes the tool that a caller has announced. Anything but a short name is ignored, because it would be logged. */
+export function withTool(principal: Principal, tool: unknown): Principal {
+  return typeof tool === 'string' && /^[a-z][a-z0-9-]{0,31}$/.test(tool) ? { ...principal, tool } : principal;
 }
 
 export function rootPrincipal(address: string): Principal {

@@ -5,8 +5,9 @@ import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import type { Io } from '../io.ts';
 import { type Cell, text } from '../output.ts';
 import { integerOption } from '../parse.ts';
+import { type DatabaseOptions, databaseOption, idOf } from '../session-ids.ts';
 
-interface CollectionOptions extends ClusterOptions {
+interface CollectionOptions extends ClusterOptions, DatabaseOptions {
   readonly offset: number;
   readonly limit: number;
   readonly stale?: true;
@@ -14,12 +15,14 @@ interface CollectionOptions extends ClusterOptions {
 
 export function collectionCommand(io: Io): Command {
   return clusterCommand(io, 'collection')
-    .description('Prints one page of a hash, set, list, sorted set or stream. Does not count as an access.')
+    .description('Prints one page of a hash, set, list, sorted set or stream. Counts as an access.')
     .argument('<id>', 'session id')
+    .addOption(databaseOption())
     .option('--offset <n>', 'number of members to skip', integerOption('--offset', 0, Number.MAX_SAFE_INTEGER), 0)
     .option('--limit <n>', 'maximum number of members per page', integerOption('--limit', 1, limits.listLimitMax), 50)
     .option('--stale', "read the node's local copy without a quorum; faster, but possibly stale")
-    .action(async (id: string, options: CollectionOptions) => {
+    .action(async (given: string, options: CollectionOptions) => {
+      const id = idOf(given, options);
       const { offset, limit, stale = false } = options;
       const query = { type: 'read-members', id, offset, limit, stale } as const;
       checkQuery(query);

@@ -1,90 +1,101 @@
-/** `delete ID...`, `--user U` or `--prefix P`: removes sessions. */
+/** `delete ID...`, or `delete` with the conditions of `count`: removes sessions. */
+import { Selection } from '@holdfast/api-json';
 import { checkCommand, checkQuery, type ListFilter, limits } from '@holdfast/protocol';
-import type { Command } from 'commander';
-import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
-import type { Io, SessionClient } from '../io.ts';
+import type { Command, Option } from 'commander';
+import { audited, type WriteOptions, warnAfterResult, withClient, writeCommand, writeOptions } from '../command.ts';
+import {
+  databasesOf,
+  type FilterOptions,
+  filterByCluster,
+  filterOf,
+  otherDatabaseWarnings,
+  withFilterOptions,
+} from '../filter-options.ts';
+import type { Io } from '../io.ts';
+import { missedSessionWarnings, usesLoginRecords } from '../missed-sessions.ts';
 import type { Output } from '../output.ts';
 import { usageError } from '../parse.ts';
+import { idOf } from '../session-ids.ts';
 
-interface DeleteOptions extends WriteOptions {
-  readonly user?: string;
-  readonly prefix?: string;
-}
+type DeleteOptions = WriteOptions & FilterOptions;
 
 export function deleteCommand(io: Io): Command {
-  return writeCommand(io, 'delete')
+  const command = writeCommand(io, 'delete')
     .description(
-      `Deletes sessions by id, user or prefix. Accepts up to ${limits.idsPerCommandMax} ids and deletes them atomically unless their data exceeds 4 MiB. Ids that do not exist are ignored.`,
+      `Deletes sessions by id, or those that meet all conditions, which count takes too. With --user, it logs a user out everywhere. Accepts up to ${limits.idsPerCommandMax} ids and deletes them atomically unless their data exceeds 4 MiB. Ids that do not exist are ignored.`,
     )
-    .argument('[id...]', 'session ids')
-    .option('--user <user>', 'delete all sessions of this user (log out everywhere)', once('--user'))
-    .option('--prefix <prefix>', 'delete all sessions with this id prefix', once('--prefix'))
-    .action(async (ids: readonly string[], options: DeleteOptions) => {
-      const { user, prefix } = options;
-      if ([ids.length > 0, user !== undefined, prefix !== undefined].filter(Boolean).length !== 1) {
-        throw usageError(
-          'delete requires exactly one way to select sessions',
-          'specify either ids, --user or --prefix',
-        );
-      }
-      if (user === undefined && prefix === undefined) await deleteIds(io, ids, options);
-      else await deleteMany(io, options);
-    });
+    .argument('[id...]', 'session ids');
+  return withFilterOptions(command, once).action(async (ids: readonly string[], options: DeleteOptions) => {
+    const filter = filterOf(options, 0);
+    if (ids.length > 0 === Object.keys(filter).length > 0) {
+      throw usageError(
+        'delete requires exactly one way to select sessions',
+        'specify either ids, or conditions such as --user and --prefix',
+      );
+    }
+    if (ids.length > 0) await deleteIds(io, ids, audited(options));
+    else await deleteMany(io, filter, audited(options));
+  });
 }
 
 /** Rejects a repeated flag, whose last value would otherwise silently win. */
-function once(flag: string): (value: string, previous: string | undefined) => string {
-  return (value, previous) => {
-    if (previous === undefined) return value;
-    throw usageError(`${flag} is given twice`, 'run delete once for each value');
-  };
+function once(option: Option): Option {
+  const { parseArg, long } = option;
+  return option.argParser((value: string, previous: unknown) => {
+    if (previous !== undefined) throw usageError(`${long} is given twice`, 'run delete once for each value');
+    return parseArg === undefined ? value : parseArg(value, previous);
+  });
 }
 
-async function deleteIds(io: Io, ids: readonly string[], options: DeleteOptions): Promise<void> {
-  const command = { type: 'delete', ids } as const;
-  checkCommand(command);
+async function deleteIds(io: Io, given: readonly string[], options: DeleteOptions): Promise<void> {
+  const ids = given.map((id) => idOf(id, options));
+  checkCommand({ type: 'delete', ids });
   await withClient(io, options, async (client, output) => {
     const deleted = await client.delete(ids, writeOptions(options));
     print(output, deleted, ` of ${ids.length}`);
   });
 }
 
-async function deleteMany(io: Io, options: DeleteOptions): Promise<void> {
-  const { user, prefix, requestId } = options;
+function checkConditions(filter: ListFilter, { requestId, db }: DeleteOptions): void {
   if (requestId !== undefined) {
     throw usageError(
       '--request-id retries a single request, but this deletion may need several',
       'run delete again without --request-id; it is safe to repeat',
     );
   }
-  if (prefix === '')
+  if (filter.prefix === '')
     throw usageError('the prefix is empty, which matches every session', 'specify at least one character');
-  const filter: ListFilter = user === undefined ? { prefix: prefix ?? '' } : { user };
+  if ((filter.prefix ?? filter.user ?? filter.tag ?? db) === undefined) {
+    throw usageError(
+      'these conditions match keys of every kind in every database, including queues and locks',
+      'add --prefix, --user, --tag or --db',
+    );
+  }
   checkQuery({ type: 'count', filter });
+}
+
+async function deleteMany(io: Io, given: ListFilter, options: DeleteOptions): Promise<void> {
+  checkConditions(given, options);
+  const { user, prefix } = given;
+  const databases = databasesOf(options);
   await withClient(io, options, async (client, output) => {
+    const filter = await filterByCluster(io, client, options);
+    const byUser = user === undefined ? undefined : { user, prefix, databases };
+    const hasRecords = byUser !== undefined && (await usesLoginRecords(client, byUser));
     let steps = 0;
     const onProgress = (deleted: number) => {
       steps += 1;
       // Sessions are deleted in batches, and a single batch needs no progress line.
       if (steps > 1) output.hint(`deleted ${deleted} so far`);
     };
-    const deleted =
-      user === undefined
-        ? await client.deleteMatching(filter, { onProgress })
-        : await client.deleteByUser(user, { onProgress });
+    const deleted = await new Selection(client, filter, databases).delete({ onProgress });
     print(output, deleted, '');
-    if (user !== undefined && deleted === 0 && !output.json && (await hasSessionsWithoutUser(client)))
-      output.hint(
-        'some sessions have no user: if the application does not set users, this user may still be logged in. The recipes set the account ID, and not the login name. See docs/using/redis-users.md',
-      );
+    const warnings =
+      byUser === undefined
+        ? await otherDatabaseWarnings(client, filter, options)
+        : await missedSessionWarnings(client, byUser, deleted, hasRecords);
+    warnAfterResult(io, options, warnings);
   });
-}
-
-/** Judges by one page of the sessions that the token may see. False if that cannot be read quickly. */
-async function hasSessionsWithoutUser(client: SessionClient): Promise<boolean> {
-  const query = { type: 'list', filter: {}, limit: 1_000, cursor: null } as const;
-  const page = await client.execute<'list'>(query, { timeoutMs: 2_000 }).catch(() => undefined);
-  return page?.items.some(({ metadata }) => metadata.user === null) === true;
 }
 
 function print(output: Output, deleted: number, ofHowMany: string): void {

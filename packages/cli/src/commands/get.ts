@@ -4,9 +4,10 @@ import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import type { Io } from '../io.ts';
 import { printMetadata } from '../metadata.ts';
+import { type DatabaseOptions, databaseOption, idOf } from '../session-ids.ts';
 import { printSession, rawOption } from '../session-output.ts';
 
-interface GetOptions extends ClusterOptions {
+interface GetOptions extends ClusterOptions, DatabaseOptions {
   readonly stale?: true;
   readonly raw?: true;
 }
@@ -17,9 +18,11 @@ export function getCommand(io: Io): Command {
       'Prints the data of a session. By default the read is linearizable: it reflects every acknowledged write.',
     )
     .argument('<id>', 'session id')
+    .addOption(databaseOption())
     .option('--stale', "read the node's local copy without a quorum; faster, but possibly stale")
     .addOption(rawOption())
-    .action(async (id: string, options: GetOptions) => {
+    .action(async (given: string, options: GetOptions) => {
+      const id = idOf(given, options);
       const query = { type: 'get', id, stale: options.stale === true } as const;
       checkQuery(query);
       await withClient(io, options, async (client, output) => {
@@ -33,7 +36,9 @@ export function metaCommand(io: Io): Command {
   return clusterCommand(io, 'meta')
     .description('Prints the metadata of a session. Does not count as an access.')
     .argument('<id>', 'session id')
-    .action(async (id: string, options: ClusterOptions) => {
+    .addOption(databaseOption())
+    .action(async (given: string, options: ClusterOptions & DatabaseOptions) => {
+      const id = idOf(given, options);
       const query = { type: 'meta', id, stale: false } as const;
       checkQuery(query);
       await withClient(io, options, async (client, output) => {

@@ -1,19 +1,21 @@
 /** The commands `list` and `count`. */
 
-import { hasTimes, inLogTime, itemDocument, toJson } from '@holdfast/api-json';
-import { checkQuery, decodeStored, type ListFilter, type ListItem, limits } from '@holdfast/protocol';
+import { itemDocument, locate, Selection, toJson } from '@holdfast/api-json';
+import { checkQuery, decodeStored, type ListItem, limits } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
-import type { Io, SessionClient } from '../io.ts';
-import { size, text } from '../output.ts';
-import { definedOf, durationOption, integerOption, sizeOption, timeOption } from '../parse.ts';
-
-interface FilterOptions extends ClusterOptions, Omit<ListFilter, 'sizeBytesMin' | 'sizeBytesMax'> {
-  readonly expiringIn?: number;
-  readonly idleFor?: number;
-  readonly minSize?: number;
-  readonly maxSize?: number;
-}
+import { clusterCommand, warnAfterResult, withClient } from '../command.ts';
+import {
+  databasesOf,
+  type FilterOptions,
+  filterByCluster,
+  filterOf,
+  otherDatabaseWarnings,
+  withFilterOptions,
+} from '../filter-options.ts';
+import type { Io } from '../io.ts';
+import { type Output, size, text } from '../output.ts';
+import { integerOption } from '../parse.ts';
+import { idCell } from '../session-ids.ts';
 
 interface ListOptions extends FilterOptions {
   readonly limit: number;
@@ -21,124 +23,77 @@ interface ListOptions extends FilterOptions {
   readonly data?: true;
 }
 
-function filtered(command: Command): Command {
-  for (const [name, what] of [
-    ['created', 'created'],
-    ['accessed', 'last accessed'],
-    ['expires', 'expiring'],
-  ]) {
-    for (const side of ['before', 'after']) {
-      const flag = `--${name}-${side}`;
-      command.option(`${flag} <time>`, `${what} ${side} this time (2026-11-23T06:20:00Z)`, timeOption(flag));
-    }
-  }
-  return command
-    .option('--prefix <prefix>', 'with this id prefix')
-    .option('--user <user>', 'belonging to this user')
-    .option('--tag <tag>', 'with this tag')
-    .option('--expiring-in <duration>', 'expiring within this time', durationOption('--expiring-in', 0))
-    .option('--idle-for <duration>', 'not accessed for this long', durationOption('--idle-for', 0))
-    .option('--min-size <size>', 'minimum size in bytes (10k, 1M)', sizeOption('--min-size'))
-    .option('--max-size <size>', 'maximum size in bytes', sizeOption('--max-size'))
-    .option('--shard <n>', 'in this shard', integerOption('--shard', 0, 65_535));
-}
-
-/**
- * Builds the filter, converting durations to times by the cluster's clock, because the local clock may be wrong by
- * hours. The client learns the cluster's time from its first response.
- */
-async function filterByCluster(io: Io, client: SessionClient, options: FilterOptions): Promise<ListFilter> {
-  if (options.expiringIn === undefined && options.idleFor === undefined && !hasTimes(options))
-    return filterOf(options, 0);
-  if (client.clusterNowMs() === undefined) await client.execute<'status'>({ type: 'status' });
-  return filterOf(inLogTime(options, client.wallOffsetMs()), client.clusterNowMs() ?? io.nowMs());
-}
-
-function filterOf(options: FilterOptions, nowMs: number): ListFilter {
-  const earliest = (...times: (number | undefined)[]): number | undefined => {
-    const given = times.filter((time) => time !== undefined);
-    return given.length === 0 ? undefined : Math.min(...given);
-  };
-  const expiringBefore = options.expiringIn === undefined ? undefined : nowMs + options.expiringIn;
-  const idleBefore = options.idleFor === undefined ? undefined : Math.max(0, nowMs - options.idleFor);
-  return definedOf({
-    prefix: options.prefix,
-    user: options.user,
-    tag: options.tag,
-    shard: options.shard,
-    sizeBytesMin: options.minSize,
-    sizeBytesMax: options.maxSize,
-    createdBefore: options.createdBefore,
-    createdAfter: options.createdAfter,
-    accessedBefore: earliest(options.accessedBefore, idleBefore),
-    accessedAfter: options.accessedAfter,
-    expiresBefore: earliest(options.expiresBefore, expiringBefore),
-    expiresAfter: options.expiresAfter,
-  });
+interface CountOptions extends FilterOptions {
+  readonly distinctUsers?: true;
 }
 
 export function listCommand(io: Io): Command {
-  return filtered(clusterCommand(io, 'list'))
+  return withFilterOptions(clusterCommand(io, 'list'))
     .description('Lists the sessions that meet all conditions, in no particular order.')
     .option('--limit <n>', 'maximum number of sessions per page', integerOption('--limit', 1, limits.listLimitMax), 50)
     .option('--cursor <cursor>', 'continue from the cursor of the previous page')
     .option('--data', 'include the data of each session; does not count as an access')
     .action(async (options: ListOptions) => {
-      const query = {
-        type: 'list',
-        filter: filterOf(options, 0),
-        limit: options.limit,
-        cursor: options.cursor ?? null,
-        withData: options.data === true,
-      } as const;
-      checkQuery(query);
+      const request = { limit: options.limit, cursor: options.cursor ?? null, withData: options.data === true };
+      checkQuery({ type: 'list', filter: filterOf(options, 0), ...request });
       await withClient(io, options, async (client, output) => {
-        const { items, cursor } = await client.execute<'list'>({
-          ...query,
-          filter: await filterByCluster(io, client, options),
-        });
-        if (output.json) {
-          output.document({
-            items: items.map((item) => ({ ...itemDocument(item, output.wallOffsetMs), ...dataDocument(item) })),
-            cursor,
-          });
-          return;
-        }
-        output.table(
-          ['ID', 'REVISION', 'SIZE', 'USER', 'TAGS', 'LAST ACCESS', 'EXPIRES', ...(query.withData ? ['DATA'] : [])],
-          items.map(({ id, data, metadata }) => [
-            text(id),
-            text(metadata.revision),
-            size(metadata.sizeBytes),
-            text(metadata.user),
-            text(metadata.tags.length === 0 ? null : metadata.tags.join(',')),
-            output.logTime(metadata.lastAccessedAt),
-            output.logTime(metadata.expiresAt),
-            ...(data === null ? [] : [text(JSON.stringify(toJson(decodeStored(data))))]),
-          ]),
-        );
-        if (cursor !== null) output.hint(`more: repeat with --cursor ${cursor}`);
+        const filter = await filterByCluster(io, client, options);
+        const { items, cursor } = await new Selection(client, filter, databasesOf(options)).list(request);
+        if (output.json) output.document({ items: items.map((item) => documentOf(item, output)), cursor });
+        else printTable(output, items, options);
+        if (cursor !== null && !output.json) output.hint(`more: repeat with --cursor ${cursor}`);
+        if (items.length === 0) warnAfterResult(io, options, await otherDatabaseWarnings(client, filter, options));
       });
     });
 }
 
-function dataDocument({ data }: ListItem): { readonly data?: unknown } {
-  return data === null ? {} : { data: toJson(decodeStored(data)) };
+function documentOf(item: ListItem, { wallOffsetMs }: Output): object {
+  const data = item.data === null ? {} : { data: toJson(decodeStored(item.data)) };
+  return { id: item.id, ...locate(item.id), ...itemDocument(item, wallOffsetMs), ...data };
+}
+
+function printTable(output: Output, items: readonly ListItem[], options: ListOptions): void {
+  output.table(
+    ['ID', 'REVISION', 'SIZE', 'USER', 'TAGS', 'LAST ACCESS', 'EXPIRES', ...(options.data ? ['DATA'] : [])],
+    items.map(({ id, data, metadata }) => [
+      idCell(id, options),
+      text(metadata.revision),
+      size(metadata.sizeBytes),
+      text(metadata.user),
+      text(metadata.tags.length === 0 ? null : metadata.tags.join(',')),
+      output.logTime(metadata.lastAccessedAt),
+      output.logTime(metadata.expiresAt),
+      ...(data === null ? [] : [text(JSON.stringify(toJson(decodeStored(data))))]),
+    ]),
+  );
 }
 
 export function countCommand(io: Io): Command {
-  return filtered(clusterCommand(io, 'count'))
+  return withFilterOptions(clusterCommand(io, 'count'))
     .description('Counts the sessions that meet all conditions, or all sessions if there is no condition.')
-    .action(async (options: FilterOptions) => {
-      const query = { type: 'count', filter: filterOf(options, 0) } as const;
-      checkQuery(query);
+    .option('--distinct-users', 'count the users of these sessions instead; reads the metadata of them all')
+    .action(async (options: CountOptions) => {
+      checkQuery({ type: 'count', filter: filterOf(options, 0) });
       await withClient(io, options, async (client, output) => {
-        const { count } = await client.execute<'count'>({
-          ...query,
-          filter: await filterByCluster(io, client, options),
-        });
-        if (output.json) output.document({ count });
-        else output.line(`${count}`);
+        const filter = await filterByCluster(io, client, options);
+        const selection = new Selection(client, filter, databasesOf(options));
+        const totals = options.distinctUsers ? await countUsers(selection) : { count: await selection.count() };
+        if (output.json) output.document(totals);
+        else output.line(`${'users' in totals ? totals.users : totals.count}`);
+        if ('users' in totals && totals.withoutUser > 0 && !output.json)
+          output.hint(`sessions without a user: ${totals.withoutUser} of ${totals.count}`);
+        if (totals.count === 0) warnAfterResult(io, options, await otherDatabaseWarnings(client, filter, options));
       });
     });
+}
+
+async function countUsers(selection: Selection): Promise<Record<'count' | 'users' | 'withoutUser', number>> {
+  const users = new Set<string>();
+  let [count, withoutUser] = [0, 0];
+  for await (const { metadata } of selection.items()) {
+    count += 1;
+    if (metadata.user === null) withoutUser += 1;
+    else users.add(metadata.user);
+  }
+  return { count, users: users.size, withoutUser };
 }

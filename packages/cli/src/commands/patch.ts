@@ -8,9 +8,10 @@ import type { Io } from '../io.ts';
 import { printChange } from '../metadata.ts';
 import { text } from '../output.ts';
 import { collect, definedOf, durationOption, integerOption, usageError } from '../parse.ts';
+import { type DatabaseOptions, databaseOption, idOf } from '../session-ids.ts';
 import { readValue } from '../value-input.ts';
 
-interface FieldOptions extends WriteOptions {
+interface FieldOptions extends WriteOptions, DatabaseOptions {
   readonly unset?: readonly string[];
 }
 interface PatchOptions extends FieldOptions {
@@ -27,7 +28,8 @@ export function patchCommand(io: Io): Command {
   return fieldCommand(io, 'patch')
     .description('Sets top-level fields of a session from a JSON object. Other fields and the expiry are unchanged.')
     .option('--if-revision <n>', 'only if the session is at this revision', revisionOption('--if-revision'))
-    .action(async (id: string, value: string | undefined, options: PatchOptions) => {
+    .action(async (given: string, value: string | undefined, options: PatchOptions) => {
+      const id = idOf(given, options);
       const set = await readFields(io, value, options);
       const command = commandOfPatch(id, { set, unset: options.unset ?? [] }, options.ifRevision);
       await sendWrite(io, options, command, (output, metadata) => printChange(output, 'patched', id, metadata));
@@ -52,7 +54,8 @@ export function saveCommand(io: Io): Command {
       "maximum lifetime, measured from the session's creation",
       durationOption('--lifetime', 1),
     )
-    .action(async (id: string, value: string | undefined, options: SaveOptions) => {
+    .action(async (given: string, value: string | undefined, options: SaveOptions) => {
+      const id = idOf(given, options);
       const set = await readFields(io, value, options);
       const { baseRevision, conflict, ttl, lifetime } = options;
       const ends = definedOf({ ttlMs: ttl, lifetimeMs: lifetime });
@@ -80,6 +83,7 @@ export function saveCommand(io: Io): Command {
 function fieldCommand(io: Io, name: string): Command {
   return writeCommand(io, name)
     .argument('<id>', 'session id')
+    .addOption(databaseOption())
     .addArgument(new Argument('[fields]', 'a JSON object, @FILE, or - for standard input (the default when piped)'))
     .option('--unset <field>', 'remove this field (repeatable)', collect);
 }

@@ -1,16 +1,16 @@
 /** `set-user ID [USER]`: ties a stored session to a user, or clears its user. */
-import { checkCommand, prefixOf, RequestError } from '@holdfast/protocol';
+import { checkCommand, databaseOf, prefixOf, RequestError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type WriteOptions, withClient, writeCommand, writeOptions } from '../command.ts';
 import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
-import { integerOption, usageError } from '../parse.ts';
+import { usageError } from '../parse.ts';
 import { failWithRelease } from '../policies/requests.ts';
+import { type DatabaseOptions, databaseOption, idOf } from '../session-ids.ts';
 import { type UserLimitOptions, userLimitOf, withUserLimitOptions } from '../user-limit-options.ts';
 
-interface SetUserOptions extends WriteOptions, UserLimitOptions {
+interface SetUserOptions extends WriteOptions, UserLimitOptions, DatabaseOptions {
   readonly clear?: true;
-  readonly db?: number;
 }
 
 export function setUserCommand(io: Io): Command {
@@ -21,7 +21,7 @@ export function setUserCommand(io: Io): Command {
     .argument('<id>', 'session id or Redis key')
     .argument('[user]', 'user who owns the session')
     .option('--clear', 'remove the user instead')
-    .option('--db <n>', 'Redis database of the key (default 0)', integerOption('--db', 0, 15));
+    .addOption(databaseOption());
   return withUserLimitOptions(command).action((id: string, user: string | undefined, options: SetUserOptions) =>
     setUser(io, id, user ?? null, options),
   );
@@ -30,10 +30,12 @@ export function setUserCommand(io: Io): Command {
 function setUser(io: Io, id: string, user: string | null, options: SetUserOptions): Promise<void> {
   if ((user === null) !== (options.clear === true))
     throw usageError('set-user requires either a user or --clear', 'specify exactly one of them');
-  const { db = 0 } = options;
+  const wholeId = idOf(id, options);
+  const db = databaseOf(wholeId) || 0;
   const limit = userLimitOf(options);
-  const userLimit = limit === undefined ? null : { ...limit, prefix: prefixOf(db) + (limit.prefix ?? '') };
-  const command = { type: 'set-user', id: prefixOf(db) + id, user, userLimit } as const;
+  const userLimit =
+    limit === undefined ? null : { ...limit, prefix: limit.prefix ? idOf(limit.prefix, { db }) : prefixOf(db) };
+  const command = { type: 'set-user', id: wholeId, user, userLimit } as const;
   checkCommand(command);
   return withClient(io, options, async (client, output) => {
     const { outcome } = await client.execute<'set-user'>(command, writeOptions(options)).catch(failWithRelease);

@@ -5,10 +5,11 @@ import { type WriteOptions, withClient, writeCommand, writeOptions } from '../co
 import type { Io } from '../io.ts';
 import { printChange } from '../metadata.ts';
 import { collect, definedOf, durationOption, integerOption } from '../parse.ts';
+import { type DatabaseOptions, databaseOption, idOf } from '../session-ids.ts';
 import { type UserLimitOptions, userLimitOf, withUserLimitOptions } from '../user-limit-options.ts';
 import { readValue } from '../value-input.ts';
 
-interface StoreOptions extends WriteOptions, UserLimitOptions {
+interface StoreOptions extends WriteOptions, UserLimitOptions, DatabaseOptions {
   readonly ttl?: number;
   readonly lifetime?: number;
   readonly user?: string;
@@ -25,6 +26,7 @@ export function storeCommand(io: Io): Command {
       `Creates or replaces a session. Its user, tags and time to live are also replaced, or cleared if omitted; use --keep-ttl to keep them. Under a policy, a string keeps the user. Limits: id ${limits.idBytesMax} bytes, value 8 MiB, ${limits.tagsMax} tags of ${limits.tagBytesMax} bytes.`,
     )
     .argument('<id>', 'session id')
+    .addOption(databaseOption())
     .addArgument(new Argument('[value]', 'JSON, @FILE, or - for standard input (the default when piped)'))
     .option('--ttl <duration>', 'expire this long after the last store or touch', durationOption('--ttl', 1))
     .option(
@@ -50,9 +52,11 @@ export function storeCommand(io: Io): Command {
       ]),
     )
     .option('--raw', 'store raw bytes instead of parsing JSON')
-    .action(async (id: string, value: string | undefined, options: StoreOptions) => {
+    .action(async (given: string, value: string | undefined, options: StoreOptions) => {
+      const id = idOf(given, options);
       const { ttl: ttlMs, lifetime: lifetimeMs, user, tag: tags, ifAbsent, ifRevision, keepTtl } = options;
-      const userLimit = userLimitOf(options);
+      const limit = userLimitOf(options);
+      const userLimit = limit?.prefix ? { ...limit, prefix: idOf(limit.prefix, options) } : limit;
       const settings = definedOf({ ttlMs, lifetimeMs, user, tags, userLimit, ifAbsent, ifRevision, keepTtl });
       const command = commandOfStore(id, new Uint8Array(), settings);
       // Validate the options first, so that an invalid command fails before reading input or connecting.

@@ -1,10 +1,11 @@
 /** `take ID`: reads and deletes one session. */
 import type { Command } from 'commander';
-import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
+import { audited, sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import type { Io } from '../io.ts';
+import { type DatabaseOptions, databaseOption, idOf } from '../session-ids.ts';
 import { printSession, rawOption } from '../session-output.ts';
 
-interface TakeOptions extends WriteOptions {
+interface TakeOptions extends WriteOptions, DatabaseOptions {
   readonly raw?: true;
 }
 
@@ -14,10 +15,12 @@ export function takeCommand(io: Io): Command {
       'Atomically reads and deletes a session, and prints its data. Only one of several concurrent callers receives it.',
     )
     .argument('<id>', 'session id')
+    .addOption(databaseOption())
     .addOption(rawOption())
-    .action(async (id: string, options: TakeOptions) => {
+    .action(async (given: string, options: TakeOptions) => {
+      const id = idOf(given, options);
       const command = { type: 'take', id } as const;
-      await sendWrite(io, options, command, (output, session, client) =>
+      await sendWrite(io, audited(options), command, (output, session, client) =>
         printSession(output, session, client.decodeValue(session.data), options.raw === true),
       );
     });

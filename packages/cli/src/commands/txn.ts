@@ -3,7 +3,7 @@
 import { readTransaction, txnDocument } from '@holdfast/api-json';
 import { txnCommand as commandOfTxn } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { sendWrite, type WriteOptions, writeCommand } from '../command.ts';
+import { audited, sendWrite, type WriteOptions, writeCommand } from '../command.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import type { Io } from '../io.ts';
 import { readValue } from '../value-input.ts';
@@ -34,7 +34,7 @@ with 4 if a guard failed.
     .action(async (options: TxnOptions) => {
       const document = await readValue(io, options.file === '-' ? '-' : `@${options.file}`, { json: options.json });
       const command = commandOfTxn(readTransaction(document));
-      await sendWrite(io, options, command, (output, response) => {
+      await sendWrite(io, audited(options), command, (output, response) => {
         output.document(txnDocument(command, response, output.wallOffsetMs));
         if (!response.succeeded) throw new ExitWith(exitCodes.conflict);
       });

@@ -1,17 +1,27 @@
 /** `watch`: streams session events until it is stopped. */
 
 import { eventDocument } from '@holdfast/api-json';
-import { checkQuery, describe, formatCursor, isRequestError, parseCursor } from '@holdfast/protocol';
+import {
+  checkQuery,
+  describe,
+  formatCursor,
+  isInOtherDatabase,
+  isRequestError,
+  parseCursor,
+  prefixOf,
+} from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
+import { escapeUnicodeControls } from '../format.ts';
 import type { Io, SessionClient } from '../io.ts';
 import { Output } from '../output.ts';
 import { definedOf, integerOption, usageError } from '../parse.ts';
+import { type DatabaseOptions, databaseOption, idOf } from '../session-ids.ts';
 
 const WALL_OFFSET_EVERY_MS = 1_000;
 
-interface WatchFlags extends ClusterOptions {
+interface WatchFlags extends ClusterOptions, DatabaseOptions {
   readonly prefix?: string;
   readonly user?: string;
   readonly id?: string;
@@ -33,6 +43,7 @@ export function watchCommand(io: Io): Command {
     .option('--prefix <prefix>', 'only sessions with this id prefix')
     .option('--user <user>', 'only sessions of this user')
     .option('--id <id>', 'only this session')
+    .addOption(databaseOption('only sessions in this Redis database'))
     .option('--touches', 'include touches')
     .option(
       '--from-revision <n>',
@@ -45,7 +56,9 @@ export function watchCommand(io: Io): Command {
         .conflicts('fromRevision'),
     )
     .action(async (flags: WatchFlags) => {
-      const { prefix, user, id, touches, fromRevision, from } = flags;
+      const { db, user, touches, fromRevision, from } = flags;
+      const id = flags.id && idOf(flags.id, flags);
+      const prefix = flags.prefix ? idOf(flags.prefix, flags) : db ? prefixOf(db) : flags.prefix;
       const filter = definedOf({ prefix, user, id, touches });
       checkQuery({ type: 'watch', from: null, filter, waitMs: 0 });
       const output = new Output(io, true);
@@ -63,7 +76,8 @@ export function watchCommand(io: Io): Command {
           output.hint(`watching from revision ${await watch.begin()}`);
           const wallOffsetMs = currentWallOffset(io, client);
           for await (const event of watch) {
-            output.line(JSON.stringify(eventDocument(event, await wallOffsetMs())));
+            if (db === 0 && isInOtherDatabase(event.id)) continue;
+            output.line(escapeUnicodeControls(JSON.stringify(eventDocument(event, await wallOffsetMs()))));
             await io.stdout.caughtUp();
             if (io.stdout.isGone) return;
           }

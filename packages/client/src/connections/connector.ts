@@ -32,7 +32,7 @@ export interface ConnectorEvents extends ConnectionEvents {
   onRefused(failure: Failure, final: boolean): void;
 }
 
-export interface ConnectorOptions extends Pick<Settings, 'environment' | 'nodes' | 'token' | 'proxy'> {
+export interface ConnectorOptions extends Pick<Settings, 'environment' | 'nodes' | 'token' | 'proxy' | 'tool'> {
   readonly clusterId: string | undefined;
   readonly dialler: Dialler;
   /** The identity to announce on the next connection. */
@@ -280,7 +280,7 @@ export class Connector {
 
   /** Opens a connection, which the caller must adopt or close. */
   async dial(address: string, stopped: AbortSignal): Promise<Connection> {
-    const { environment, dialler, identity, token } = this.#options;
+    const { environment, dialler, identity, token, proxy, tool } = this.#options;
     const options = { environment, identity: identity(), clusterId: this.#clusterId, token, events: this.#events };
     const startedAtMs = this.#nowMs;
     try {
@@ -289,7 +289,7 @@ export class Connector {
           ...options,
           signal,
           epochs: this.nodes.epochs,
-          extensions: this.#options.proxy,
+          extensions: tool === undefined ? proxy : { tool },
         }),
       );
       this.#fence.admit(connection);

@@ -38,7 +38,7 @@ const PASSES_MAX = 20;
 /** The first passes delete a session only if it is unchanged since it was listed. Later passes may skip that check. */
 const GUARDED_PASSES = 2;
 /** Filter conditions that an ordinary save does not affect, so a session that was saved after listing still matches. */
-const labelConditions: readonly string[] = ['prefix', 'shard', 'user', 'tag'];
+const labelConditions: readonly string[] = ['prefix', 'shard', 'user', 'tag', 'createdBefore', 'createdAfter'];
 
 /**
  * Deletes sessions, in several commands if they hold more data than one may remove. `requestId` applies to the first

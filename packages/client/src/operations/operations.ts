@@ -215,7 +215,7 @@ export abstract class Operations {
 
   /**
    * Deletes all matching sessions in batches of up to 1,000. A session that changes concurrently is checked against the
-   * filter again. If the filter uses only `prefix`, `shard`, `user` or `tag`, a session that keeps changing is deleted
+   * filter again. If the filter uses only prefix, shard, user, tag or creation time, a session that keeps changing is deleted
    * if it matched when last checked. `{ user }` and `{ user, prefix }` are atomic for a user with up to 1,000 sessions.
    * `timeoutMs` applies to each batch.
    */

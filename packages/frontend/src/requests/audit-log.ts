@@ -1,6 +1,7 @@
 import type { Clock, Logger, Timer } from '@holdfast/base';
-import type { Operation, Request } from '@holdfast/protocol';
+import type { Answers, FailureCode, Operation, Request } from '@holdfast/protocol';
 import type { Principal } from '../principal.ts';
+import type { AuditedDeletion } from './audited-deletions.ts';
 
 const WINDOW_MS = 10_000;
 /** Limits on the refusals logged per window. The limit per token keeps one noisy client from hiding the others. */
@@ -32,7 +33,7 @@ const loggedFields: ReadonlySet<string> = new Set([
   'rotate',
 ]);
 
-/** Logs administrative actions and refusals to the node's log. Every record has the field `audit`. */
+/** Logs administrative actions, deletions and refusals to the node's log. Every record has the field `audit`. */
 export class AuditLog {
   readonly #clock: Clock;
   readonly #log: Logger;
@@ -64,7 +65,17 @@ export class AuditLog {
     this.action(principal, request.type, outcome, details.join(' '));
   }
 
-  /** Logs a deletion by filter. It can take thousands of requests, so each token gets one record per window. */
+  /** @param result the counts, or the code of a failure after which sessions may have been deleted */
+  deletion(principal: Principal, { action, user, db }: AuditedDeletion, result: Answers['delete'] | FailureCode): void {
+    const isDone = typeof result !== 'string';
+    const counts = isDone ? { deleted: result.deleted, more: result.left > 0 || undefined } : {};
+    const details = Object.entries({ user, db, ...counts, tool: principal.tool })
+      .filter(([, value]) => value !== undefined)
+      .map(([field, value]) => `${field}=${JSON.stringify(value)}`);
+    this.action(principal, action, isDone ? 'ok' : result, details.join(' '));
+  }
+
+  /** Logs the start of a deletion by filter. It can take thousands of requests, so each token gets one record per window. */
   deletionByFilter(principal: Principal): void {
     const nowMs = this.#clock.monotonicMs();
     for (const [name, loggedMs] of this.#deletionsMs) if (nowMs - loggedMs >= WINDOW_MS) this.#deletionsMs.delete(name);

@@ -15,6 +15,7 @@ import { accessOf, authorize, type ClientDefinition } from '../authorization/aut
 import { scopedIdentity } from '../authorization/scoped-identity.ts';
 import { type Confinement, confinementOf, scopedCommand } from '../authorization/scoped-users.ts';
 import type { Principal } from '../principal.ts';
+import { auditedDeletionOf } from './audited-deletions.ts';
 import type { ListenerWrite } from './outgoing-request.ts';
 import type { Submission } from './submission.ts';
 
@@ -71,6 +72,7 @@ export function admit<R extends Request>(submission: Submission, definition: Cli
   definition.check?.(request);
   const authorized = authorize(submission.principal, definition, request);
   if (accessOf(definition, request) === 'admin') submission.audited = request;
+  else if (definition.kind === 'write') submission.deletion = auditedDeletionOf(submission.principal, request);
   return authorized;
 }
 

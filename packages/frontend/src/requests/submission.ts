@@ -8,6 +8,7 @@ import {
   type Failure,
   isQueryCode,
   isShed,
+  mayBeApplied,
   type Operation,
   operationCodes,
   type ReplyTarget,
@@ -20,6 +21,7 @@ import {
 import { redact } from '../authorization/authorize.ts';
 import type { Principal } from '../principal.ts';
 import type { AuditLog } from './audit-log.ts';
+import { type AuditedDeletion, countsIn } from './audited-deletions.ts';
 import type { ProxyHandler } from './proxy-ports.ts';
 import type { MeteredRequest, Recorder, RecorderPorts, RequestDescription } from './recorder.ts';
 import { belongsInSlowLog, dataBytes, firstIdOf } from './slow-requests.ts';
@@ -39,6 +41,8 @@ export class Submission implements ReplyTarget, MeteredRequest {
   readonly startedAtMs: number;
   /** Set for an authorized administrative request. */
   audited: Request | undefined;
+  /** Set for an authorized deletion that the audit log records. */
+  deletion: AuditedDeletion | undefined;
   failureIn: ViewQuery['failureIn'];
   /** The number of client commands in the request. */
   commands = 1;
@@ -123,6 +127,7 @@ export class Submission implements ReplyTarget, MeteredRequest {
 
   reply(number: number, operation: Operation, response: object): void {
     if (this.start !== undefined) this.sentBytes = dataBytes(operation, response);
+    if (this.deletion !== undefined) this.#ports.audit.deletion(this.principal, this.deletion, countsIn(response));
     this.#end(this.failureIn?.(response));
     this.#target.reply(number, operation, redact(this.principal, operation, response));
   }
@@ -135,6 +140,8 @@ export class Submission implements ReplyTarget, MeteredRequest {
 
   fail(number: number, given: Failure): void {
     const failure = isQueryCode(this.#operationCode) ? given : expiredIfFenced(given, this.body);
+    if (this.deletion !== undefined && mayBeApplied(failure))
+      this.#ports.audit.deletion(this.principal, this.deletion, failure.code);
     this.#end(failure);
     this.#target.fail(number, failure);
   }

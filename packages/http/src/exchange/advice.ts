@@ -7,6 +7,8 @@ export interface Advice {
   readonly retryable: boolean;
   /** The ID with which to repeat the request. */
   readonly requestId?: string;
+  /** The role of the token that was refused. */
+  readonly role?: string;
 }
 
 interface FailedRequest {

@@ -7,9 +7,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { type Grant, type RequestService, Sender } from '@holdfast/frontend';
+import { type Grant, type RequestService, Sender, withTool } from '@holdfast/frontend';
 import { failureOf } from '@holdfast/protocol';
 import { type AccessPolicy, admit, refuseForeignPages } from './admission.ts';
+import { adviceFor } from './advice.ts';
 import { type Bodies, dropRest } from './body.ts';
 import { ClientBuffers } from './client-buffers.ts';
 import { whenEnded } from './ending.ts';
@@ -17,7 +18,7 @@ import { reconnectResponse } from './event-source.ts';
 import { failed, type HttpResponse, json, statusFor } from './http-response.ts';
 import { MeteredRequester } from './metered-requester.ts';
 import { queryOf } from './query.ts';
-import { refused } from './refusal.ts';
+import { Refusal, refused } from './refusal.ts';
 import type { Method } from './route.ts';
 import type { Router } from './router.ts';
 
@@ -86,7 +87,7 @@ async function dispatch(
     if (unverifiedResponse !== undefined && statusFor(error) === 503) return unverifiedResponse;
     throw error;
   }
-  const principal = grant?.principal;
+  const principal = grant && withTool(grant.principal, request.headers['holdfast-tool']);
   if (grant?.verifier !== undefined) {
     // Close the connection if its token is revoked. Otherwise an event stream or a slow upload would outlive the token.
     const unwatch = accessPolicy.authenticator.watch(grant, () => sender.disconnect(() => request.socket.destroy()));
@@ -121,8 +122,11 @@ async function dispatch(
     requester?.finish(receivedBytes, sentBytes, undefined);
     return result;
   } catch (error) {
-    requester?.finish(receivedBytes, 0, failureOf(error).code);
-    throw error;
+    const failure = failureOf(error);
+    requester?.finish(receivedBytes, 0, failure.code);
+    if (failure.code !== 'FORBIDDEN' || principal === undefined) throw error;
+    const advice = (error instanceof Refusal && error.advice) || adviceFor(failure);
+    throw new Refusal(statusFor(error), failure, { ...advice, role: principal.role });
   }
 }
 

@@ -81,6 +81,7 @@ export const schemas = {
       hint: text,
       retryable: boolean,
       'requestId?': text,
+      'role?': is(text, "With `FORBIDDEN`, the token's role"),
     }),
   }),
 } satisfies Readonly<Record<string, Schema>>;

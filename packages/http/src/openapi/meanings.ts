@@ -48,6 +48,7 @@ const meanings: ReadonlyMap<string, string> = new Map([
   ['results', 'Result of each executed operation'],
   // Filters, paging and statistics.
   ['prefix', 'Only sessions whose id starts with this prefix'],
+  ['db', 'Only sessions in this Redis database, in which `prefix` then applies'],
   ['shard', 'Only sessions in this shard'],
   ['sizeBytesMin', 'Minimum session size in bytes'],
   ['sizeBytesMax', 'Maximum session size in bytes'],

@@ -1,14 +1,34 @@
 /** API operations on several or all sessions. */
 
-import { inLogTime, itemDocument, toJson, txnDocument } from '@holdfast/api-json';
-import { checkQuery, decodeStored, invalid, type ListFilter, txnCommand, txnShapes } from '@holdfast/protocol';
+import { inLogTime, itemDocument, Selection, toJson, txnDocument } from '@holdfast/api-json';
+import type { Requester } from '@holdfast/frontend';
+import {
+  checkQuery,
+  DATABASES_MAX,
+  decodeStored,
+  excerpt,
+  invalid,
+  isInOtherDatabase,
+  type ListFilter,
+  txnCommand,
+  txnShapes,
+} from '@holdfast/protocol';
 import { fields, transaction } from '../api/content.ts';
 import { type Operation, operation } from '../api/operation.ts';
-import { flag, integer, text, time } from '../api/parameter.ts';
+import { flag, integer, type Parameter, text, time, type Values } from '../api/parameter.ts';
 import { json } from '../exchange/http-response.ts';
 import { wallOffsetOf } from './session-response.ts';
 
 const PATH = '/v1/sessions';
+const databases: Parameter<number | 'all'> = {
+  schema: { type: 'string', pattern: '^(all|[0-9]|1[0-5])$' },
+  read(given, name) {
+    const value = text.read(given, name);
+    if (value === 'all') return value;
+    if (/^\d{1,2}$/.test(value) && Number(value) < DATABASES_MAX) return Number(value);
+    throw invalid(`invalid value for ${name}: ${excerpt(value)}`, `specify 0 to ${DATABASES_MAX - 1}, or all`);
+  },
+};
 const filter = {
   prefix: text,
   user: text,
@@ -22,7 +42,16 @@ const filter = {
   accessedAfter: time,
   expiresBefore: time,
   expiresAfter: time,
-} satisfies Record<keyof ListFilter, unknown>;
+  db: databases,
+} satisfies Record<keyof ListFilter | 'db', unknown>;
+
+function selectionOf(requester: Requester, { db, ...given }: Values<typeof filter>): Selection {
+  checkQuery({ type: 'count', filter: given });
+  // A key prefix alone is searched in each database, but a scoped token may search only its own.
+  const isInEach = db === 'all' && given.user === undefined && given.prefix && !isInOtherDatabase(given.prefix);
+  const searched = isInEach ? (requester.principal.scope?.db ?? db) : db;
+  return new Selection(requester, inLogTime(given, wallOffsetOf(requester)), searched);
+}
 
 export const manySessions: readonly Operation[] = [
   operation({
@@ -32,13 +61,9 @@ export const manySessions: readonly Operation[] = [
     summary: 'Lists the sessions that match all filters, one page at a time',
     query: { ...filter, limit: integer, cursor: text, withData: flag },
     responses: { 'application/json': 'Page' },
-    async run({ requester, query: { limit, cursor = null, withData = false, ...filter }, options }) {
-      const page = await requester.list(inLogTime(filter, wallOffsetOf(requester)), {
-        ...(limit !== undefined && { limit }),
-        cursor,
-        withData,
-        ...options,
-      });
+    async run({ requester, query: { limit = 50, cursor = null, withData = false, ...filter }, options }) {
+      checkQuery({ type: 'list', filter: {}, limit, cursor });
+      const page = await selectionOf(requester, filter).list({ limit, cursor, withData }, options);
       const items = page.items.map(({ data, ...item }) => ({
         ...itemDocument(item, wallOffsetOf(requester)),
         ...(data !== null && { data: toJson(decodeStored(data)) }),
@@ -53,8 +78,7 @@ export const manySessions: readonly Operation[] = [
     summary: 'Counts the sessions that match all filters, or all sessions if there is no filter',
     query: filter,
     responses: { 'application/json': 'Count' },
-    run: async ({ requester, query, options }) =>
-      json({ count: await requester.count(inLogTime(query, wallOffsetOf(requester)), options) }),
+    run: async ({ requester, query, options }) => json({ count: await selectionOf(requester, query).count(options) }),
   }),
   operation({
     name: 'deleteSessions',
@@ -64,18 +88,13 @@ export const manySessions: readonly Operation[] = [
     query: filter,
     responses: { 'application/json': 'Deleted' },
     async run({ requester, query, options }) {
-      if (Object.keys(query).length === 0 || query.prefix === '') {
+      if (Object.keys(query).every((name) => name === 'db') || query.prefix === '') {
         throw invalid(
           'a delete without a filter would remove every session',
           'specify a filter, such as user or prefix',
         );
       }
-      checkQuery({ type: 'count', filter: query });
-      const { user, ...others } = query;
-      const isByUser = user !== undefined && Object.keys(others).length === 0;
-      const matching = inLogTime(query, wallOffsetOf(requester));
-      const deleted = isByUser ? requester.deleteByUser(user, options) : requester.deleteMatching(matching, options);
-      return json({ deleted: await deleted });
+      return json({ deleted: await selectionOf(requester, query).delete(options) });
     },
   }),
   operation({

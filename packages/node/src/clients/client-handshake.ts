@@ -7,6 +7,7 @@ import {
   invalidCredential,
   type Principal,
   passwordCredential,
+  withTool,
 } from '@holdfast/frontend';
 import {
   type Advice,
@@ -153,7 +154,11 @@ export class ClientHandshake {
             authCode,
           }),
         );
-        this.#events.onAccepted({ ...identityOf(hello, about.logTimeMs), principal, extensions });
+        this.#events.onAccepted({
+          ...identityOf(hello, about.logTimeMs),
+          principal: withTool(principal, extensions.tool),
+          extensions,
+        });
       });
     };
   }

@@ -1,0 +1,108 @@
+/** The options with which `list`, `count` and `delete` select sessions. */
+import { type Databases, hasTimes, inLogTime, locate, Selection } from '@holdfast/api-json';
+import { DATABASES_MAX, isInOtherDatabase, type ListFilter } from '@holdfast/protocol';
+import { type Command, Option } from 'commander';
+import type { ClusterOptions } from './command.ts';
+import type { Io, SessionClient } from './io.ts';
+import { definedOf, durationOption, integerOption, sizeOption, timeOption } from './parse.ts';
+import { type DatabaseOptions, databaseOption, idOf } from './session-ids.ts';
+
+export interface FilterOptions extends ClusterOptions, DatabaseOptions, Omit<ListFilter, `sizeBytes${string}`> {
+  readonly expiringIn?: number;
+  readonly idleFor?: number;
+  readonly minSize?: number;
+  readonly maxSize?: number;
+}
+
+/** Advice must not delay a command for long. */
+export const ADVICE_TIMEOUT_MS = 2_000;
+
+/** @param adapt changes each option before it is added */
+export function withFilterOptions(command: Command, adapt = (option: Option): Option => option): Command {
+  const parsed = (flags: string, description: string, parserOf: (flag: string) => (value: string) => number) =>
+    new Option(flags, description).argParser(parserOf(flags.replace(/ .*/, '')));
+  const duration = (flag: string) => durationOption(flag, 0);
+  const times = Object.entries({ created: 'created', accessed: 'last accessed', expires: 'expiring' });
+  const options = [
+    new Option('--user <user>', 'belonging to this user, in any database'),
+    new Option('--prefix <prefix>', 'with this id prefix; in database 0, unless --db or --user is given'),
+    databaseOption('in this Redis database'),
+    new Option('--tag <tag>', 'with this tag'),
+    ...times.flatMap(([name, what]) =>
+      ['before', 'after'].map((side) =>
+        parsed(`--${name}-${side} <time>`, `${what} ${side} this time (2026-11-23T06:20:00Z)`, timeOption),
+      ),
+    ),
+    parsed('--expiring-in <duration>', 'expiring within this time', duration),
+    parsed('--idle-for <duration>', 'not accessed for this long', duration),
+    parsed('--min-size <size>', 'minimum size in bytes (10k, 1M)', sizeOption),
+    parsed('--max-size <size>', 'maximum size in bytes', sizeOption),
+    parsed('--shard <n>', 'in this shard', (flag) => integerOption(flag, 0, 65_535)),
+  ];
+  for (const option of options) command.addOption(adapt(option));
+  return command;
+}
+
+export function databasesOf({ db, user }: FilterOptions): Databases {
+  return db ?? (user === undefined ? undefined : 'all');
+}
+
+/**
+ * Converts durations to times by the cluster's clock, because the local clock may be wrong by hours. The client learns
+ * the cluster's time from its first response.
+ */
+export async function filterByCluster(io: Io, client: SessionClient, options: FilterOptions): Promise<ListFilter> {
+  if (options.expiringIn === undefined && options.idleFor === undefined && !hasTimes(options))
+    return filterOf(options, 0);
+  if (client.clusterNowMs() === undefined) await client.execute<'status'>({ type: 'status' });
+  return filterOf(inLogTime(options, client.wallOffsetMs()), client.clusterNowMs() ?? io.nowMs());
+}
+
+export function filterOf(options: FilterOptions, nowMs: number): ListFilter {
+  const earliest = (...times: (number | undefined)[]): number | undefined => {
+    const given = times.filter((time) => time !== undefined);
+    return given.length === 0 ? undefined : Math.min(...given);
+  };
+  const expiringBefore = options.expiringIn === undefined ? undefined : nowMs + options.expiringIn;
+  const idleBefore = options.idleFor === undefined ? undefined : Math.max(0, nowMs - options.idleFor);
+  const prefix = options.prefix && idOf(options.prefix, options);
+  return definedOf({
+    prefix: prefix && options.db !== undefined ? locate(prefix).key : prefix,
+    user: options.user,
+    tag: options.tag,
+    shard: options.shard,
+    sizeBytesMin: options.minSize,
+    sizeBytesMax: options.maxSize,
+    createdBefore: options.createdBefore,
+    createdAfter: options.createdAfter,
+    accessedBefore: earliest(options.accessedBefore, idleBefore),
+    accessedAfter: options.accessedAfter,
+    expiresBefore: earliest(options.expiresBefore, expiringBefore),
+    expiresAfter: options.expiresAfter,
+  });
+}
+
+/** Warns if a prefix without `--db`, which selects database 0, has matches in other databases too. */
+export async function otherDatabaseWarnings(
+  client: SessionClient,
+  filter: ListFilter,
+  options: FilterOptions,
+): Promise<string[]> {
+  const { prefix } = filter;
+  if (!prefix || isInOtherDatabase(prefix) || databasesOf(options) !== undefined) return [];
+  const firstOf = async (selection: Selection, limit: number) =>
+    (await selection.list({ limit, cursor: null, withData: false }, { timeoutMs: ADVICE_TIMEOUT_MS })).items;
+  try {
+    // A token that is confined to database 0 sees no other one here, and so is spared refusals in the audit log. In each
+    // shard, the keys of other databases come first.
+    const sample = await firstOf(new Selection(client, {}, undefined), 1_000);
+    if (!sample.some(({ id }) => isInOtherDatabase(id))) return [];
+    const others = Array.from({ length: DATABASES_MAX - 1 }, (_, at) => at + 1);
+    const pages = await Promise.all(others.map((db) => firstOf(new Selection(client, { prefix }, db), 1)));
+    return others
+      .filter((_, at) => pages[at]?.length === 1)
+      .map((db) => `this covered only database 0, but database ${db} has keys with this prefix: add --db ${db}`);
+  } catch {
+    return [];
+  }
+}

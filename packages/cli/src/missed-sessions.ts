@@ -1,0 +1,100 @@
+/** Finds the reasons why a user may still be logged in after a deletion by user. */
+import { type Databases, locate, Selection } from '@holdfast/api-json';
+import { isRequestError } from '@holdfast/protocol';
+import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
+import type { SessionClient } from './io.ts';
+
+/** The search for sessions without a user, and for other spellings of the user, ends after this many sessions. */
+const EXAMINED_MAX = 10_000;
+const SPELLINGS_NAMED_MAX = 5;
+const loginRecord = /login:[dit][0-9a-f]{31}$/;
+const call = { timeoutMs: ADVICE_TIMEOUT_MS };
+
+interface UserDeletion {
+  readonly user: string;
+  readonly prefix: string | undefined;
+  readonly databases: Databases;
+}
+
+/** Call this before the deletion. Whether an application's prefix holds a login record of the user. */
+export async function usesLoginRecords(client: SessionClient, deletion: UserDeletion): Promise<boolean> {
+  const { user, prefix, databases } = deletion;
+  if (prefix === undefined) return false;
+  const request = { limit: 1_000, cursor: null, withData: false };
+  const page = await new Selection(client, { user, prefix }, databases).list(request, call).catch(() => undefined);
+  return page !== undefined && page.items.length > 0 && page.items.every(({ id }) => loginRecord.test(id));
+}
+
+/** @param hasRecords the application's logins depend on login records, so its other keys need no user */
+export async function missedSessionWarnings(
+  client: SessionClient,
+  deletion: UserDeletion,
+  deleted: number,
+  hasRecords: boolean,
+): Promise<string[]> {
+  const warnings: string[] = [];
+  if (deleted === 0) {
+    warnings.push(
+      `no session of the user ${JSON.stringify(deletion.user)} was found. The name must match exactly, including letter case and white space, and it is usually the account's ID, not its login name`,
+    );
+  }
+  try {
+    const { users, hasUserless, isComplete } = await examine(client, deletion);
+    warnings.push(...(await otherSpellings(client, deletion, users)));
+    if (hasRecords) return warnings;
+    if (hasUserless) {
+      warnings.push(
+        'some sessions have no user, and were not deleted. If one of them is a login, as after an import, this user may still be logged in. See docs/using/redis-users.md',
+      );
+    } else if (!isComplete) {
+      warnings.push(
+        `the first ${EXAMINED_MAX} sessions all have a user, but the others were not examined. A login without a user would not have been deleted`,
+      );
+    }
+  } catch (error) {
+    if (!isRequestError(error)) throw error;
+    warnings.push(`could not check for sessions that this deletion may have missed (${error.code})`);
+  }
+  return warnings;
+}
+
+async function examine(client: SessionClient, { prefix, databases }: UserDeletion) {
+  const users = new Set<string>();
+  let [examined, hasUserless] = [0, false];
+  // For all databases, the prefix is checked here, because a scoped token may not ask for each of them.
+  const isLocal = databases === 'all' || prefix === undefined;
+  for await (const { id, metadata } of new Selection(client, isLocal ? {} : { prefix }, databases).items(call)) {
+    if (++examined > EXAMINED_MAX) return { users, hasUserless, isComplete: false };
+    const { db, key } = locate(id);
+    if (db === null || ![key, id].some((name) => name.startsWith(prefix ?? ''))) continue;
+    if (metadata.user === null) hasUserless = true;
+    else users.add(metadata.user);
+  }
+  return { users, hasUserless, isComplete: true };
+}
+
+/** Looks up the likely spellings, and those among the examined users. */
+async function otherSpellings(client: SessionClient, deletion: UserDeletion, seen: Set<string>): Promise<string[]> {
+  const { user, prefix, databases } = deletion;
+  const [bare, folded] = [user.trim(), user.trim().toLowerCase()];
+  const spellings = new Set([
+    ...[bare, folded, bare.toUpperCase(), folded.replace(/^./u, (first) => first.toUpperCase())],
+    ...[' ', '\r', '\n'].map((space) => bare + space),
+    ...[...seen].filter((other) => other.trim().toLowerCase() === folded),
+  ]);
+  const warnings: string[] = [];
+  for (const other of spellings) {
+    if (other === user || other === '' || warnings.length === SPELLINGS_NAMED_MAX) continue;
+    const selection = new Selection(client, { user: other, ...(prefix !== undefined && { prefix }) }, databases);
+    const count = await selection.count(call).catch((error: unknown) => {
+      // A spelling can be too long for a user.
+      if (isRequestError(error) && error.code === 'TOO_LARGE') return 0;
+      throw error;
+    });
+    if (count === 0) continue;
+    warnings.push(
+      `the user ${JSON.stringify(other)} differs only in letter case or white space, and still has ${count} ${count === 1 ? 'session' : 'sessions'}`,
+    );
+  }
+  return warnings;
+}

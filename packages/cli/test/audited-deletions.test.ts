@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { Client } from '@holdfast/client';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { emptyDeletion } from '../../client/src/late-writes/fences.ts';
+import { systemEnvironment } from '../../client/src/runtime/environment.ts';
+import { nodeLogger } from '../src/node-log.ts';
+import { FakeIo } from './fake-io.ts';
+import { connectedIo } from './properties/commands.ts';
+
+describe('the audit log of deletions', () => {
+  let lines: string[] = [];
+  const server = useRedisNode({
+    token: randomBytes(32),
+    http: { listen: '127.0.0.1:0' },
+    log(_level, _message, fields) {
+      if (fields?.audit === 'action')
+        lines.push(`${fields.token} ${fields.action} ${fields.details ?? fields.outcome}`);
+    },
+  });
+  const redis = server.connect({ db: 5 });
+  const run = (line: string, stdinText?: string) =>
+    Object.assign(connectedIo(), { stdinText }).run(`${line} --node ${server.node.address}`);
+  const httpDelete = (path: string, headers = {}) =>
+    fetch(`http://${server.node.http}/v1/sessions${path}`, { method: 'DELETE', headers });
+
+  /** The lines that an action causes, while Ann has two sessions in database 0 and one in database 5. */
+  async function linesOf(action: () => Promise<unknown>): Promise<string[]> {
+    for (const id of ['secret:1', 'secret:2', '\u00105:secret:3'])
+      await server.node.client().store(id, 'secret', { user: 'ann', tags: ['web'] });
+    lines = [];
+    await action();
+    return lines;
+  }
+
+  it('has a line for a deletion by user on every route, with its token and count', async () => {
+    const token = (await run('token create shop --role app --prefix secret:')).stdout.trim();
+    const client = new Client({ nodes: server.node.address, token });
+    const byUser = (details: string, name = 'local') => [`${name} delete-by-user user="ann" ${details}`];
+    try {
+      assert.deepEqual(await linesOf(() => client.deleteByUser('ann')), byUser('deleted=2', 'shop'));
+      const filter = { user: 'ann', prefix: 'secret:1' };
+      assert.deepEqual(await linesOf(() => client.deleteMatching(filter)), byUser('db=0 deleted=1', 'shop'));
+      assert.deepEqual(await linesOf(() => client.execute(emptyDeletion(systemEnvironment()))), []);
+      assert.deepEqual(await linesOf(() => client.delete('secret:1')), []);
+    } finally {
+      await client.close();
+    }
+    assert.deepEqual(await linesOf(() => redis.call('SESSION.DELUSER', 'ann')), byUser('db=5 deleted=1'));
+    assert.deepEqual(await linesOf(() => redis.del('secret:3')), []);
+    assert.deepEqual(await linesOf(() => httpDelete('?user=ann')), byUser('deleted=3'));
+    assert.deepEqual(await linesOf(() => httpDelete('?user=ann&tag=web')), byUser('deleted=3'));
+    assert.deepEqual(await linesOf(() => run('delete --user ann')), byUser('deleted=3 tool="cli"'));
+  });
+
+  it("has lines for a tool's deletions by ID and by filter, without an ID or a prefix", async () => {
+    const byId = (count: number, tool = 'cli') => [`local delete deleted=${count} tool="${tool}"`];
+    assert.deepEqual(await linesOf(() => run('delete secret:1 secret:2 secret:9')), byId(2));
+    assert.deepEqual(await linesOf(() => run('take secret:3 --db 5')), byId(1));
+    assert.deepEqual(await linesOf(() => run('txn -f -', '{"then":[{"type":"delete","ids":["secret:1"]}]}')), byId(1));
+    assert.deepEqual(await linesOf(() => run('delete --prefix secret:')), [
+      'local delete-matching requested',
+      'local delete-matching deleted=2 tool="cli"',
+    ]);
+    assert.deepEqual(await linesOf(() => httpDelete('/secret:1', { 'holdfast-tool': 'cron' })), byId(1, 'cron'));
+    assert.deepEqual(await linesOf(() => httpDelete('/secret:1', { 'holdfast-tool': 'a" b' })), []);
+    assert.deepEqual(await linesOf(() => httpDelete('/secret:1')), []);
+  });
+
+  it('prints them at every log level, with a user as text', () => {
+    for (const json of [false, true]) {
+      const io = new FakeIo();
+      const fields = { audit: 'action', token: 'local', action: 'delete-by-user', details: 'user="\u009b\u202e"' };
+      nodeLogger(io, 'error', json)('info', 'audit', fields);
+      assert.match(io.errors, /^[ -~]*\\u009b\\u202e[ -~]*\n$/);
+    }
+  });
+});

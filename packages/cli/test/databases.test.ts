@@ -1,0 +1,200 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Client } from '@holdfast/client';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
+import { connectedIo } from './properties/commands.ts';
+
+describe('session commands in Redis databases', () => {
+  const refusals: string[] = [];
+  const server = useRedisNode({
+    token: randomBytes(32),
+    log: (_level, message, fields) => void (fields?.audit === 'refusal' && refusals.push(message)),
+  });
+  const connections = { 0: server.connect(), 5: server.connect({ db: 5 }) };
+  const run = (line: string, ...words: string[]) =>
+    connectedIo().run([...line.split(' '), ...words, '--node', server.node.address]);
+  const out = async (line: string, ...words: string[]) => {
+    const { exitCode, stdout, stderr } = await run(line, ...words);
+    assert.equal(exitCode, 0, stderr);
+    return stdout.trimEnd();
+  };
+  const json = async (line: string) => JSON.parse(await out(`${line} --json`));
+  let client: Client;
+  before(() => {
+    client = server.node.client();
+  });
+  const logIn = (db: 0 | 5, key: string, user: string) =>
+    client.store(`${db === 0 ? '' : '\u00105:'}${key}`, {}, { user });
+
+  beforeEach(() => connections[0].flushall());
+
+  for (const [db, other] of [
+    [0, 5],
+    [5, 0],
+  ] as const) {
+    const redis = connections[db];
+
+    it(`work on one key in database ${db}, and leave its namesake alone`, async () => {
+      await connections[other].set('k', 'other');
+      await out(`store k {"n":1} --db ${db} --ttl 1h --user ann --user-limit 1 --user-limit-prefix k`);
+      for (const line of ['touch k', 'persist k', 'increment k n', 'patch k {"m":1}', 'meta k'])
+        await out(`${line} --db ${db}`);
+      await out(`save k {"o":1} --base-revision ${(await json(`meta k --db ${db}`)).metadata.revision} --db ${db}`);
+      assert.equal(await out(`get k --db ${db}`), '{"n":2,"m":1,"o":1}');
+      await out(`regenerate k moved --db ${db}`);
+      assert.deepEqual(await redis.keys('*'), ['moved']);
+      await out(`take moved --db ${db}`);
+      await redis.rpush('k', 'first');
+      assert.equal(await out(`collection k --db ${db}`), '0\tfirst');
+      assert.equal(await out(`delete k --db ${db}`), '1');
+      assert.equal(await connections[other].get('k'), 'other');
+    });
+
+    it(`accept the IDs that list prints for database ${db}, also of binary keys`, async () => {
+      for (const key of [Buffer.from('sess:\\n1'), Buffer.from([0xac, 0xed, 0, 9, 0x5c, 0x6e, 0x85])]) {
+        for (const flags of ['', ` --db ${db}`]) {
+          await redis.set(key, 'value');
+          const [id = ''] = (await out(`list${flags}`)).split('\t');
+          assert.equal(await out(`get${flags}`, id), '"value"');
+          assert.equal(await out(`count${flags} --prefix`, id), '1');
+          assert.equal(await out(`delete${flags}`, id), '1');
+        }
+      }
+    });
+
+    it(`page through database ${db} without a gap or a repetition`, async () => {
+      for (const [each, count] of [
+        [redis, 23],
+        [connections[other], 2_500],
+      ] as const)
+        await each.mset(Array.from({ length: count }, (_, at) => [`k${at}`, 1]).flat());
+      const pages: { db: number; key: string }[][] = [];
+      for (let cursor = ''; pages.length === 0 || cursor !== ''; ) {
+        const page = await json(`list --db ${db} --limit 5${cursor}`);
+        pages.push(page.items);
+        cursor = page.cursor === null ? '' : ` --cursor ${page.cursor}`;
+      }
+      assert.deepEqual(
+        pages.map(({ length }) => length),
+        [5, 5, 5, 5, 3],
+      );
+      assert.deepEqual(
+        pages
+          .flat()
+          .map((item) => `${item.db} ${item.key}`)
+          .sort(),
+        (await redis.keys('*')).map((key) => `${db} ${key}`).sort(),
+      );
+      assert.equal(await out(`count --db ${db}`), '23');
+    });
+
+    it(`count and delete a user's sessions of one application in database ${db}`, async () => {
+      const fill = async () => {
+        for (const key of ['shop:a', 'shop:b', 'blog:a']) await logIn(db, key, '42');
+        await logIn(db, 'shop:c', '43');
+        await logIn(other, 'wiki:a', '42');
+      };
+      await fill();
+      assert.deepEqual(await json(`count --db ${db} --distinct-users`), { count: 4, users: 2, withoutUser: 0 });
+      for (const flags of ['', ` --db ${db}`]) {
+        await fill();
+        assert.equal(await out(`count --user 42 --prefix shop:${flags}`), '2');
+        const { stdout, stderr } = await run(`delete --user 42 --prefix shop:${flags}`);
+        assert.deepEqual([stdout, stderr], ['2\n', '']);
+        assert.deepEqual((await redis.keys('*')).sort(), ['blog:a', 'shop:c']);
+      }
+      assert.equal(await out(`delete --user 42 --db ${db}`), '1');
+      assert.deepEqual(await connections[other].keys('*'), ['wiki:a']);
+    });
+
+    it(`delete by age in database ${db}, although a session is saved all the time`, async () => {
+      for (const each of [redis, connections[other]]) await each.mset('busy', 1, 'idle', 1);
+      await sleep(5);
+      await redis.set('new', 1);
+      const { createdAt } = (await json(`meta new --db ${db}`)).metadata;
+      let isSaving = true;
+      const savers = Array.from({ length: 8 }, async () => {
+        while (isSaving) await redis.set('busy', 2, 'XX');
+      });
+      const { stdout, stderr } = await run(`delete --db ${db} --created-before ${createdAt}`);
+      isSaving = false;
+      await Promise.all(savers);
+      assert.equal(stdout, '2\n', stderr);
+      assert.deepEqual([await redis.keys('*'), await connections[other].dbsize()], [['new'], 2]);
+    });
+
+    it(`watch only database ${db}`, async () => {
+      const io = connectedIo();
+      const running = io.run(`watch --db ${db} --node ${server.node.address}`);
+      await until('the watch has begun', async () => io.errors.includes('watching') || undefined);
+      await connections[other].set('other', 1);
+      await redis.set('own', 1);
+      await until('an event is printed', async () => io.output.includes('own') || undefined);
+      io.stop('SIGINT');
+      assert.doesNotMatch((await running).stdout, /other/);
+    });
+  }
+
+  it("delete more of a user's sessions in database 0 than the index holds", async () => {
+    await Promise.all(Array.from({ length: 1_100 }, (_, at) => logIn(0, `s${at}`, 'bot')));
+    await logIn(5, 's', 'bot');
+    assert.deepEqual([await out('delete --user bot --db 0'), await out('count')], ['1100', '1']);
+  });
+
+  it('name the database in which a prefix has matches', async () => {
+    await connections[5].set('sess:1', 1);
+    for (const command of ['list', 'count', 'delete']) {
+      const { exitCode, stderr } = await run(`${command} --prefix sess:`);
+      assert.deepEqual([exitCode, /database 5 has keys with this prefix: add --db 5/.test(stderr)], [0, true]);
+    }
+    assert.equal((await run('count --prefix other:')).stderr, '');
+    assert.equal((await run('get --db 4', '\\u00105:sess:1')).exitCode, 2);
+  });
+
+  it("cause no refusal while they look around within a token's scope", async () => {
+    await using directory = await temporaryDirectory();
+    for (const db of [0, 5] as const) {
+      const file = join(directory.path, `token${db}`);
+      writeFileSync(file, await out(`token create shop${db} --role app --prefix shop: --db ${db}`), { mode: 0o600 });
+      for (const each of [0, 5] as const) await logIn(each, 'shop:a', '42');
+      assert.equal(await out(`count --db ${db} --prefix shop:x --token-file ${file}`), '0');
+      const { stdout, stderr } = await run(`delete --user 42 --prefix shop: --token-file ${file}`);
+      assert.deepEqual([stdout, stderr], ['1\n', '']);
+      if (db === 0) assert.equal((await run(`count --prefix shop: --token-file ${file}`)).stderr, '');
+    }
+    assert.deepEqual(refusals, []);
+  });
+
+  describe('a deletion by user', () => {
+    it('warns of sessions without a user, whatever its count', async () => {
+      await logIn(5, 'sess:phone', 'ann');
+      await connections[5].set('sess:imported', 1);
+      const { stdout, stderr } = await run('delete --user ann');
+      assert.equal(stdout, '1\n');
+      assert.match(stderr, /^warning: some sessions have no user.*may still be logged in/);
+    });
+
+    it('does not warn of the other keys of an application with login records', async () => {
+      await logIn(5, `shop:login:d${'a'.repeat(31)}`, '42');
+      await connections[5].set('shop:session:1', 1);
+      assert.equal((await run('delete --user 42 --prefix shop:')).stderr, '');
+    });
+
+    it('names other spellings of the user as text, whatever its count', async () => {
+      for (const [at, user] of ['ann', 'ann', 'aNN', 'ann\r', 'anna'].entries()) await logIn(5, `s${at}`, user);
+      for (const user of ['Ann', 'ann ', 'ann\u2028']) {
+        const { stdout, stderr } = await run('delete --user', user);
+        assert.equal(stdout, '0\n');
+        assert.match(stderr, /must match exactly.*\n.*"ann" differs only in .* 2 sessions\n/);
+        assert.doesNotMatch(stderr, /\u2028|\r|anna/);
+      }
+      const { stdout, stderr } = await run('delete --user ann --json');
+      assert.equal(stdout, '{"deleted":2}\n');
+      assert.match(JSON.parse(stderr).warnings.join(), /^the user "ann\\r" .* 1 session,the user "aNN"/);
+    });
+  });
+});

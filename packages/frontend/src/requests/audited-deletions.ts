@@ -1,0 +1,51 @@
+/**
+ * The deletions that the audit log records: those by user, and all those of an operator's tool. An application's deletion
+ * by ID is an ordinary logout. No record holds an ID or a prefix, because a prefix can be a whole ID.
+ */
+import { type Answers, databaseOf, type Request } from '@holdfast/protocol';
+import type { Principal } from '../principal.ts';
+
+export interface AuditedDeletion {
+  readonly action: 'delete-by-user' | 'delete-matching' | 'delete';
+  readonly user?: string;
+  /** Undefined if it covers all databases, or is not by user. */
+  readonly db?: number;
+}
+
+/** The native client fences late writes with a deletion of such a random user. */
+const fenceUser = /^fence:[0-9a-f]{32}$/;
+
+export function auditedDeletionOf({ tool }: Principal, request: Request): AuditedDeletion | undefined {
+  switch (request.type) {
+    case 'delete-by-user':
+      return fenceUser.test(request.user) ? undefined : deletionByUser(request.user);
+    case 'revoke-sessions':
+      return deletionByUser(request.user, request.prefix);
+    case 'revoke-keys':
+      return { action: 'delete-by-user', user: request.user, db: request.db };
+    case 'delete-unchanged':
+      return tool === undefined ? undefined : { action: 'delete-matching' };
+    case 'delete':
+    case 'take':
+      return tool === undefined ? undefined : { action: 'delete' };
+    case 'txn':
+      return tool !== undefined && [...request.thenDo, ...request.elseDo].some(({ type }) => type === 'delete')
+        ? { action: 'delete' }
+        : undefined;
+    default:
+      return undefined;
+  }
+}
+
+export function deletionByUser(user: string, prefix = ''): AuditedDeletion {
+  const db = databaseOf(prefix);
+  return { action: 'delete-by-user', user, ...(prefix !== '' && db >= 0 && { db }) };
+}
+
+/** Reads the response to an audited deletion. Only that of `take` has no count. */
+export function countsIn(response: object): Answers['delete'] {
+  if (!('results' in response)) return { deleted: 1, left: 0, ...response };
+  const { results } = response as Answers['txn'];
+  const deleted = results.reduce((sum, each) => sum + (each.operation === 'delete' ? each.answer.deleted : 0), 0);
+  return { deleted, left: 0 };
+}
