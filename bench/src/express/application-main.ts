@@ -59,3 +59,5 @@ application.use((error: unknown, _request: unknown, _response: unknown, _next: u
   process.exit(1);
 });
 const server = application.listen(0, '127.0.0.1', () => console.log(`port ${(server.address() as AddressInfo).port}`));
+// A variant's connections are idle while the others run, and closing one could race with its next request.
+server.keepAliveTimeout = 0;
