@@ -87,7 +87,10 @@ describe('the examples for a local cluster', function () {
       .replace(/nodes: .*\n *token: .*/, "nodes: ['127.0.0.1:7400'],")
       .replace(/const store = .*/, example(page, 'js', 'userLimit'))
       .replace('listen(3000)', `listen(${port}, '127.0.0.1', () => console.log('listening'))`);
-    await project.write('users.mjs', program + example(page, 'js', 'destroyByUser'));
+    await project.write(
+      'users.mjs',
+      program + example(page, 'js', 'destroyByUser') + example(page, 'js', 'destroyDevice'),
+    );
     const app = await project.start('exec node users.mjs', /listening/);
     const send = (method: string, path: string, cookie = '') =>
       fetch(`http://127.0.0.1:${port}${path}`, { method, headers: { cookie }, redirect: 'manual' });
@@ -95,6 +98,11 @@ describe('the examples for a local cluster', function () {
     const visit = async (cookie?: string) => (await send('GET', '/', cookie)).text();
     const [phone, laptop] = [await logIn(), await logIn()];
     assert.deepEqual([await visit(phone), await visit(phone)], ['visit 1', 'visit 2']);
+    const tablet = await logIn();
+    const devices = (await (await send('GET', '/devices', tablet)).json()) as { id: string; isCurrent: boolean }[];
+    const own = `/devices/${devices.find(({ isCurrent }) => isCurrent)?.id}`;
+    const statuses = [(await send('DELETE', own)).status, (await send('DELETE', own, laptop)).status];
+    assert.deepEqual([devices.length, statuses], [3, [404, 204]]);
     assert.equal((await send('POST', '/logout-everywhere', laptop)).status, 302);
     assert.equal(await visit(phone), 'visit 1');
     await app.stop();

@@ -4,6 +4,7 @@ import {
   type Callback,
   type CookieTtlOptions,
   checkTtlOptions,
+  type Device,
   deliver,
   isSameCookie,
   reviveExpiry,
@@ -104,6 +105,16 @@ export class HoldfastStore implements FastifySessionStore {
   destroyByUser(user: UserName): Promise<number>;
   destroyByUser(user: UserName, callback?: Callback<number>): Promise<number> | undefined {
     return deliver(this.#store.destroyByUser(user), callback, this.#options);
+  }
+
+  /** Lists a user's sessions, oldest first, without counting an access. The one with `sessionId` is marked as current. */
+  devices(user: UserName, sessionId?: string): Promise<Device[]> {
+    return this.#store.devices(user, sessionId);
+  }
+
+  /** Destroys the session with this ID from `devices`, if it is the user's, and returns whether it did. */
+  destroyDevice(user: UserName, deviceId: string): Promise<boolean> {
+    return this.#store.destroyDevice(user, deviceId);
   }
 
   /** Stops the store's background availability checks. The client stays open. */

@@ -1,5 +1,6 @@
 import {
   checkSwitch,
+  type Device,
   type Duration,
   type SessionFields,
   SessionStore,
@@ -56,6 +57,16 @@ export class HoldfastSessions {
   /** Destroys a user's sessions in this store (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number> {
     return this.#store.destroyByUser(user);
+  }
+
+  /** Lists a user's sessions, oldest first, without counting an access. The one with `sessionId` is marked as current. */
+  devices(user: UserName, sessionId?: string): Promise<Device[]> {
+    return this.#store.devices(user, sessionId);
+  }
+
+  /** Destroys the session with this ID from `devices`, if it is the user's, and returns whether it did. */
+  destroyDevice(user: UserName, deviceId: string): Promise<boolean> {
+    return this.#store.destroyDevice(user, deviceId);
   }
 
   /** Stops the store's background availability checks. The client stays open. */

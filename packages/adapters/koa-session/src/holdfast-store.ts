@@ -1,4 +1,5 @@
 import {
+  type Device,
   type Duration,
   type IsSameField,
   ignorable,
@@ -93,6 +94,16 @@ export class HoldfastStore {
   /** Destroys a user's sessions in this store (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number> {
     return this.#store.destroyByUser(user);
+  }
+
+  /** Lists a user's sessions, oldest first, without counting an access. The one with `sessionId` is marked as current. */
+  devices(user: UserName, sessionId?: string): Promise<Device[]> {
+    return this.#store.devices(user, sessionId);
+  }
+
+  /** Destroys the session with this ID from `devices`, if it is the user's, and returns whether it did. */
+  destroyDevice(user: UserName, deviceId: string): Promise<boolean> {
+    return this.#store.destroyDevice(user, deviceId);
   }
 
   /** Stops the store's background availability checks. The client stays open. */

@@ -2,6 +2,7 @@ import { environmentOf } from '@holdfast/client/store-environment';
 import { invalid, limits } from '@holdfast/protocol';
 import {
   checkSwitch,
+  type Device,
   type Duration,
   SaveChain,
   SessionStore,
@@ -30,6 +31,10 @@ export interface HoldfastSessionStorage<Data = SessionData, FlashData = Data> ex
   regenerateSession(session: Session<Data, FlashData>): Promise<Session<Data, FlashData>>;
   /** Destroys a user's sessions in this storage (see the `user` option) and returns their number. */
   destroyByUser(user: UserName): Promise<number>;
+  /** Lists a user's sessions, oldest first, without counting an access. The one with `sessionId` is marked as current. */
+  devices(user: UserName, sessionId?: string): Promise<Device[]>;
+  /** Destroys the session with this ID from `devices`, if it is the user's, and returns whether it did. */
+  destroyDevice(user: UserName, deviceId: string): Promise<boolean>;
   /** Stops the storage's background availability checks. The client stays open. */
   close(): void;
 }
@@ -134,6 +139,8 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
     },
 
     destroyByUser: (user) => store.destroyByUser(user),
+    devices: (user, sessionId) => store.devices(user, sessionId),
+    destroyDevice: (user, deviceId) => store.destroyDevice(user, deviceId),
     close: () => store.close(),
   };
 }

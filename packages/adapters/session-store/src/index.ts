@@ -11,6 +11,7 @@ export {
   ttlMsOf,
 } from './cookie.ts';
 export type { Deadline } from './deadline.ts';
+export type { Device } from './devices.ts';
 export type { IsSameField } from './fields.ts';
 export { makeSessionsIgnorable } from './framework-promises.ts';
 export type { SavedEvent, Serializer, SessionFields, SessionStoreOptions, StoreClient } from './options.ts';

@@ -5,6 +5,7 @@ import { Baseline } from './baseline.ts';
 import { ignorable } from './callback.ts';
 import { Creations } from './creations.ts';
 import { Deadline } from './deadline.ts';
+import { type Device, deviceIdOf } from './devices.ts';
 import { failureOf, isResultDropped, outageOf, readAfterWrite } from './errors.ts';
 import { type IsSameField, isSameField, type StoredFields, sessionFields, storedFields } from './fields.ts';
 import { jsonTextClient } from './json-text-client.ts';
@@ -168,6 +169,33 @@ export class SessionStore {
       if (name === undefined) return 0;
       await Promise.all([...this.#creations.endAll(name), ...this.#writes.logins.of(name)]);
       return this.#client.deleteMatching({ ...this.#ids.filter, user: name }, options);
+    });
+  }
+
+  /** Lists a user's sessions, oldest first, without counting an access. The one with `sessionId` is marked as current. */
+  devices(user: UserName, sessionId?: string): Promise<Device[]> {
+    return this.#inPages(async (options) => {
+      const name = userNameOf(user);
+      if (name === undefined) return [];
+      const current = sessionId ? this.#ids.of(sessionId) : undefined;
+      const sessions = this.#client.loadAll<StoredFields>({ ...this.#ids.filter, user: name }, options);
+      const devices: Device[] = [];
+      for await (const { id, data, metadata } of sessions) {
+        const [createdAt, lastUsedAt] = [new Date(metadata.createdAt), new Date(metadata.lastAccessedAt)];
+        const fields = this.#readable(data, id) ?? {};
+        devices.push({ id: deviceIdOf(id), isCurrent: id === current, createdAt, lastUsedAt, fields });
+      }
+      return devices.sort((left, right) => left.createdAt.getTime() - right.createdAt.getTime());
+    });
+  }
+
+  /** Destroys the session with this ID from `devices`, if it is the user's, and returns whether it did. */
+  destroyDevice(user: UserName, deviceId: string): Promise<boolean> {
+    return this.#inPages(async (options) => {
+      const name = userNameOf(user);
+      const ids = name === undefined ? [] : await this.#listIds(name, options);
+      const id = ids.map((one) => this.#ids.prefix + one).find((one) => deviceIdOf(one) === deviceId);
+      return id !== undefined && (await this.#client.delete(id, options)) > 0;
     });
   }
 
