@@ -1,9 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { SessionData } from 'express-session';
 import { type Send, sendThrough, sendTo } from './connection.ts';
 import { misconfigured } from './errors.ts';
 import { checkOptions, checkPositive, type LoginsOptions, userIdOf } from './options.ts';
 import { Records } from './records.ts';
-import { type Request, SessionLogins } from './session-logins.ts';
+import { defaultUser, type Request, SessionLogins } from './session-logins.ts';
 import { standIn } from './stand-in.ts';
 
 type Next = (error?: unknown) => void;
@@ -11,6 +12,8 @@ type UserId = string | number | bigint;
 
 /** They describe a response that an error replaces. */
 const abandonedHeaders = ['content-length', 'content-type', 'etag', 'location'];
+
+const usualUserFields = ['user', 'user_id', 'userID', 'userid', 'uid', 'username', 'account', 'accountId'];
 
 /** The middleware, with the calls that need no request. */
 export interface Logins {
@@ -28,10 +31,13 @@ export interface Logins {
 export function expressLogins(options: LoginsOptions): Logins {
   checkOptions(options);
   const records = new Records(senderFor(options), options);
+  let isGuessing = options.user === undefined;
   const middleware = (req: Request, res: ServerResponse, next: Next) => {
     const earlier = req.logins;
     // A router may be passed twice, which must not cost a second check.
     if (earlier instanceof SessionLogins && earlier.uses(records)) return next();
+    if (req.sessionStore === undefined) forbidSession(req);
+    else if (isGuessing && warnsOfOtherField(req, options)) isGuessing = false;
     const logins = new SessionLogins(req, res, records, options);
     req.logins = logins;
     settleAtEnd(logins, res, next);
@@ -55,6 +61,27 @@ function senderFor({ url = '', client, log = console.warn }: LoginsOptions): Sen
   if (NODE_ENV !== 'test')
     log('Holdfast logins: memory:// is for tests and development. Other processes see no logout.');
   return standIn();
+}
+
+/**
+ * express-session passes a request on without a session while its store is disconnected, or outside its cookie's path. A session that
+ * appears later would escape the check.
+ */
+function forbidSession(req: Request): void {
+  const set = (session: unknown): void => {
+    if (session) throw misconfigured('use the middleware after express-session, which it needs.');
+  };
+  set(req.session);
+  Object.defineProperty(req, 'session', { configurable: true, set });
+}
+
+/** An application whose logins the default of `user` misses would have no protection, and no sign of that. */
+function warnsOfOtherField({ session }: Request, { log = console.warn }: LoginsOptions): boolean {
+  if (!session || defaultUser(session as unknown as SessionData) !== undefined) return false;
+  const field = usualUserFields.find((name) => session[name]);
+  if (field === undefined) return false;
+  log(`Holdfast logins: a session has the field ${field}, but no user that the package knows. Set the option user.`);
+  return true;
 }
 
 /** Holds back the end of a response until a login or logout is recorded. A failure goes to the application's error handler. */

@@ -10,6 +10,7 @@ export interface Request extends IncomingMessage {
   readonly ip?: string;
   session?: (Session & Record<string, unknown>) | undefined;
   sessionID?: string | undefined;
+  readonly sessionStore?: unknown;
   logins?: RequestLogins;
   readonly _userProperty?: string;
 }
@@ -31,7 +32,7 @@ const TTL_JITTER_MS = 1_000;
 
 const anonymous: State = { chain: [], ttlMs: 0, authenticatedMs: 0 };
 
-function defaultUser(session: SessionData): unknown {
+export function defaultUser(session: SessionData): unknown {
   const { passport, userId } = session as { passport?: { user?: unknown }; userId?: unknown };
   return passport?.user ?? userId;
 }
@@ -109,8 +110,6 @@ export class SessionLogins implements RequestLogins {
 
   async start({ isAuthenticated = false } = {}): Promise<void> {
     try {
-      // Otherwise every request would look like a fresh login.
-      if (this.#loadedId === undefined) throw misconfigured('use the middleware after express-session.');
       const user = this.#user();
       if (user === undefined) throw misconfigured('start() found no user in the session. Check the option user.');
       const { chain, authenticatedMs } = this.#state;

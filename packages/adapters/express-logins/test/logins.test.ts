@@ -1,0 +1,133 @@
+/** What the conformance test in e2e/src/logins does not reach: options, the stand-in, and mistakes that only Express allows. */
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { promisify } from 'node:util';
+import express, { type ErrorRequestHandler, type Request, type RequestHandler, type Response } from 'express';
+import session from 'express-session';
+import { Browser } from '../../../../test-kit/src/stores/browser.ts';
+import { useServers } from '../../../../test-kit/src/stores/servers.ts';
+import { expressLogins, type LoginsOptions } from '../src/index.ts';
+
+const memory = { url: 'memory://', prefix: 'shop:', log: () => {} };
+const fields = (req: Request) => req.session as unknown as Record<string, unknown>;
+
+const routes: Record<string, (req: Request, word: string, res: Response) => unknown> = {
+  user: (req) => fields(req).userId ?? null,
+  login: (req, userId) => void Object.assign(req.session, { userId }),
+  async password(req, userId) {
+    Object.assign(req.session, { userId });
+    await req.logins.start({ isAuthenticated: true });
+  },
+  stream(req, userId, res) {
+    Object.assign(req.session, { userId });
+    res.write(' ');
+  },
+  logout: (req) => void delete fields(req).userId,
+  destroy: (req) => promisify(req.session.destroy).call(req.session),
+  kinds: async (req) => (await req.logins.devices()).map(({ kind }) => kind),
+  others: (req) => req.logins.endOthers(),
+  async 'end-own'(req) {
+    const current = (await req.logins.devices()).find(({ isCurrent }) => isCurrent);
+    return [await req.logins.end(current?.id ?? ''), fields(req).userId ?? null];
+  },
+};
+
+describe('expressLogins', () => {
+  const listen = useServers();
+  const sessions = () => session({ secret: 'test', resave: false, saveUninitialized: false });
+  const errors: string[] = [];
+
+  /** Resolves to a function that opens a browser, which resolves each request to its body, or to the status of an error. */
+  async function serve(...middleware: RequestHandler[]) {
+    const app = express().use(middleware);
+    app.get('/:route{/:word}', async (req, res) => {
+      res.end(JSON.stringify((await routes[req.params.route]?.(req, req.params.word ?? '', res)) ?? null));
+    });
+    app.use(((error, _req, res, _next) => {
+      errors.push(error.message);
+      if (res.headersSent) res.destroy();
+      else res.status(error.status).end();
+    }) as ErrorRequestHandler);
+    const origin = await listen(createServer(app));
+    return () => {
+      const browser = new Browser(origin);
+      return (path: string) => browser.get(`/${path}`).then(({ status, body }) => (status === 200 ? body : status));
+    };
+  }
+
+  it('names a wrong option, without the token', () => {
+    const wrong: [object, RegExp][] = [
+      [{ url: 'memory://' }, /prefix is required/],
+      [{ prefix: 'shop:', url: undefined }, /either the option url or/],
+      [{ ...memory, limt: 2 }, /no option limt/],
+      [{ ...memory, limit: '2' }, /limit must be a positive integer/],
+      [{ ...memory, user: 'id' }, /user must be a function/],
+      [{ ...memory, url: 'http://:hush@127.0.0.1' }, /^(?!.*hush).*URL must look like/],
+      [{ prefix: 'shop:', client: {} }, /node-redis or ioredis/],
+      [{ prefix: 'shop:', client: { sendCommand() {}, call() {}, options: { keyPrefix: 'a' } } }, /no keyPrefix/],
+    ];
+    for (const [options, message] of wrong) assert.throws(() => expressLogins(options as LoginsOptions), message);
+  });
+
+  it('keeps a limit, and ends devices, in the stand-in', async () => {
+    const logins = expressLogins({ ...memory, limit: 2 });
+    const open = await serve(sessions(), logins);
+    const [laptop, tablet, phone, bobs] = [open(), open(), open(), open()];
+    for (const browser of [laptop, tablet]) await browser('login/ann');
+    await bobs('login/bob');
+    await laptop('user');
+    await phone('login/ann');
+    assert.deepEqual([await laptop('user'), await tablet('user'), await tablet('kinds')], ['ann', null, 401]);
+    assert.deepEqual([await phone('others'), await laptop('user'), await phone('user')], [1, null, 'ann']);
+    assert.deepEqual([await logins.endAll('ann'), await phone('user')], [1, null]);
+    assert.deepEqual(await bobs('end-own'), [true, null]);
+    await assert.rejects(logins.endAll({} as never), /text or an integer/);
+  });
+
+  it('deletes the record however the session loses its user', async () => {
+    const logins = expressLogins(memory);
+    const browser = (await serve(sessions(), logins))();
+    for (const route of ['logout', 'destroy']) {
+      await browser('login/ann');
+      await browser(route);
+      assert.equal(await logins.endAll('ann'), 0, route);
+    }
+  });
+
+  it("takes a login from another user's session for an impersonation, unless it is authenticated", async () => {
+    const logins = expressLogins(memory);
+    const browser = (await serve(sessions(), logins))();
+    await browser('login/ann');
+    await browser('login/bob');
+    assert.deepEqual([await browser('kinds'), await browser('others')], [['impersonation'], 403]);
+    await browser('password/cy');
+    assert.deepEqual([await browser('kinds'), await browser('others')], [['device'], 0]);
+    assert.deepEqual([await logins.endAll('ann'), await logins.endAll('bob')], [0, 0]);
+  });
+
+  it('records a login once if a request passes it twice', async () => {
+    const logins = expressLogins(memory);
+    const browser = (await serve(sessions(), logins, logins))();
+    await browser('login/ann');
+    assert.deepEqual(await browser('kinds'), ['device']);
+  });
+
+  it('warns once of a user whom it cannot find in the session', async () => {
+    const warnings: string[] = [];
+    const logins = expressLogins({ ...memory, log: (message) => warnings.push(message) });
+    const hidden: RequestHandler = (req, _res, next) =>
+      void (Object.assign(req.session, { user: { id: 1 } }) && next());
+    const browser = (await serve(sessions(), hidden, logins))();
+    for (const _ of ['first', 'second']) await browser('user');
+    assert.equal(warnings.filter((message) => /session has the field user, but/.test(message)).length, 1);
+  });
+
+  it("fails a login that cannot change the session's ID, and requests that reach express-session too late", async () => {
+    const streamed = (await serve(sessions(), expressLogins(memory)))();
+    await assert.rejects(streamed('stream/ann'));
+    assert.match(errors.at(-1) ?? '', /response has begun/);
+    const misplaced = (await serve(expressLogins(memory), sessions()))();
+    assert.equal(await misplaced('user'), 500);
+    assert.match(errors.at(-1) ?? '', /after express-session/);
+  });
+});
