@@ -152,3 +152,11 @@ export const expressVariants: Readonly<Record<string, Framework>> = {
   'Express on a cluster client of node-redis': { ...variant('express', 'esm', nodeRedisCluster), ...cluster },
   'Express on a cluster client of ioredis': { ...variant('express4', 'esm', ioredisCluster), ...passport, ...cluster },
 };
+
+const sharing = variant('express', 'esm', () => "(await import('./recipe.mjs')).client");
+/** The package uses the client of the sessions. */
+export const expressOnOneConnection: Framework = {
+  ...sharing,
+  ...passport,
+  replacements: (settings) => ({ 'const client': 'export const client', ...sharing.replacements?.(settings) }),
+};

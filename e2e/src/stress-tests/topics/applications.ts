@@ -38,6 +38,12 @@ export const applicationTests: StressTests = {
     minutes: 60,
     program: 'e2e/src/logins/main.ts',
   },
+  'express-rate': {
+    does: 'Lets 50 visitors open pages of Express with Passport, whose sessions and login records share one connection to a proxy. Alternates half-second turns with and without the package for logins. Option: the number of turns.',
+    passesIf: 'Express keeps 0.7 of its rate',
+    minutes: 1,
+    program: 'e2e/src/logins/rate-main.ts',
+  },
   'proxy-restarts': {
     does: 'Restarts a proxy ten times behind a held socket, beside a blocked BRPOP: under a client that never pauses, under all recipes, and under Django with eight times the users. Shows the faults of libraries on Valkey too. Needs root, and installs its programs. Options: --only, --cases, --restarts.',
     passesIf:
