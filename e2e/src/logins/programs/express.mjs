@@ -32,8 +32,8 @@ if (logins) app.use(logins);
 const own = {
   userOf: (req) => req.session?.userId,
   async logIn(req, id) {
-    // With the package, it is as careless as many applications are, and keeps the session's ID.
-    if (!logins) await call(req.session, 'regenerate');
+    // With the package, it is as careless as many applications are, and keeps a guest session's ID.
+    if (!logins || req.session.userId) await call(req.session, 'regenerate');
     req.session.userId = id;
     if (!logins) await save(req);
   },
