@@ -75,8 +75,8 @@ describe('CLIENT REPLY', () => {
         const lacking = ['MONITOR', 'SYNC', 'PSYNC ? -1', 'REPLCONF capa eof', 'SHUTDOWN', 'SCRIPT DEBUG YES'];
         const name = 'x'.repeat(limits.transactionBytesMax + 1);
         const large = `*1\r\n$${name.length}\r\n${name}`;
-        const replies = await linesOf(...lacking, large, 'CLIENT REPLY SKIP', large);
-        assert.equal(replies.map((reply) => reply[0]).join(''), '-------+');
+        const replies = await linesOf(...lacking, large, 'PING', 'CLIENT REPLY SKIP', large);
+        assert.equal(replies.map((reply) => reply[0]).join(''), '-------++');
       });
     });
   }

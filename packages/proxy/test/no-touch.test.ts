@@ -20,9 +20,7 @@ describe('CLIENT NO-TOUCH', () => {
       await redis.mset('idle', 'a', 'touched', 'b', 'off', 'c', 'reset', 'd');
       await redis.hset('hash', 'field', 'e');
       const before = await accessesOf(options.keyPrefix);
-      await assert.rejects(redis.call('CLIENT', 'NO-TOUCH', 'MAYBE'), /syntax error/);
       await redis.call('CLIENT', 'NO-TOUCH', 'ON');
-      assert.match(String(await redis.call('CLIENT', 'INFO')), / flags=T /);
       assert.equal(await redis.get('idle'), 'a');
       assert.deepEqual(await redis.hgetall('hash'), { field: 'e' });
       await redis.pipeline().get('idle').get('idle').exec();
@@ -45,6 +43,9 @@ describe('CLIENT NO-TOUCH', () => {
         return ['off', 'reset', 'touched'].every((key) => keys.includes(key));
       });
       assert.deepEqual((await accessed()).sort(), ['off', 'reset', 'touched']);
+      await assert.rejects(redis.call('CLIENT', 'NO-TOUCH', 'MAYBE'), /syntax error/);
+      await redis.call('CLIENT', 'NO-TOUCH', 'ON');
+      assert.match(String(await redis.call('CLIENT', 'INFO')), / flags=T /);
     });
   }
 });
