@@ -1,0 +1,13 @@
+"""Login records on Holdfast. Applications use `holdfast_logins.django` or `holdfast_logins.flask`."""
+
+from ._errors import ConfigurationError, LoginsError, NotLoggedInError, ReauthenticationRequiredError, ServerError
+from ._records import Device
+
+__all__ = [
+    "ConfigurationError",
+    "Device",
+    "LoginsError",
+    "NotLoggedInError",
+    "ReauthenticationRequiredError",
+    "ServerError",
+]

@@ -1,0 +1,68 @@
+"""What a session holds about its login."""
+
+from __future__ import annotations
+
+import time
+from dataclasses import astuple, dataclass, replace
+from typing import Any
+
+SESSION_FIELD = "_holdfast_login"
+
+
+def user_id(value: object) -> str:
+    """Refuses other types, whose text could be the same for all users."""
+    if isinstance(value, bool) or not isinstance(value, str | int) or value == "":
+        raise TypeError(f"A user's ID must be a non-empty string or an integer, but this is a {type(value).__name__}.")
+    return str(value)
+
+
+@dataclass(frozen=True, repr=False)
+class Claim:
+    """Refers to one login record."""
+
+    user: str
+    secret: str | None = None
+    """None for a login from before the package, which relies on the user's transition record."""
+    ttl_ms: int = 0
+    authenticated_at: float = 0
+
+
+@dataclass(frozen=True)
+class Login:
+    """The claim to a device's record, followed by one for each impersonation. The login needs all these records."""
+
+    claims: tuple[Claim, ...]
+
+    @classmethod
+    def without_secret(cls, user: str) -> Login:
+        return cls((Claim(user),))
+
+    @classmethod
+    def load(cls, stored: Any, user: str) -> Login | None:
+        """Returns this user's part of what `dump` returned, if there is one."""
+        return cls(tuple(Claim(*fields) for fields in stored or ())).up_to(user)
+
+    def dump(self) -> list[list[Any]]:
+        return [list(astuple(claim)) for claim in self.claims]
+
+    @property
+    def user(self) -> str:
+        return self.claims[-1].user
+
+    @property
+    def secrets(self) -> set[str]:
+        return {claim.secret for claim in self.claims if claim.secret}
+
+    def up_to(self, user: str) -> Login | None:
+        """Drops the impersonations that followed this user's login."""
+        users = [claim.user for claim in self.claims]
+        return Login(self.claims[: users.index(user) + 1]) if user in users else None
+
+    def with_last(self, claim: Claim) -> Login:
+        return Login((*self.claims[:-1], claim))
+
+    def confirmed(self) -> Login:
+        return self.with_last(replace(self.claims[-1], authenticated_at=time.time()))
+
+    def unconfirmed(self) -> Login:
+        return Login(tuple(replace(claim, authenticated_at=0) for claim in self.claims))

@@ -1,0 +1,223 @@
+"""The rules for login records that are the same in every framework."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import logging
+import math
+import re
+import secrets
+import time
+from collections.abc import Iterable
+from dataclasses import replace
+from datetime import datetime, timedelta, timezone
+from itertools import islice
+
+from redis import Redis, RedisCluster
+
+from ._errors import ConfigurationError, LoginsError, NotLoggedInError, ReauthenticationRequiredError
+from ._login import Claim, Login, user_id
+from ._memory import MemoryRecords
+from ._records import Check, Device, Limit, NewRecord, Records, Row
+from ._server import ServerRecords, connect
+
+logger = logging.getLogger("holdfast_logins")
+
+MEMORY_URL = "memory://"
+RECENT_S = 600
+# A check may skip a write that would move the expiry by up to 1%.
+TTL_MARGIN = 1.02
+HEADER_MAX = 256
+TRANSITION_BATCH = 500
+DEVICE_ID = re.compile(r"[dit][0-9a-f]{31}")
+CONTROL_CHARACTERS = re.compile(r"[\x00-\x1f\x7f-\x9f]")
+
+
+def seconds(duration: float | timedelta) -> float:
+    return duration.total_seconds() if isinstance(duration, timedelta) else duration
+
+
+def _ttl_ms(idle_s: float) -> int:
+    return math.ceil(max(idle_s, 1) * 1000 * TTL_MARGIN)
+
+
+def _clean(header: str | None) -> str:
+    # WSGI and ASGI servers decode a header's bytes as Latin-1.
+    text = (header or "")[: 4 * HEADER_MAX].encode("latin-1", "ignore").decode("utf-8", "ignore")
+    return CONTROL_CHARACTERS.sub("", text)[:HEADER_MAX]
+
+
+def _value(agent: str = "", address: str = "") -> str:
+    return json.dumps({"agent": agent, "address": address}, ensure_ascii=False, separators=(",", ":"))
+
+
+def _field(row: Row, name: str) -> str:
+    try:
+        return str(json.loads(row.value)[name])
+    except (ValueError, TypeError, KeyError):
+        return ""
+
+
+def _time(ms: int) -> datetime:
+    return datetime.fromtimestamp(ms / 1000, timezone.utc)
+
+
+class Logins:
+    """One application's login records. The parameters are its settings, so they are checked whatever their types."""
+
+    def __init__(self, url: object, client: object, prefix: object, limit: object, lifetime: object) -> None:
+        if not isinstance(prefix, str) or not prefix:
+            raise ConfigurationError('Holdfast needs a PREFIX that no other application uses, such as "shop:".')
+        if limit is not None and (isinstance(limit, bool) or not isinstance(limit, int) or limit < 1):
+            raise ConfigurationError("Holdfast's LIMIT must be a positive number of devices, or None.")
+        if lifetime is not None and not (isinstance(lifetime, int | float | timedelta) and seconds(lifetime) >= 1):
+            raise ConfigurationError("Holdfast's LIFETIME must be a timedelta or a number of seconds from 1, or None.")
+        self._marker = f"{prefix}transition"
+        self._prefix = f"{prefix}login:"
+        self._limit = None if limit is None else Limit(limit, f"{self._prefix}d")
+        self._lifetime_ms = None if lifetime is None else math.ceil(seconds(lifetime) * 1000)
+        self.is_stand_in = url == MEMORY_URL
+        self._records: Records
+        if self.is_stand_in:
+            self._records = MemoryRecords(f"{self._prefix}t")
+        elif isinstance(client, Redis | RedisCluster):
+            self._records = ServerRecords(client)
+        elif client is not None:
+            raise ConfigurationError("Holdfast's CLIENT must be a redis.Redis or a redis.RedisCluster.")
+        elif isinstance(url, str):
+            self._records = ServerRecords(connect(url))
+        else:
+            raise ConfigurationError('Holdfast needs a URL, such as "redis://:TOKEN@127.0.0.1:6379".')
+
+    def guard_stand_in(self, *, is_testing: bool, is_debug: bool) -> None:
+        if not self.is_stand_in or is_testing:
+            return
+        problem = f"Holdfast's URL is {MEMORY_URL}, so a logout holds only in this process, until it restarts."
+        if not is_debug:
+            raise ConfigurationError(f"{problem} That is allowed only in tests and with DEBUG. Set the proxy's URL.")
+        logger.warning("%s Use it only in tests and development.", problem)
+
+    def _key(self, letter: str, source: str) -> str:
+        return f"{self._prefix}{letter}{hashlib.sha256(source.encode()).hexdigest()[:31]}"
+
+    def _keys(self, login: Login) -> list[str]:
+        return [
+            self._key("i" if index else "d", claim.secret) if claim.secret else self._key("t", claim.user)
+            for index, claim in enumerate(login.claims)
+        ]
+
+    def check(self, login: Login, ttl_ms: int = 0) -> bool:
+        """Whether all records of the login exist. Those with a TTL below `ttl_ms` get that one."""
+        checks = [
+            Check(key, claim.user, ttl_ms if claim.secret and claim.ttl_ms < ttl_ms else None)
+            for key, claim in zip(self._keys(login), login.claims, strict=True)
+        ]
+        return self._records.check(checks)
+
+    def admit(self, login: Login) -> bool:
+        if self.check(login):
+            return True
+        if login.secrets:
+            logger.info("Refused a login of user %r: its record was ended or has expired.", login.user)
+        else:
+            logger.warning(
+                "Refused a login of user %r: it has no secret, and the user has no transition record. "
+                "It is older than this package, or the application logged the user in without calling start().",
+                login.user,
+            )
+        return False
+
+    def extend(self, login: Login, idle_s: float) -> Login:
+        """Makes the records last for this long without a request. Sends nothing if they already do."""
+        ttl_ms = _ttl_ms(idle_s)
+        if all(claim.ttl_ms >= ttl_ms for claim in login.claims if claim.secret):
+            return login
+        self.check(login, ttl_ms)
+        return Login(tuple(replace(claim, ttl_ms=max(claim.ttl_ms, ttl_ms)) for claim in login.claims))
+
+    def start(self, admitted: Login | None, user: str, idle_s: float, agent: str | None, address: str | None) -> Login:
+        """Logs the user in, in a request that has been `admitted` with that login, or is anonymous."""
+        if admitted and (repeated := admitted.up_to(user)):
+            for key in self._keys(admitted)[len(repeated.claims) :]:
+                self._records.delete(key)
+            return self.extend(repeated, idle_s)
+        # The password may not have been the new user's, so a change of the user counts as an impersonation.
+        earlier = self.extend(admitted, idle_s).claims if admitted else ()
+        claim = Claim(user, secrets.token_urlsafe(24), _ttl_ms(idle_s), 0 if earlier else time.time())
+        login = Login((*earlier, claim))
+        limit = None if earlier else self._limit
+        agent = _clean(agent)
+        value = _value(agent, _clean(address))
+        key = self._keys(login)[-1]
+        self._records.create([NewRecord(key, user, value, claim.ttl_ms, self._lifetime_ms, limit, agent)])
+        return login
+
+    def end(self, login: Login) -> Login | None:
+        """
+        Logs out, and returns what the request still counts as admitted with. That is the dead login if somebody else
+        had already ended it, so that logging out and in again does not carry a running request past a deletion.
+        """
+        keys = self._keys(login)
+        transitions = [self._key("t", claim.user) for claim in login.claims]
+        existed = {key: self._records.delete(key) for key in dict.fromkeys([*transitions, *keys])}
+        return None if all(existed[key] for key in keys) else login
+
+    def devices(self, user: str, current: Login | None) -> list[Device]:
+        current_key = self._keys(current)[-1] if current else None
+        return [
+            Device(
+                id=row.key.removeprefix(self._prefix),
+                name=row.label,
+                agent=_field(row, "agent"),
+                address=_field(row, "address"),
+                created_at=_time(row.created_ms),
+                last_used_at=_time(row.accessed_ms),
+                is_current=row.key == current_key,
+            )
+            for row in self._records.rows(user, self._prefix)
+        ]
+
+    def require_recent(self, login: Login) -> None:
+        if time.time() - login.claims[-1].authenticated_at > RECENT_S:
+            raise ReauthenticationRequiredError("Confirm the user's password before ending devices.")
+
+    def end_device(self, login: Login, device_id: str) -> bool:
+        # A shorter ID would be a prefix of other devices' keys.
+        if not DEVICE_ID.fullmatch(device_id):
+            return False
+        if not self.check(login):
+            raise NotLoggedInError("This login has ended.")
+        key, transition = self._prefix + device_id, self._key("t", login.user)
+        had_transition = self._records.delete(transition)
+        return had_transition if key == transition else self._records.delete_user(login.user, key) > 0
+
+    def renew(self, login: Login) -> Login:
+        """Moves the record to a new secret, which ends every copy of this device's cookies."""
+        renewed = login.with_last(replace(login.claims[-1], secret=secrets.token_urlsafe(24)))
+        is_allowed = len(login.claims) == 1 or self.check(login)
+        if not (is_allowed and self._records.rename(self._keys(login)[-1], self._keys(renewed)[-1], login.user)):
+            raise NotLoggedInError("This login has ended.")
+        return renewed
+
+    def end_others(self, renewed: Login) -> int:
+        return self._records.delete_user(renewed.user, self._prefix, self._keys(renewed)[-1])
+
+    def end_all(self, user: object) -> int:
+        return self._records.delete_user(user_id(user), self._prefix)
+
+    def create_transition(self, users: Iterable[str], lifetime_s: float) -> int:
+        """Creates each user's transition record, and returns their number."""
+        if not 1 <= lifetime_s < math.inf:
+            raise LoginsError("The transition must last for a positive number of days.")
+        if self._records.has_marker(self._marker):
+            raise LoginsError("The transition has already run. Running it again would revive logins that have ended.")
+        lifetime_ms, count = math.ceil(lifetime_s * 1000), 0
+        records = (NewRecord(self._key("t", user), user, _value(), lifetime_ms, lifetime_ms) for user in users)
+        while batch := list(islice(records, TRANSITION_BATCH)):
+            self._records.create(batch)
+            count += len(batch)
+        if count == 0:
+            raise LoginsError("There are no users, so the transition has not run.")
+        self._records.set_marker(self._marker)
+        return count

@@ -1,0 +1,124 @@
+"""What the conformance test cannot see over HTTP. These tests use the stand-in, as an application's own tests would."""
+
+from datetime import timedelta
+from unittest import TestCase
+from unittest.mock import patch
+
+from flask import Flask, session
+from flask_login import FlaskLoginClient, LoginManager, UserMixin, current_user, login_user, logout_user
+
+from holdfast_logins import ConfigurationError, ReauthenticationRequiredError, ServerError
+from holdfast_logins._memory import MemoryRecords
+from holdfast_logins.flask import HoldfastLogins
+
+logins = HoldfastLogins()
+OWN_COOKIE = "remember_token_holdfast"
+
+
+class Account(UserMixin):
+    def __init__(self, name):
+        self.id = name
+
+
+def create_app():
+    app = Flask(__name__)
+    app.config.update(TESTING=True, SECRET_KEY="key", HOLDFAST_URL="memory://", HOLDFAST_PREFIX="shop:")
+    logins.init_app(app)
+    return app
+
+
+class FlaskTest(TestCase):
+    def setUp(self):
+        self.app, self.vanished = create_app(), set()
+        self.app.test_client_class = FlaskLoginClient
+        LoginManager(self.app).user_loader(lambda name: None if name in self.vanished else Account(name))
+
+        @self.app.get("/")
+        def act():
+            self.action()
+            return current_user.get_id() or ""
+
+    def visit(self, client, action=lambda: None):
+        self.action = action
+        return client.get("/").text
+
+    def logged_in(self, name, **options):
+        client = self.app.test_client()
+        self.visit(client, lambda: login_user(Account(name), **options))
+        return client
+
+    def end_all(self, name):
+        with self.app.app_context():
+            return logins.end_all_devices(name)
+
+    def test_the_test_client_of_flask_login_works(self):
+        self.assertEqual(self.visit(self.app.test_client(user=Account("ann"))), "ann")
+
+    def test_an_application_without_flask_login_fails(self):
+        self.assertRaisesRegex(ConfigurationError, "LoginManager", create_app().test_client().get, "/")
+
+    def test_a_missing_setting_fails_at_once(self):
+        self.assertRaisesRegex(ConfigurationError, "PREFIX.*HOLDFAST_", HoldfastLogins, Flask(__name__))
+
+    def test_the_cookie_has_the_attributes_of_the_remember_cookie(self):
+        self.app.config.update(REMEMBER_COOKIE_HTTPONLY=False, REMEMBER_COOKIE_SAMESITE="Strict")
+        client = self.logged_in("ann", remember=True, duration=timedelta(days=3))
+        own, theirs = client.get_cookie(OWN_COOKIE), client.get_cookie("remember_token")
+        self.assertEqual((own.expires, own.same_site, own.http_only), (theirs.expires, "Strict", True))
+        self.visit(client, logout_user)
+        self.assertIsNone(client.get_cookie(OWN_COOKIE))
+
+    def test_refreshed_remember_cookies_keep_working(self):
+        self.app.config["REMEMBER_COOKIE_REFRESH_EACH_REQUEST"] = True
+        client = self.logged_in("ann")
+        client.delete_cookie("session")
+        self.assertEqual(self.visit(client), "ann")
+
+    def test_a_vanished_user_does_not_fall_back_to_an_unchecked_cookie(self):
+        ann, thief = self.logged_in("ann", remember=True), self.logged_in("thief")
+        thief.set_cookie("remember_token", ann.get_cookie("remember_token").value)
+        self.vanished.add("thief")
+        self.assertEqual(self.visit(thief), "")
+
+    def test_a_remembered_impersonation_needs_the_administrator(self):
+        client = self.logged_in("admin")
+        self.visit(client, lambda: login_user(Account("ann"), remember=True))
+        client.delete_cookie("session")
+        self.assertEqual(self.visit(client), "ann")
+        self.end_all("admin")
+        client.delete_cookie("session")
+        self.assertEqual(self.visit(client), "")
+
+    def test_clearing_the_session_ends_a_login_that_is_not_remembered(self):
+        for remember in (False, True):
+            self.visit(self.logged_in("ann", remember=remember), lambda: session.clear())
+            self.assertEqual(self.end_all("ann"), int(remember))
+
+    def test_only_a_fresh_login_may_end_devices(self):
+        remembered = self.logged_in("ann", remember=True)
+        remembered.delete_cookie("session")
+        for client in (remembered, self.logged_in("ann", fresh=False)):
+            self.assertRaises(ReauthenticationRequiredError, self.visit, client, logins.end_other_devices)
+
+    def test_a_failed_logout_changes_nothing(self):
+        self.app.register_error_handler(ServerError, lambda _: (f"failed {current_user.get_id()}", 500))
+        client = self.logged_in("ann", remember=True)
+        with patch.object(MemoryRecords, "delete", side_effect=ServerError):
+            self.assertEqual(self.visit(client, logout_user), "failed None")
+        self.assertIsNotNone(client.get_cookie(OWN_COOKIE))
+        self.assertEqual(self.visit(client), "ann")
+
+    def test_loading_the_user_checks_without_a_dispatched_request(self):
+        cookie = self.logged_in("ann").get_cookie("session").value
+        for expected in ("ann", None):
+            with self.app.test_request_context(headers={"Cookie": f"session={cookie}"}):
+                self.assertEqual(current_user.get_id(), expected)
+            self.end_all("ann")
+
+    def test_the_transition_runs_once(self):
+        def run(users):
+            return self.app.test_cli_runner().invoke(args="holdfast transition --days 1 -", input=users).output
+
+        self.assertIn("no users", run(""))
+        self.assertIn("Created 2", run("ann\r\n\nbob\n"))
+        self.assertIn("already run", run("ann\n"))
