@@ -55,7 +55,8 @@ describe('the recipes', () => {
     const withoutUrl = (code: string): string => code.replaceAll(/redis:\/\/[^"]*/g, 'URL');
     const files = readdirSync(new URL('../../docs', import.meta.url), { recursive: true, encoding: 'utf8' });
     const pages = ['README.md', ...files.filter((file) => file.endsWith('.md')).map((file) => `docs/${file}`)];
-    const copies = pages.flatMap((page) =>
+    const others = pages.filter((page) => page !== 'docs/using/frameworks/django.md');
+    const copies = others.flatMap((page) =>
       readFromClone(page)
         .split('```')
         .filter((code) => code.includes('SESSION_ENGINE ='))
@@ -63,6 +64,9 @@ describe('the recipes', () => {
     );
     assert.ok(copies.some(({ page }) => page === 'docs/start.md'));
     for (const { page, code } of copies)
-      assert.ok(withoutUrl(code).includes(withoutUrl(recipe(['django'], 'proxy'))), page);
+      assert.ok(
+        withoutUrl(code).includes(withoutUrl(recipe(['django'], 'proxy') + recipe(['django-logins'], 'proxy'))),
+        page,
+      );
   });
 });

@@ -38,7 +38,7 @@ const debian = {
 };
 
 /** `go` is only the compiler, while the other languages include their libraries. */
-export type Need = keyof typeof conda | keyof typeof debian | 'node' | 'go-libraries';
+export type Need = keyof typeof conda | keyof typeof debian | 'node' | 'go-libraries' | 'python-logins';
 /** What the recipes of all languages need, and Valkey for comparison. */
 export const recipeNeeds: readonly Need[] = [
   'valkey',
@@ -57,6 +57,9 @@ const pypi =
   Flask-Login==0.6.3 kombu==5.7.0 python-redis-lock==4.0.1 redis==8.2.1 rq==3.1.0 taskiq==0.13.0 taskiq-redis==1.2.4`.split(
     /\s+/,
   );
+/** What the package for logins is checked and tested with. */
+const pypiForLogins = `django-allauth[mfa]==65.23.4 django-stubs==6.1.4 Flask==3.1.3 Flask-WTF==1.3.0 mypy==2.5.0
+  ruff==0.17.8 uvicorn==0.58.0`.split(/\s+/);
 const scs = 'github.com/alexedwards/scs';
 const npm = [
   ...['socket.io@4.8.4', 'socket.io-client@4.8.4', '@socket.io/redis-adapter@8.3.0'],
@@ -101,8 +104,9 @@ export async function install(needs: readonly Need[]): Promise<void> {
     if (wanted.has(name))
       await step('', ['micromamba', 'create', '--yes', '--prefix', prefixOf(name), ...channel, ...packages]);
   }
-  if (needs.includes('python'))
-    await step('', [join(prefixOf('python'), 'bin/python'), '-m', 'pip', 'install', ...pypi]);
+  const pip = [join(prefixOf('python'), 'bin/python'), '-m', 'pip', 'install'];
+  if (needs.includes('python')) await step('', [...pip, ...pypi]);
+  if (needs.includes('python-logins')) await step('', [...pip, ...pypiForLogins]);
   if (needs.includes('node'))
     await step('', ['npm', 'install', '--prefix', cache, '--ignore-scripts', '--legacy-peer-deps', ...npm]);
   if (needs.includes('java')) await step('java', ['mvn', '--batch-mode', 'compile', 'dependency:copy-dependencies']);

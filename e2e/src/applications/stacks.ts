@@ -2,6 +2,7 @@
 import { appendFile, copyFile, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { expressProgram } from '../logins/frameworks/express.ts';
+import { pythonShop } from '../logins/frameworks/python.ts';
 import { Program } from '../program.ts';
 import type { EventName } from './events.ts';
 import { cache, java, PATH, programs } from './install.ts';
@@ -72,10 +73,10 @@ const spring = (...blocks: string[]): Stack => ({
   hasCounter: true,
 });
 
-const python = (name: string, ...blocks: string[]): Stack => ({
+const python = (name: 'django' | 'flask', ...blocks: string[]): Stack => ({
   blocks: ['redis-py', ...blocks],
   file: 'recipe.py',
-  command: () => ['env', 'PYTHONPATH=.', 'python', join(programs, `${name}_application.py`)],
+  command: () => pythonShop(name),
   hasCounter: true,
 });
 
@@ -133,8 +134,12 @@ export const stacks = {
     onClose: ['requests fail'],
     limitation: { route: 'haproxy', event: 'drain', fault: 'requests fail' },
   },
-  Django: { ...python('django', 'django', 'django-cache'), isStandaloneOnly: true, onClose: ['requests fail'] },
-  'Flask-Session': { ...python('flask', 'flask-client', 'flask'), hasLock: true },
+  Django: {
+    ...python('django', 'django', 'django-logins', 'django-cache'),
+    isStandaloneOnly: true,
+    onClose: ['requests fail'],
+  },
+  'Flask-Session': { ...python('flask', 'flask-client', 'flask', 'flask-logouts'), hasLock: true },
   SCS: {
     blocks: ['scs', 'go-redis'],
     file: 'recipe.go',

@@ -8,6 +8,7 @@ import { cache, java, programs as otherPrograms, PATH } from '../applications/in
 import { installMediaWiki, mediaWikiRoot, mediaWikiSite } from '../applications/mediawiki.ts';
 import { phpServer, rackup } from '../applications/stacks.ts';
 import { expressProgram } from '../logins/frameworks/express.ts';
+import { pythonShop } from '../logins/frameworks/python.ts';
 import { Program } from '../program.ts';
 import type { Framework } from './framework.ts';
 import { checkLocksAndCache, checkSpringIndex } from './ordinary.ts';
@@ -17,8 +18,6 @@ const program = (name: string): string => fileURLToPath(new URL(`programs/${name
 const run = (command: readonly string[], cwd: string): Promise<void> =>
   new Program(command, { cwd, env: { ...process.env, PATH } }).succeeded();
 const everyRace = ['slow write', 'slow read', 'old ID', 'busy'] as const;
-
-const python = (name: string) => () => ['env', 'PYTHONPATH=.', 'python', '-B', program(name)];
 
 /** On the versions of Express, node-redis and connect-redis that this repository depends on. */
 const express: Framework = {
@@ -97,7 +96,7 @@ export const frameworks = {
     policy: 'django-policy',
     files: { 'recipe.py': ['django'] },
     users: { files: { 'session_users.py': ['django-users'] }, limit: { 'key, user)': 'key, user, "LIMIT", 2)' } },
-    command: python('django_shop.py'),
+    command: () => pythonShop('django'),
     loses: ['busy'],
     checkOtherKeys: checkLocksAndCache,
   },
@@ -106,7 +105,7 @@ export const frameworks = {
     policy: 'flask-policy',
     files: { 'recipe.py': ['flask-client', 'flask', 'flask-logouts'] },
     users: { files: { 'recipe.py': ['flask-users'] }, limit: { '", user)': '", user, "LIMIT", 2)' } },
-    command: python('flask_shop.py'),
+    command: () => pythonShop('flask'),
     loses: everyRace,
     checkOtherKeys: checkLocksAndCache,
   },

@@ -1,0 +1,322 @@
+"""Django with its own authentication or allauth's, and the manual's settings. With arguments, it is `manage.py`."""
+import os
+import sys
+import time
+from importlib import import_module
+from dataclasses import replace
+from pathlib import Path
+from types import ModuleType
+from urllib.request import urlopen
+
+import django
+from asgiref.sync import sync_to_async
+from django.conf import settings
+from django.contrib import auth, messages
+from django.core.cache import cache
+from django.core.management import execute_from_command_line
+from django.http import JsonResponse, QueryDict
+from django.urls import include, path, re_path
+
+env = os.environ.get
+shared, has_allauth, is_asgi = env("SHARED"), bool(env("ALLAUTH")), bool(env("ASGI"))
+BACKEND = "django.contrib.auth.backends.ModelBackend" if shared else f"{__name__}.UnsavedAccounts"
+
+# The settings are a module, because the recipe of 0.9.0 is also a session engine.
+options = vars(sys.modules.setdefault("recipe", ModuleType("recipe")))
+options |= {
+    "ROOT_URLCONF": __name__,
+    "SECRET_KEY": "keyboard cat",
+    "ALLOWED_HOSTS": ["*"],
+    "INSTALLED_APPS": [f"django.contrib.{name}" for name in ("contenttypes", "auth", "sessions")],
+    "AUTHENTICATION_BACKENDS": [BACKEND],
+    "PASSWORD_HASHERS": ["django.contrib.auth.hashers.MD5PasswordHasher"],
+    "MESSAGE_STORAGE": "django.contrib.messages.storage.session.SessionStorage",
+    "MIDDLEWARE": [
+        "django.contrib.sessions.middleware.SessionMiddleware",
+        "django.middleware.csrf.CsrfViewMiddleware",
+        "django.contrib.auth.middleware.AuthenticationMiddleware",
+        "django.contrib.messages.middleware.MessageMiddleware",
+    ],
+    "TEMPLATES": [{"BACKEND": "django.template.backends.django.DjangoTemplates", "DIRS": ["."]}],
+    "LOGGING": {
+        "version": 1,
+        "disable_existing_loggers": False,
+        "handlers": {"console": {"class": "logging.StreamHandler"}},
+        "root": {"handlers": ["console"], "level": "INFO"},
+    },
+}
+if shared:
+    sqlite = {"timeout": 30, "transaction_mode": "IMMEDIATE", "init_command": "PRAGMA synchronous=OFF"}
+    options["DATABASES"] = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": f"{shared}/db", "OPTIONS": sqlite}}
+else:
+    options["SESSION_COOKIE_AGE"] = int(env("LIFETIME_S"))
+if os.path.exists("session_users.py"):
+    options["MIDDLEWARE"].insert(0, "session_users.set_user")
+if not is_asgi:
+    options["MIDDLEWARE"].insert(0, f"{__name__}.forwarded")
+if has_allauth:
+    options["INSTALLED_APPS"] += ["allauth", "allauth.account", "allauth.mfa"]
+    options["MIDDLEWARE"].append("allauth.account.middleware.AccountMiddleware")
+    options["TEMPLATES"][0]["OPTIONS"] = {"context_processors": ["django.template.context_processors.request"]}
+    options.update(ACCOUNT_RATE_LIMITS=False, ACCOUNT_EMAIL_VERIFICATION="none", MFA_TOTP_TOLERANCE=1)
+for file in ["recipe.py", "logins.py"] if env("LOGINS_URL") else ["recipe.py"]:
+    exec(Path(file).read_text(), options)
+if (alias := env("CACHE_ALIAS")) and "CACHES" in options:
+    unused = {"BACKEND": "django.core.cache.backends.dummy.DummyCache"}
+    options.update(SESSION_CACHE_ALIAS=alias, CACHES={"default": unused, alias: options["CACHES"]["default"]})
+if package := options.get("HOLDFAST_LOGINS"):
+    package.update(LIMIT=int(env("LIMIT") or 0) or None, LIFETIME=int(env("MAX_AGE_S") or 0) or None)
+    # The tests of failovers need only the package's session engine, and also run on Valkey.
+    package["URL"] = package["URL"] if shared else "memory://"
+    options["DEBUG"] = package["URL"] == "memory://" and not env("PRODUCTION")
+settings.configure(**{name: value for name, value in options.items() if name.isupper()})
+django.setup()
+
+from django.contrib.auth.models import User
+
+if package:
+    from holdfast_logins import NotLoggedInError, ReauthenticationRequiredError
+    from holdfast_logins import django as logins
+refusals = (NotLoggedInError, ReauthenticationRequiredError) if package else ()
+if not shared:
+    auth.user_logged_in.disconnect(dispatch_uid="update_last_login")
+
+
+class UnsavedAccounts:
+    """For instances that share no database. A primary key spells the account's name."""
+
+    def authenticate(self, request, username, password):
+        return self.get_user(int.from_bytes(username.encode()))
+
+    def get_user(self, key):
+        return User(pk=key, username=key.to_bytes(key.bit_length() // 8 + 1).decode())
+
+
+def forwarded(get_response):
+    def middleware(request):
+        request.META["REMOTE_ADDR"] = request.headers.get("X-Forwarded-For", request.META["REMOTE_ADDR"])
+        return get_response(request)
+
+    return middleware
+
+
+def reply(value=None, status=200):
+    return JsonResponse({} if value is None else value, status=status, safe=False)
+
+
+def handler500(request):
+    return reply({"user": request.user.username or None, "error": str(sys.exception())}, 500)
+
+
+def post_to(view, request, **fields):
+    request.method, request.POST, request._dont_enforce_csrf_checks = "POST", QueryDict(mutable=True), True
+    request.POST.update(fields)
+    return view(request)
+
+
+def act_with_allauth(request, action, word):
+    from allauth.account.forms import LoginForm
+    from allauth.account.internal.flows.password_change import change_password, finalize_password_change
+    from allauth.mfa.base.views import authenticate
+    from allauth.mfa.totp.internal import auth as totp
+
+    secret = "A" * 32
+    match action:
+        case "login" | "first-factor":
+            if action == "first-factor":
+                totp.TOTP.activate(User.objects.get(username=word), secret)
+            fields = {"login": word, "password": request.GET.get("password", "secret"), "remember": request.GET.get("remember")}
+            form = LoginForm(fields, request=request)
+            if not form.is_valid():
+                return reply(status=401)
+            form.login(request)
+            return reply()
+        case "second-factor":
+            code = totp.format_hotp_value(totp.hotp_value(secret, int(time.time()) // 30))
+            post_to(authenticate, request, code=code)
+            return reply(status=200 if request.user.is_authenticated else 401)
+        case "password":
+            change_password(request.user, word)
+            finalize_password_change(request, request.user)
+            return reply()
+
+
+def listed(devices):
+    return [
+        {
+            "id": one.id,
+            "label": one.name,
+            "agent": one.agent,
+            "address": one.address,
+            "createdMs": round(one.created_at.timestamp() * 1000),
+            "lastUsedMs": round(one.last_used_at.timestamp() * 1000),
+            "isCurrent": one.is_current,
+        }
+        for one in devices
+    ]
+
+
+def act(request, action, word):
+    session = request.session
+    if has_allauth and (response := act_with_allauth(request, action, word)):
+        return response
+    match action:
+        case "":
+            message, cart = "".join(map(str, messages.get_messages(request))), session.get("cart")
+            return reply({"user": request.user.username or None, "cart": cart, "values": [cart], "message": message})
+        case "register":
+            return reply({"id": str(User.objects.create_user(word, password="secret").pk)})
+        case "login":
+            user = auth.authenticate(request, username=word, password=request.GET.get("password"))
+            if user is None:
+                return reply(status=401)
+            auth.login(request, user)
+            if "remember" in request.GET:
+                session.set_expiry(30 * 86_400)
+        case "logout":
+            auth.logout(request)
+            if word:
+                messages.info(request, word)
+        case "keep":
+            session["cart"] = word
+        case "renew":
+            session.cycle_key()
+        case "again":
+            auth.login(request, request.user, BACKEND)
+        case "start":
+            user = User.objects.get(username=word)
+            session.update({auth.SESSION_KEY: str(user.pk), auth.BACKEND_SESSION_KEY: BACKEND})
+            session[auth.HASH_SESSION_KEY] = user.get_session_auth_hash()
+            logins.start(request)
+        case "first-factor":
+            session["pending"] = word
+        case "second-factor":
+            auth.login(request, User.objects.get(username=session.pop("pending")))
+        case "password":
+            request.user.set_password(word)
+            request.user.save()
+            auth.update_session_auth_hash(request, request.user)
+        case "impersonate":
+            administrator = request.user.username
+            auth.login(request, User.objects.get(username=word))
+            session["administrator"] = administrator
+        case "return":
+            auth.login(request, User.objects.get(username=session["administrator"]))
+        case "token":
+            # Libraries for API tokens send this signal.
+            user = User.objects.get(username=request.headers["Authorization"].removeprefix("Bearer "))
+            auth.user_logged_in.send(User, request=request, user=user)
+            return reply({"user": user.username})
+        case "odd-user":
+            session[auth.SESSION_KEY] = {"id": 1}
+            logins.start(request)
+        case "list":
+            return reply(listed(logins.devices(request)))
+        case "end":
+            logins.end_device(request, word)
+        case "others" if package:
+            logins.end_other_devices(request)
+        case "others":
+            import_module("session_users").log_out_other_devices(request)
+        case "end-all":
+            logins.end_all_devices(User(pk=word))
+        case "age":
+            login = session.current_login()
+            session.store_login(login.with_last(replace(login.claims[-1], authenticated_at=login.claims[-1].authenticated_at - 660)))
+        case "confirm":
+            logins.confirm_login(request)
+        case "count":
+            cache.add(word, 0, timeout=None)
+            return reply(cache.incr(word))
+        case "reuse":
+            return reply(all(cache.add(word, 1) and cache.get(word) and cache.delete(word) for _ in "12"))
+        case _:
+            return reply(status=404)
+    return reply()
+
+
+async def act_asynchronously(request, action, word):
+    match action:
+        case "login":
+            user = await auth.aauthenticate(request, username=word, password=request.GET.get("password"))
+            if user is None:
+                return reply(status=401)
+            await auth.alogin(request, user)
+            if "remember" in request.GET:
+                await request.session.aset_expiry(30 * 86_400)
+        case "logout":
+            await auth.alogout(request)
+        case "keep":
+            await request.session.aset("cart", word)
+        case "renew":
+            await request.session.acycle_key()
+        case "again":
+            await auth.alogin(request, await request.auser(), BACKEND)
+        case "impersonate":
+            administrator = (await request.auser()).username
+            await auth.alogin(request, await User.objects.aget(username=word))
+            await request.session.aset("administrator", administrator)
+        case "password":
+            user = await request.auser()
+            user.set_password(word)
+            await user.asave()
+            await auth.aupdate_session_auth_hash(request, user)
+        case "list":
+            return reply(listed(await logins.adevices(request)))
+        case "others":
+            await logins.aend_other_devices(request)
+        case _:
+            return await sync_to_async(act)(request, action, word)
+    return reply()
+
+
+NEED_USER = {"again", "password", "impersonate", "return", "list", "end", "others", "age", "confirm"}
+
+
+def serve(request, action, word):
+    if action in NEED_USER and not request.user.is_authenticated:
+        return reply(status=401)
+    if "gate" in request.GET:
+        bool(request.user)  # Loads the user.
+        urlopen(request.GET["gate"]).close()
+    try:
+        return act(request, action, word)
+    except refusals:
+        return reply(status=403)
+
+
+async def serve_asynchronously(request, action, word):
+    if action in NEED_USER and not (await request.auser()).is_authenticated:
+        return reply(status=401)
+    if "gate" in request.GET:
+        await request.auser()
+        (await sync_to_async(urlopen)(request.GET["gate"])).close()
+    try:
+        return await act_asynchronously(request, action, word)
+    except refusals:
+        return reply(status=403)
+
+
+urlpatterns = [
+    *([path("devices", import_module("views").devices)] if package and os.path.exists("views.py") else []),
+    *([path("accounts/", include("allauth.urls"))] if has_allauth else []),
+    re_path(r"^([\w-]*)/?(.*)$", serve_asynchronously if is_asgi else serve),
+]
+
+if len(sys.argv) > 1:
+    execute_from_command_line()
+elif is_asgi:
+    import uvicorn
+    from django.core.asgi import get_asgi_application
+    from django.utils.asyncio import async_unsafe
+    from redis.connection import AbstractConnection
+
+    # A command that would block the event loop fails its request.
+    AbstractConnection.send_packed_command = async_unsafe(AbstractConnection.send_packed_command)
+    uvicorn.run(get_asgi_application(), port=int(env("PORT")), lifespan="off", access_log=False, timeout_keep_alive=600)
+else:
+    from django.core.servers.basehttp import WSGIRequestHandler, WSGIServer, run
+    from django.core.wsgi import get_wsgi_application
+
+    WSGIServer.request_queue_size, WSGIRequestHandler.disable_nagle_algorithm = 128, True
+    run("127.0.0.1", int(env("PORT")), get_wsgi_application(), threading=True)
