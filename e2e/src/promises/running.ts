@@ -26,6 +26,9 @@ save a {} --base-revision 1
 persist a
 list --data
 count
+store h {} --user bob --tag device:phone
+delete h
+history --user bob
 regenerate a b
 take b
 increment n visits --create

@@ -22,7 +22,7 @@ const rightsOfRoles = {
 const operationRights: Partial<Record<AccessLevel, string>> = {
   monitor:
     'status members overview stats check keys slowlog list-quotas list-policies time redis-status redis-read redis-call',
-  read: 'get meta read-members list count watch redis-write redis-get redis-watch redis-changes redis-subscribe redis-receive redis-stream-update redis-stream-read',
+  read: 'get meta read-members list count history watch redis-write redis-get redis-watch redis-changes redis-subscribe redis-receive redis-stream-update redis-stream-read',
   write:
     'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged revoke-sessions revoke-keys set-user txn load-members cleanup redis-set redis-expire redis-flush redis-begin-flush redis-publish redis-publish-batch',
 };
@@ -51,6 +51,7 @@ function sampleRequests(): readonly Request[] {
     { type: 'watch', from: null, filter: { prefix: 'elsewhere' }, waitMs: 0 },
     { type: 'list', filter: { prefix: 'elsewhere' }, limit: 1, cursor: null },
     { type: 'count', filter: { prefix: 'elsewhere' } },
+    { type: 'history', filter: { user: 'ann', keyPrefix: 'elsewhere' }, limit: 1, cursor: null },
     { type: 'txn', guards: [{ type: 'exists', id: 'elsewhere' }], thenDo: [], elseDo: [] },
     { type: 'keys', rotate: false },
     slowlog,

@@ -1,6 +1,7 @@
 /** Parses and formats the JSON of the command line and the HTTP API. */
 export * from './documents.ts';
 export { hasTimes, inLogTime } from './filter-times.ts';
+export { describeCause, historyDocument } from './history-document.ts';
 export { membersDocument, readMembersDocument } from './members-document.ts';
 export * from './parse-units.ts';
 export { readJson } from './read-json.ts';

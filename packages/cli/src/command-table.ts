@@ -123,6 +123,12 @@ export const commandTable: readonly CommandEntry[] = [
     load: async (io) => (await import('./commands/list.ts')).countCommand(io),
   },
   {
+    name: 'history',
+    summary: "print when and why a user's sessions ended",
+    elsewhere: ['logouts', 'ended', 'why'],
+    load: async (io) => (await import('./commands/history.ts')).historyCommand(io),
+  },
+  {
     name: 'watch',
     summary: 'stream session events as JSON lines',
     elsewhere: ['subscribe', 'events', 'monitor', 'tail', 'listen', 'follow'],

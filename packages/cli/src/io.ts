@@ -43,6 +43,7 @@ export interface SessionClient
     | 'delete'
     | 'deleteByUser'
     | 'deleteMatching'
+    | 'endedSessions'
     | 'encodeValue'
     | 'decodeValue'
     | 'clusterNowMs'

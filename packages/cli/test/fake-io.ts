@@ -128,6 +128,8 @@ export class FakeIo implements Io {
       },
       deleteByUser: async (user: string, options?: DeleteManyOptions) => this.#deleteMany({ user }, options),
       deleteMatching: async (filter: ListFilter, options?: DeleteManyOptions) => this.#deleteMany(filter, options),
+      endedSessions: async (user: string) =>
+        (this.respond({ type: 'history', filter: { user }, limit: 50, cursor: null }) as Answers['history']).history,
       watch: (watchOptions: WatchOptions) => {
         this.watches.push(watchOptions);
         const begin = async () => watchOptions.fromRevision ?? 8;

@@ -96,6 +96,7 @@ async function doEverything(api: Any): Promise<void> {
   assert.equal((await api.deleteSession('a')).data.deleted, 1);
   assert.equal((await api.deleteById({ ids: ['b', 'c'] })).data.deleted, 1);
   assert.equal((await api.deleteSessions({ user: 'bob' })).data.deleted, 0);
+  assert.equal((await api.getHistory({ user: 'ann' })).data.enabled, true);
   await api.getStats();
   await api.storeSession('large', 'x'.repeat(300_000));
   assert.ok((await api.getSlowLog({ limit: 1 })).data.entries.length > 0);

@@ -132,6 +132,13 @@ export interface NodeConfig {
   readonly unappliedBytesMax?: number | undefined;
   /** Latency threshold of the slow log. Default 100. */
   readonly slowlogThresholdMs?: number | undefined;
+  /** How long the history of ended sessions is kept. 0 turns it off, and erases it. Default 30 days. */
+  readonly historyRetentionMs?: number | undefined;
+  /**
+   * Maximum size of the history of ended sessions, which is held in memory. It is capped at an eighth of the memory
+   * limit. Default 32 MiB, at most 1/32 of that limit.
+   */
+  readonly historyBytesMax?: number | undefined;
   /** Descriptions of settings that the application could not apply. They are logged, and `doctor` shows them. */
   readonly ignoredSettings?: readonly string[] | undefined;
   /** Describes the settings that have changed since the start and need a restart, for display in `doctor`. */
@@ -157,11 +164,15 @@ export const defaults = {
   diskReserveBytes: 64 * 1_048_576,
   cleanupIntervalMs: 10_000,
   slowlogThresholdMs: 100,
+  historyRetentionMs: 30 * 86_400_000,
+  historyBytesMax: 32 * 1_048_576,
 } as const;
 
 const COMPRESSION_THRESHOLD_BYTES_MAX = 16 * 1_048_576;
 const MEMORY_BYTES_MIN = 192 * 1_048_576;
 const SESSION_MEMORY_BYTES_MIN = 1_048_576;
+const HISTORY_BYTES_MIN = 1_048_576;
+const HISTORY_BYTES_MAX = 1_024 * 1_048_576;
 const LOG_KEEP_BYTES_MIN = 1_048_576;
 /** The lowest snapshot rate limit. Below it, the wait for a 256 KiB chunk would look like a stalled stream. */
 const SNAPSHOT_BYTES_PER_SECOND_MIN = 1_048_576;
@@ -202,6 +213,16 @@ export function checkConfig(config: NodeConfig): void {
   }
   if (config.slowlogThresholdMs !== undefined && !(config.slowlogThresholdMs >= 0)) {
     throw invalid(`invalid --slowlog-threshold: ${config.slowlogThresholdMs} ms`, 'specify a duration such as 100ms');
+  }
+  if (!isWhole(config.historyRetentionMs, 0)) {
+    throw invalid(
+      `invalid --history-retention: ${config.historyRetentionMs} ms`,
+      'specify 0 or a duration such as 30d',
+    );
+  }
+  if (!isWhole(config.historyBytesMax, HISTORY_BYTES_MIN, HISTORY_BYTES_MAX)) {
+    const hint = 'specify a size from 1M to 1G; --history-retention 0 turns the history off';
+    throw invalid(`invalid --history-size: ${config.historyBytesMax} bytes`, hint);
   }
   for (const option of ['tickMs', 'backupEveryMs'] as const) {
     const durationMs = config[option] ?? 0;

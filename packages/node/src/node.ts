@@ -31,6 +31,7 @@ import { KeyProbe, previousAddresses } from './start/key-probe.ts';
 import { watchLock } from './start/lock-watch.ts';
 import { chooseNameAndAddress } from './start/name-and-address.ts';
 import { lossShownBy, SelfReplacement } from './start/replacement.ts';
+import { historyLimits } from './start/resources.ts';
 import { addressOf, checkedPeerId, refuseChanges } from './start/start-checks.ts';
 import { asRequestError } from './start/start-failure.ts';
 import { keyringOf, storagePorts } from './start/storage-ports.ts';
@@ -131,7 +132,11 @@ async function start(
     if (isDamaged) await setEngineAside(directory.engineDirectory);
   });
   const logSyncs = reportingSlowSyncs(gateways.meters.logSyncs, () => clock.monotonicMs(), config.log);
-  const ports = { ...storagePorts(platform, config, directory, keyring), logSyncs };
+  const ports = {
+    ...storagePorts(platform, config, directory, keyring),
+    logSyncs,
+    history: historyLimits(platform, config),
+  };
   if (await settleRecovery(ports.disk, directory.path)) config.log('warn', 'completed an interrupted recovery');
   const copyGuard = new CopyGuard({
     disk: ports.disk,

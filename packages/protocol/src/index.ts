@@ -38,6 +38,8 @@ export * from './operations/bodies.ts';
 export * from './operations/changed-ids.ts';
 export type * from './operations/cluster/check.ts';
 export type * from './operations/cluster/drain.ts';
+export type * from './operations/cluster/history.ts';
+export { endCauses, parseHistoryCursor } from './operations/cluster/history.ts';
 export type * from './operations/cluster/keys.ts';
 export type * from './operations/cluster/members.ts';
 export type * from './operations/cluster/membership.ts';

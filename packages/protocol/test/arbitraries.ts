@@ -221,6 +221,15 @@ export const query: fc.Arbitrary<Query> = fc.oneof(
     limit: fc.integer({ min: 1, max: 100 }),
     stale: fc.boolean(),
   }),
+  fc.record({
+    type: fc.constant('history' as const),
+    filter: fc.record(
+      { user: fc.constantFrom('ann', 'zoë'), keyPrefix: id, db: fc.nat(15) },
+      { requiredKeys: ['user'] },
+    ),
+    limit: fc.integer({ min: 1, max: 1_000 }),
+    cursor: fc.constantFrom(null, '12.0'),
+  }),
   fc.record({ type: fc.constant('drain' as const), nodeId: count, forMs: count }),
   fc.record({ type: fc.constant('slowlog' as const), limit: count, token: fc.option(id), reset: fc.boolean() }),
   fc.record({

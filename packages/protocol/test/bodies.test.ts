@@ -152,6 +152,7 @@ describe('bodies', () => {
     },
     drain: { node: 'n1' },
     slowlog: { page: { entries: [], total: 3, missing: ['n2'] } },
+    history: { history: { completeSince: 5, items: [], cursor: null } },
     'backup-report': {},
     'restore-status': { state: 'done', restored: 1, skipped: 2, skippedDeleted: 1, revision: 4 },
     members: { items: [{ nodeId: 1, name: 'n1', peerId: 'p', address: 'a:1', role: 'voter' }] },

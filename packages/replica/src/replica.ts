@@ -40,7 +40,7 @@ import { Writes } from './writes/writes.ts';
 export class Replica {
   readonly raft: RawNode;
   readonly clusterClock: ClusterClock;
-  readonly requests: RequestSink<StateQuery> & LocalState;
+  readonly requests: RequestSink<StateQuery> & LocalState & Pick<Requests, 'removeExpiredOf'>;
   #fail: (error: Error) => void = () => {};
   /** Resolves with the error if this replica fails fatally. Never settles otherwise. */
   readonly failed: Promise<Error> = new Promise((resolve) => {

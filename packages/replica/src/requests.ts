@@ -10,6 +10,7 @@ import {
   type PolicySettings,
   type Refresh,
   type ReplyTarget,
+  RequestError,
   type RequestIdentity,
   type RequestSink,
   type SessionVisitor,
@@ -20,6 +21,7 @@ import { logicalBytes, type SessionMachine } from '@holdfast/sessions';
 import type { Sweeper } from './maintenance/sweeper.ts';
 import type { ChangeReports } from './reads/change-reports.ts';
 import type { Queries } from './reads/queries.ts';
+import { asReadFailure } from './reads/read-failures.ts';
 import type { ReadRounds } from './reads/read-rounds.ts';
 import { RestoreRequests } from './state/restore-requests.ts';
 import type { Proposals } from './writes/proposals.ts';
@@ -108,6 +110,14 @@ export class Requests implements RequestSink<StateQuery>, LocalState {
 
   removeExpired(untilMs: number): Promise<boolean> {
     return this.#ports.sweeper.catchUp(untilMs);
+  }
+
+  async removeExpiredOf(user: string, untilMs: number, timeoutMs: number): Promise<void> {
+    try {
+      await this.#ports.sweeper.removeOfUser(user, untilMs, timeoutMs);
+    } catch (error) {
+      throw new RequestError(asReadFailure(error));
+    }
   }
 
   storedBytes(id: string, withPages = false): number {

@@ -77,6 +77,7 @@ export class EntryApplier {
     // All are decoded before one is run: an unknown command must not leave half an entry applied.
     const decoded = commands.map((command) => this.#decode(command));
     const timeMs = Math.max(state.logTimeMs, header.timeMs);
+    context.history.beginEntry(timeMs);
     times.timeMs = timeMs;
     state.logTimeMs = timeMs;
     clients.forgetIdle(timeMs);

@@ -5,6 +5,7 @@ import { ClientTable } from './clients/client-table.ts';
 import { clientRange } from './engine/keys.ts';
 import { TableStore } from './engine/table-store.ts';
 import { type LoadedEvents, loadEvents } from './events/event-codec.ts';
+import { type HistoryLimits, loadHistory, type StoredHistory } from './history/stored-history.ts';
 import { bootstrapState, decodeState, type MachineState } from './machine-state.ts';
 import type { SessionMachineOptions } from './types.ts';
 
@@ -20,6 +21,7 @@ export interface Loaded {
   readonly store: TableStore;
   readonly clients: ClientTable;
   readonly events: LoadedEvents | undefined;
+  readonly history: StoredHistory;
 }
 
 export interface LoaderOptions extends SessionMachineOptions {
@@ -38,17 +40,21 @@ export async function loadMachine(engine: Engine, options: LoaderOptions): Promi
     if (!Number.isInteger(shards) || shards < 1 || shards > limits.shardsMax) throw new Error(`${shards} shards`);
     // An interrupted snapshot install or first checkpoint may have left uncommitted blocks.
     await engine.clear();
-    return loadSystem(bootstrapState(shards, bootstrap), new TableStore(engine, shards, options));
+    return loadSystem(bootstrapState(shards, bootstrap), new TableStore(engine, shards, options), options.history);
   }
   const state = decodeState(root.state.bytes, options.versions);
   const store = new TableStore(engine, state.counters.shards, options);
   await store.load(root);
   options.onLoaded?.(store);
-  return loadSystem(state, store);
+  return loadSystem(state, store, options.history);
 }
 
-/** Reads the clients and events. */
-export async function loadSystem(state: MachineState, store: TableStore): Promise<Loaded> {
+/** Reads the clients, the events and the history. */
+export async function loadSystem(
+  state: MachineState,
+  store: TableStore,
+  historyLimits?: HistoryLimits,
+): Promise<Loaded> {
   const clients = new ClientTable(state, store.tables.spilledClients);
   const system = store.tables.system.openView();
   try {
@@ -56,7 +62,8 @@ export async function loadSystem(state: MachineState, store: TableStore): Promis
       for (const { key, value } of rows) clients.load(key.subarray(KEY_PREFIX_BYTES), value.slice());
     }
     clients.sortLoaded();
-    return { state, store, clients, events: await loadEvents(system, store.pacer) };
+    const events = await loadEvents(system, store.pacer);
+    return { state, store, clients, events, history: await loadHistory(system, store.pacer, historyLimits) };
   } finally {
     system.close();
   }

@@ -21,6 +21,7 @@ import { type CommandFilter, EntryApplier } from './entry-applier.ts';
 import { EventLog, type EventPageBounds } from './events/event-log.ts';
 import { RecentChanges } from './events/recent-changes.ts';
 import { hashId } from './hash.ts';
+import { SessionHistory } from './history/session-history.ts';
 import { type Loaded, loadMachine, loadSystem } from './machine-loader.ts';
 import { encodeState, infoOf, type MachineState, type StateInfo } from './machine-state.ts';
 import { FinalDeletions } from './policies/final-deletions.ts';
@@ -74,9 +75,11 @@ export class SessionMachine {
   readonly census: Census;
   readonly quotas: Quotas;
   readonly recent: RecentChanges;
+  readonly history: SessionHistory;
   #isClosed = false;
 
-  private constructor(engine: Engine, options: SessionMachineOptions, { state, store, clients, events }: Loaded) {
+  private constructor(engine: Engine, options: SessionMachineOptions, loaded: Loaded) {
+    const { state, store, clients, events } = loaded;
     const { versions = builtInVersions, hashBytes, cursorSecret = '', yieldTurn = () => Promise.resolve() } = options;
     owners.set(engine, this);
     this.#store = store;
@@ -87,8 +90,18 @@ export class SessionMachine {
     this.#records = records;
     this.#lazyRecords = new LazyRecords(records);
     this.#events = new EventLog(state.revision, events);
+    const history = new SessionHistory(state, loaded.history, options.history, yieldTurn);
+    this.history = history;
     const staging = new RestoreStaging(store.tables.system);
-    const kept = { state, records, userIndexes, events: this.#events, contents, ...deletionRecords(store, state) };
+    const kept = {
+      state,
+      records,
+      userIndexes,
+      events: this.#events,
+      history,
+      contents,
+      ...deletionRecords(store, state),
+    };
     this.#flusher = new Flusher({ ...kept, store, clients, staging, isApplying: () => this.#applier.isApplying });
     this.tombstoneSpace = new TombstoneSpace(store, state, this.#flusher);
     this.versions = versions;
@@ -141,7 +154,11 @@ export class SessionMachine {
     await owners.get(engine)?.close();
     const staged = await stageSnapshot(engine, chunks, options);
     return async (eventRows: readonly EnginePair[] = []): Promise<SessionMachine> =>
-      new SessionMachine(engine, options, await loadSystem(staged.state, await staged.commit(eventRows)));
+      new SessionMachine(
+        engine,
+        options,
+        await loadSystem(staged.state, await staged.commit(eventRows), options.history),
+      );
   }
 
   get appliedIndex(): LogIndex {
@@ -233,9 +250,9 @@ export class SessionMachine {
     return this.#state.members.below(version);
   }
 
-  /** Bytes of unflushed changes to tables and restore uploads. */
+  /** Bytes of unflushed changes to tables, restore uploads and the history. */
   get dirtyBytes(): number {
-    return this.#store.dirtyBytes + this.#context.staging.dirtyBytes;
+    return this.#store.dirtyBytes + this.#context.staging.dirtyBytes + this.history.dirtyBytes;
   }
 
   /** The usage and budget of the session cache, including flushed sessions. */

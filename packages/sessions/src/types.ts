@@ -11,6 +11,7 @@ import type {
 } from '@holdfast/protocol';
 import type { ConfState, LogIndex, NodeId, Term } from '@holdfast/raft';
 import type { BlockOptions } from '@holdfast/tables';
+import type { HistoryLimits } from './history/stored-history.ts';
 import type { MachineVersions } from './versions.ts';
 
 /**
@@ -132,6 +133,8 @@ export interface SessionMachineOptions {
    * buffers in turn, with the first hash as the second's seed, must equal hashing their concatenation.
    */
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;
+  /** The limits of the history of ended sessions. Default: those of the stored history, or none if there is none. */
+  readonly history?: HistoryLimits | undefined;
   /** The cluster ID, by which list cursors from other clusters are rejected. */
   readonly cursorSecret?: string;
   /** Lets other work run between two slices of a long job. Default: a turn of the microtask queue. */

@@ -17,12 +17,22 @@ import { proxyWrites } from '../../protocol/src/operations/proxy/writes.ts';
 import { systemWrites, writes } from '../../protocol/src/operations/table.ts';
 import { deferral, type LogEntry, legacyRefusal, PREVIOUS_VERSION, SessionMachine } from '../src/index.ts';
 import { edit, effects } from './collection-harness.ts';
-import { each, openAtVersion, options, scopedWrite, store, takeSnapshot } from './harness.ts';
+import {
+  each,
+  LogMaker,
+  openAtVersion,
+  scopedWrite,
+  store,
+  takeSnapshot,
+  options as withoutHistory,
+} from './harness.ts';
 import { hasHistory, loadPreviousRelease, previousCommit, type Release } from './previous-release.ts';
 import { backUp } from './restore-harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
 import { variedLog } from './varied-log.ts';
 
+/** The history must change no reply, hash or snapshot. */
+const options = { ...withoutHistory, history: { retentionMs: 86_400_000, sizeBytesMax: 65_536 } };
 const SNAPSHOT_INTERVAL = 80;
 const lowLimits = {
   'sessions.commandWorkBytes': 300_000,
@@ -73,6 +83,19 @@ describe('the state machine of the previous release', function () {
     }
     return outcomes;
   }
+
+  it('opens a checkpoint with a history of ended sessions, which shows the gap after the next upgrade', async () => {
+    const [engine, log] = [new TinyEngine(), new LogMaker()];
+    for (const [at, Machine] of [SessionMachine, release.SessionMachine, SessionMachine].entries()) {
+      const machine = await Machine.open(engine, options);
+      machine.apply(log.add(100 * (at + 1), [store('s', { user: 'ann' }), { type: 'delete', ids: ['s'] }]));
+      await machine.flush();
+      await machine.close();
+    }
+    const { history } = await SessionMachine.open(engine, options);
+    const { items, sinceMs } = await history.read({ filter: { user: 'ann' }, before: null, endedAtMin: 0, limit: 9 });
+    assert.deepEqual([sinceMs, items.map(({ endedAt }) => endedAt)], [300, [300, 100]]);
+  });
 
   it('has the same operation codes, and every write that its versions allow', () => {
     assert.deepEqual({ ...operationCodes, ...release.operationCodes }, operationCodes);

@@ -64,6 +64,8 @@ export interface StartOptions {
   readonly electionTimeout?: number;
   readonly leaseReads?: true;
   readonly slowlogThreshold?: number;
+  readonly historyRetention?: number;
+  readonly historySize?: number;
   readonly logLevel: LogLevel;
   readonly json?: true;
 }
@@ -254,6 +256,16 @@ function addOptions(command: Command): Command {
         '--slowlog-threshold <duration>',
         'record requests that take this long in the slow log (default 100ms)',
         durationOption('--slowlog-threshold', 0),
+      )
+      .option(
+        '--history-retention <duration>',
+        "how long to keep the history of users' ended sessions; 0 turns it off and erases it (default 30d)",
+        durationOption('--history-retention', 0),
+      )
+      .option(
+        '--history-size <size>',
+        'memory for the history of ended sessions (default 32M, at most 1/32 of --max-memory)',
+        sizeOption('--history-size'),
       )
       .addOption(
         new Option('--log-level <level>', 'minimum level of messages logged to stderr')

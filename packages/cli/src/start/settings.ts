@@ -50,6 +50,8 @@ export async function settingsOf(io: Io, options: StartOptions, signal: AbortSig
       cleanupIntervalMs: options.cleanupInterval,
       leaseReads: options.leaseReads,
       slowlogThresholdMs: options.slowlogThreshold,
+      historyRetentionMs: options.historyRetention,
+      historyBytesMax: options.historySize,
       backupEveryMs: options.backupEvery,
       token,
       nextToken,

@@ -22,6 +22,7 @@ import {
   type Transaction,
   type TxnAnswer,
   txnCommand,
+  type UserHistory,
 } from '@holdfast/protocol';
 import type { RequestOptions } from '../options.ts';
 import type { ResponseDecoder } from '../requests/open-request.ts';
@@ -44,6 +45,7 @@ import {
   deleteIds,
   deleteMatching,
 } from './delete-many.ts';
+import { failWithoutHistory, type HistoryOptions, historyQuery } from './history.ts';
 import { Watch, type WatchOptions, type WatchPorts } from './watch.ts';
 
 /**
@@ -274,6 +276,14 @@ export abstract class Operations {
 
   async count(filter: ListFilter = {}, options: RequestOptions = {}): Promise<number> {
     return (await this.execute({ type: 'count', filter }, options)).count;
+  }
+
+  /**
+   * Returns when and why a user's sessions ended, newest first, and since when that history is complete.
+   * @throws {RequestError} NOT_SUPPORTED from a node before release 0.10.0
+   */
+  async endedSessions(user: string, options: HistoryOptions = {}): Promise<UserHistory> {
+    return (await this.execute<'history'>(historyQuery(user, options), options).catch(failWithoutHistory)).history;
   }
 
   stats(options: RequestOptions = {}): Promise<Answers['stats']> {

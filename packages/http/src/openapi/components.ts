@@ -3,6 +3,7 @@ import { collectionKinds, eventTypes } from '@holdfast/protocol';
 import { overview } from '../cluster/overview-schema.ts';
 import { slowLog } from '../cluster/slow-log-schema.ts';
 import { statusOf } from '../exchange/http-response.ts';
+import { historySchema } from '../sessions/history-schema.ts';
 import { meaningOf } from './meanings.ts';
 import { any, boolean, integer, is, listOf, number, object, orNull, ref, type Schema, text, time } from './schema.ts';
 
@@ -72,6 +73,7 @@ export const schemas = {
     time,
     'data?': any,
   }),
+  History: historySchema,
   Overview: overview,
   SlowLog: slowLog,
   Failure: object({

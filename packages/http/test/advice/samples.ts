@@ -34,6 +34,7 @@ export function samplesAt(revision: number): Readonly<Record<string, readonly Sa
     deleteById: [{ body: { ids: ['@a', '@b'] } }],
     // biome-ignore lint/suspicious/noThenProperty: the API's name for the branch
     runTransaction: [{ body: { then: [increment, { type: 'store', id: '@b', data: grown, ...limited }] } }],
+    getHistory: [{ query: 'user=@ann' }],
     getStats: [{}],
     cleanUp: [{}],
     watchSessions: [{ query: `prefix=@&fromRevision=${revision}` }],

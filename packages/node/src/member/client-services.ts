@@ -3,6 +3,7 @@ import type { BackupReportQuery, Overview } from '@holdfast/protocol';
 import { electionTimeoutMs } from '@holdfast/replica';
 import { ClientHandler } from '../clients/client-handler.ts';
 import { qualifiedClusterId } from '../recovery/epoch.ts';
+import { EndedSessions } from '../requests/ended-sessions.ts';
 import { Failover } from '../requests/failover.ts';
 import { Forwarding } from '../requests/forwarding.ts';
 import { readThrough } from '../requests/readiness.ts';
@@ -38,6 +39,12 @@ export class ClientServices {
       administration,
       overview,
       slowLog,
+      endedSessions: new EndedSessions({
+        nodeId: identity.nodeId,
+        replica,
+        queries: network.queries,
+        nodes: () => view.nodes(),
+      }),
       reportBackup,
       cacheDatabases: () => cacheDatabases(parts.environment.meters.info.current),
       notReady,

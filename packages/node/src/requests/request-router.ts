@@ -23,6 +23,7 @@ import type { ConsistencyCheck } from '../membership/consistency-check.ts';
 import type { ClusterSlowLog } from '../status/cluster-slow-log.ts';
 import type { ClusterView } from '../status/cluster-view.ts';
 import { cacheFailure } from './cache-refusals.ts';
+import type { EndedSessions } from './ended-sessions.ts';
 
 /** The timeout to report when a Raft proposal made for an administrative query has an unknown outcome. */
 const COMMAND_TIMEOUT_MS = 5_000;
@@ -35,6 +36,7 @@ export interface RequestRouterPorts {
   readonly administration: Administration;
   readonly overview: () => Overview;
   readonly slowLog: ClusterSlowLog;
+  readonly endedSessions: EndedSessions;
   readonly reportBackup: (report: BackupReportQuery) => Promise<void>;
   readonly cacheDatabases: () => readonly number[];
   /** Why this node refuses requests; undefined if it accepts them. */
@@ -75,7 +77,7 @@ export class RequestRouter implements RequestSink {
     else if (isProxyRequest(query)) reply.fail(replyNumber, onlyForClients);
     else if (!isClusterQuery(query)) replica.requests.submitQuery(query, timeoutMs, reply, replyNumber);
     else {
-      this.#respond(query).then(
+      this.#respond(query, timeoutMs).then(
         (response) => reply.reply(replyNumber, query.type, response),
         (error) => reply.fail(replyNumber, failureOf(error)),
       );
@@ -97,7 +99,7 @@ export class RequestRouter implements RequestSink {
     return hasLegacyLimits(replica.machine.version) && replica.notReady === undefined;
   }
 
-  async #respond(query: ClusterQuery): Promise<Answers[ClusterQuery['type']]> {
+  async #respond(query: ClusterQuery, timeoutMs: number): Promise<Answers[ClusterQuery['type']]> {
     const { replica, view, check, administration, overview, slowLog } = this.#ports;
     if (query.type === 'status') return view.status();
     if (query.type === 'overview') return { overview: overview() };
@@ -110,6 +112,7 @@ export class RequestRouter implements RequestSink {
     if (query.type === 'drain') return administration.drain(query);
     const failure = replica.notReady;
     if (failure !== undefined) throw new RequestError(failure);
+    if (query.type === 'history') return { history: await this.#ports.endedSessions.read(query, timeoutMs) };
     return query.type === 'check' ? check.run() : administration.run(query);
   }
 }

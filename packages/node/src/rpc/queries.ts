@@ -96,6 +96,8 @@ export const queries = {
    */
   'packet-loss': query(4_000, members({ isOutOfService: boolean }), members({ hasWorkingPath: boolean })),
   slowlog: query(1_000, members({ limit: integer, token: parts.textOrNull, reset: boolean }), members({ json: text })),
+  /** Searches the peer's own history of ended sessions. */
+  history: query(1_000, members({ json: text }), members({ json: text })),
   /** A join, forwarded to the leader. */
   'allocate-member': query(12_000, joinRequest, mapped(bytes, joinReply.encode, joinReply.decode)),
   /** Tells a peer that is about to be stopped to send its clients elsewhere. */

@@ -2,6 +2,7 @@
 import { formatBytes } from '@holdfast/base';
 import { Resources } from '@holdfast/frontend';
 import type { Meters } from '@holdfast/monitoring';
+import type { HistoryLimits } from '@holdfast/sessions';
 import { defaults, type NodeConfig } from '../config.ts';
 import type { Platform } from '../platform.ts';
 
@@ -32,6 +33,13 @@ export function sessionCacheBytes({ process }: Platform, config: MemoryConfig): 
   const totalBytes = limitBytes ?? process.machineMemoryBytes();
   // Use a smaller share below 1 GiB, where Node.js itself takes much of the memory.
   return Math.floor(Math.min(defaults.sessionMemoryBytes, totalBytes / (totalBytes < 1_024 * 1_048_576 ? 6 : 3)));
+}
+
+export function historyLimits({ process }: Platform, config: NodeConfig): HistoryLimits {
+  const limitBytes = limitOf(process, config);
+  const defaultBytes = Math.min(defaults.historyBytesMax, (limitBytes ?? process.machineMemoryBytes()) / 32);
+  const sizeBytes = Math.min(config.historyBytesMax ?? defaultBytes, (limitBytes ?? Number.POSITIVE_INFINITY) / 8);
+  return { retentionMs: config.historyRetentionMs ?? defaults.historyRetentionMs, sizeBytesMax: Math.floor(sizeBytes) };
 }
 
 /** A thread for compression takes about 15 MiB, which a small node cannot spare. */

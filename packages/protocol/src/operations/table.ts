@@ -13,6 +13,7 @@ import {
 import { check } from './cluster/check.ts';
 import { cleanup } from './cluster/cleanup.ts';
 import { drain } from './cluster/drain.ts';
+import { history } from './cluster/history.ts';
 import { keys } from './cluster/keys.ts';
 import { members } from './cluster/members.ts';
 import { promoteMember, removeMember, replaceMember, stepDown } from './cluster/membership.ts';
@@ -120,6 +121,7 @@ export const clusterQueries = [
   drain,
   slowlog,
   backupReport,
+  history,
 ] as const;
 
 export const queries = [...stateQueries, ...clusterQueries, ...proxyQueries] as const;

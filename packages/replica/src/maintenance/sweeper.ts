@@ -1,5 +1,5 @@
 import type { Meters } from '@holdfast/monitoring';
-import { isRequestError } from '@holdfast/protocol';
+import { isRequestError, RequestError } from '@holdfast/protocol';
 import { type MaintenancePorts, PeriodicTask } from './periodic-task.ts';
 
 const COMMAND_TIMEOUT_MS = 5_000;
@@ -80,6 +80,22 @@ export class Sweeper extends PeriodicTask {
       meters.expiredSessions += removed;
     });
     await Promise.all(removals);
+  }
+
+  /** Removes a user's sessions that have expired by `nowMs`, without waiting for a running sweep. */
+  async removeOfUser(user: string, nowMs: number, timeoutMs: number): Promise<void> {
+    const { machine, clock } = this.#ports;
+    const page = { filter: { user, expiresBefore: nowMs + 1 }, limit: BATCHES_PER_SEARCH * BATCH_SIZE, cursor: null };
+    const untilMs = clock.monotonicMs() + timeoutMs;
+    for (let previous: string | undefined; ; ) {
+      // At the time 0, the list includes expired sessions.
+      const ids = (await machine().list(page, 0)).items.map(({ id }) => id);
+      // A session that stays has not expired by the leader's clock.
+      if (ids.length === 0 || ids.join() === previous) return;
+      if (clock.monotonicMs() >= untilMs) throw new RequestError({ code: 'TIMEOUT', timeoutMs });
+      previous = ids.join();
+      await this.remove(ids, timeoutMs);
+    }
   }
 
   /**

@@ -41,6 +41,7 @@ export class ReplicatedState {
   #replay: ReplayPosition | 'opening' | undefined;
   readonly #hasRestore: () => boolean;
   #hadRestore: boolean;
+  readonly #hasObsoleteHistory: boolean;
   #isHalted = false;
 
   constructor({ identity, environment, stored, peers, settings }: ReplicaParts, core: Core, listener: StateListener) {
@@ -49,6 +50,7 @@ export class ReplicatedState {
     const { raft, driver, machine, onFatal } = core;
     this.#hasRestore = () => machine().restores.unfinished !== undefined;
     this.#hadRestore = this.#hasRestore();
+    this.#hasObsoleteHistory = machine().history.hasObsolete;
     this.waiters = new AppliedWaiters(clock, () => machine().appliedIndex);
     this.#applier = new Applier({
       ...environment,
@@ -214,6 +216,8 @@ export class ReplicatedState {
     this.#scrubber.start();
     this.#applier.resume();
     this.#keeper.start();
+    // An operator who has turned the history off, or shortened it, must not have to wait for writes to erase it.
+    if (this.#hasObsoleteHistory) this.#keeper.flushSoon();
   }
 
   apply(entries: readonly Entry[], done: () => void): void {

@@ -1,6 +1,6 @@
 import type { Logger } from '@holdfast/base';
 import type { LogIndex } from '@holdfast/raft';
-import type { MachineVersions, SessionMachineOptions } from '@holdfast/sessions';
+import type { HistoryLimits, MachineVersions, SessionMachineOptions } from '@holdfast/sessions';
 import type { Compression, DataDirectory, Disk, Engine, EngineOptions, Keyring, LogOptions } from '@holdfast/storage';
 import type { IncomingSnapshot } from './snapshot-receiver.ts';
 
@@ -19,6 +19,8 @@ export interface StorageBootPorts {
   readonly keyring?: Keyring | undefined;
   /** The size of the session cache. Default: as in `SessionMachineOptions`. */
   readonly sessionMemoryBytes?: number;
+  /** The limits of the history of ended sessions. Default: as in `SessionMachineOptions`. */
+  readonly history?: HistoryLimits;
   /** Overrides the state machine's options, for simulation. */
   readonly machineOptions?: Partial<SessionMachineOptions>;
   /** Replaces the storage engine, for simulation. */

@@ -111,12 +111,13 @@ export function openSnapshotFiles(ports: StorageBootPorts, { clusterId }: NodeRe
 }
 
 export function machineOptionsOf(ports: StorageBootPorts, record: NodeRecord): SessionMachineOptions {
-  const { hashBytes, yieldTurn, versions, sessionMemoryBytes } = ports;
+  const { hashBytes, yieldTurn, versions, sessionMemoryBytes, history } = ports;
   return {
     shards: record.shards,
     hashBytes,
     cursorSecret: record.clusterId,
     yieldTurn,
+    history,
     bootstrap: record.nodeId === FIRST_NODE_ID ? bootstrap : nothing,
     ...(versions === undefined ? {} : { versions }),
     ...(sessionMemoryBytes === undefined ? {} : { memoryBytes: sessionMemoryBytes }),

@@ -3,6 +3,7 @@ import type { PageStore } from '../collections/hidden-records.ts';
 import type { Reclaimer } from '../collections/reclaimer.ts';
 import type { RecentChanges } from '../events/recent-changes.ts';
 import { hashId } from '../hash.ts';
+import type { SessionHistory } from '../history/session-history.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { FinalDeletions } from '../policies/final-deletions.ts';
 import type { QuotaCharge } from '../quotas/quota-charge.ts';
@@ -15,6 +16,7 @@ import type { Tombstones } from '../restore/tombstones.ts';
 import type { Version5Marks } from '../restore/version-5-marks.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import type { MachineVersions } from '../versions.ts';
+import type { CauseOf } from './end-causes.ts';
 import type { EntryTimes } from './entry-times.ts';
 import type { AppliedChanges, SessionChanges } from './session-changes.ts';
 import type { WorkMeter } from './work-meter.ts';
@@ -36,6 +38,7 @@ export interface Context {
   readonly pages: PageStore;
   readonly reclaimer: Reclaimer;
   readonly recent: RecentChanges;
+  readonly history: SessionHistory;
   /** This field and the next four are used to restore backups and to recover damaged data. */
   readonly staging: RestoreStaging;
   readonly tombstones: Tombstones;
@@ -54,6 +57,8 @@ export interface Context {
    * `limits.endedBytesPerCommandMax`.
    */
   readonly isAtomic?: boolean;
+  /** Set if a `delete` may be part of something other than a deletion by ID, such as a flush. */
+  readonly causeOfDelete?: CauseOf | undefined;
   /** Set in a transaction: the conditions on which its operations depend. */
   readonly guards?: readonly Guard[];
   /**

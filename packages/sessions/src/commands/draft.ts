@@ -6,6 +6,7 @@ import { isLive, metadataOf, withData } from '../records/session-record.ts';
 import type { UserIndex } from '../records/user-indexes.ts';
 import type { SessionRecord } from '../types.ts';
 import type { Context } from './context.ts';
+import type { RemovalCause } from './end-causes.ts';
 import { eventDataBytes, type SessionChanges, type Step } from './session-changes.ts';
 import { writtenBytesOf } from './work-meter.ts';
 
@@ -55,8 +56,8 @@ export class Draft implements SessionChanges {
     return metadataOf(after);
   }
 
-  remove(before: SessionRecord): void {
-    this.#add(before.id, { before, after: undefined, isTouch: false, isReplaced: false });
+  remove(before: SessionRecord, cause: RemovalCause): void {
+    this.#add(before.id, { before, after: undefined, isTouch: false, isReplaced: false, cause });
   }
 
   policyKeepingDeleted(id: string, idHash: number): Policy | undefined {

@@ -18,6 +18,7 @@ import { isLive } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import { draftCollections, reserveCollectionIds } from './collection-commands.ts';
 import { type Context, done } from './context.ts';
+import { causeInEffects } from './end-causes.ts';
 import { runPersist } from './persist-command.ts';
 import { runDelete, runStore, runTouch } from './session-commands.ts';
 
@@ -38,7 +39,7 @@ export function runEffects(context: Context, command: RequestOf<'effects'>): Rep
   if (isStale) return retryExecution();
   try {
     if (context.work.isEnforced) checkReplaced(context, operations);
-    applyEffects(context, operations);
+    applyEffects(causes.length === 0 ? context : { ...context, causeOfDelete: causeInEffects(command) }, operations);
   } catch (error) {
     // Other writes filled the quota after the leader executed these commands. Execute again to see which still fit.
     if (dependencies !== undefined && isRequestError(error) && error.code === 'QUOTA_EXCEEDED') return retryExecution();

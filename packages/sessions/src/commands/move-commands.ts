@@ -25,7 +25,7 @@ export function runRegenerate(context: Context, { id, newId }: RequestOf<'regene
   if (existing !== undefined && isLive(existing, timeMs)) return conflict(newId, existing.revision);
   admitCreation(context, newId, idHash, true);
   const revision = state.revision + 1;
-  changes.remove(record);
+  changes.remove(record, 'moved');
   const moved = plain(record);
   Object.assign(moved, allChanged(revision));
   moved.id = newId;
@@ -47,6 +47,6 @@ export function runTake({ changes, pages, times, work }: Context, { id }: Reques
   // watchers.
   if (isStream(record)) work.charge(PARSE_BYTES * memberCountOf(record, pages.read));
   const answer: Session = { id, data: copyOf(requireNativeData(record, pages.read)), metadata: metadataOf(record) };
-  changes.remove(record);
+  changes.remove(record, 'deleted');
   return done('take', answer);
 }

@@ -3,6 +3,7 @@ import { limits } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import { isLive, logicalBytes } from '../records/session-record.ts';
 import type { Context } from './context.ts';
+import type { CauseOf } from './end-causes.ts';
 import { entryWorkBytes } from './entry-budget.ts';
 
 export const endedBytesMax = new Threshold('sessions.endedBytes', limits.endedBytesPerCommandMax, [1, 4_096]);
@@ -33,6 +34,7 @@ export function removeWithinBudget<T>(
 export function removeByIds(
   context: Context,
   ids: readonly string[],
+  causeOf: CauseOf,
 ): { readonly deleted: number; readonly left: number } {
   const { changes, times } = context;
   let deleted = 0;
@@ -40,7 +42,7 @@ export function removeByIds(
     const record = changes.peek(id, hashId(id));
     if (record === undefined) return 0;
     if (isLive(record, times.timeMs)) deleted += 1;
-    changes.remove(record);
+    changes.remove(record, causeOf(record));
     return logicalBytes(record);
   });
   return { deleted, left };

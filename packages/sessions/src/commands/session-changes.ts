@@ -5,6 +5,7 @@ import { isStream, memberCountOf, nativeData } from '../collections/native-data.
 import type { Reclaimer } from '../collections/reclaimer.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { RecentChanges } from '../events/recent-changes.ts';
+import type { SessionHistory } from '../history/session-history.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { FinalDeletions } from '../policies/final-deletions.ts';
 import type { Policy } from '../policies/policy-table.ts';
@@ -15,6 +16,7 @@ import type { UserIndex, UserIndexes } from '../records/user-indexes.ts';
 import type { MissedDeletions } from '../restore/missed-deletions.ts';
 import type { Tombstones } from '../restore/tombstones.ts';
 import type { SessionRecord } from '../types.ts';
+import type { RemovalCause } from './end-causes.ts';
 import type { EntryTimes } from './entry-times.ts';
 import { PARSE_BYTES, type WorkMeter, writtenBytesOf } from './work-meter.ts';
 
@@ -36,7 +38,8 @@ export interface SessionChanges {
    * @param isTouch only timestamps changed
    */
   put(before: SessionRecord | undefined, after: SessionRecord, isTouch?: boolean): SessionMetadata;
-  remove(before: SessionRecord): void;
+  /** @param cause for the history. It is ignored if the session has expired. */
+  remove(before: SessionRecord, cause: RemovalCause): void;
   /** The policy that keeps this ID from being created, because an earlier command deleted its session. */
   policyKeepingDeleted(id: string, idHash: number): Policy | undefined;
   /** Counts a write that such a policy has dropped. The write still takes a revision, which its reply names. */
@@ -60,6 +63,8 @@ export interface Step {
   readonly isTouch: boolean;
   /** A later step of the command replaces `after`, which is therefore not stored and may lack its data. */
   isReplaced: boolean;
+  /** Set if the step removes the session. */
+  readonly cause?: RemovalCause;
 }
 
 export interface AppliedChangesPorts {
@@ -68,6 +73,7 @@ export interface AppliedChangesPorts {
   readonly records: RecordStore;
   readonly userIndexes: UserIndexes;
   readonly events: EventLog;
+  readonly history: SessionHistory;
   readonly recent: RecentChanges;
   readonly tombstones: Tombstones;
   readonly deletions: FinalDeletions;
@@ -77,7 +83,7 @@ export interface AppliedChangesPorts {
   readonly reclaimer: Reclaimer;
 }
 
-/** Applies each change immediately to the records, counters, user indexes and event log. */
+/** Applies each change immediately to the records, counters, user indexes, event log and history. */
 export class AppliedChanges implements SessionChanges {
   readonly #ports: AppliedChangesPorts;
   readonly #records: LazyRecords;
@@ -137,9 +143,9 @@ export class AppliedChanges implements SessionChanges {
   }
 
   /** Applies one buffered change of a `Draft`, which has already charged for the written bytes. */
-  applyStep({ before, after, isTouch, isReplaced }: Step): void {
+  applyStep({ before, after, isTouch, isReplaced, cause = 'deleted' }: Step): void {
     if (after !== undefined) this.#put(before, after, isTouch, isReplaced);
-    else if (before !== undefined) this.remove(before);
+    else if (before !== undefined) this.remove(before, cause);
   }
 
   #put(
@@ -167,27 +173,28 @@ export class AppliedChanges implements SessionChanges {
     if (isTouch) events.changed('touch', after.id, revision, timeMs, metadata, null);
     else if (before !== undefined && isLive(before, timeMs)) {
       events.changed('update', after.id, revision, timeMs, metadata, null);
+      if (before.user !== after.user) this.#ports.history.ended(before.id, metadataOf(before), 'user-removed');
     } else {
       // This write replaces a session that has expired but was not swept yet, so emit its expire event first.
-      if (before !== undefined) this.#ended('expire', before, revision);
+      if (before !== undefined) this.#ended(before, revision, 'expired');
       events.changed('create', after.id, revision, timeMs, metadata, null);
     }
     return metadata;
   }
 
-  remove(before: SessionRecord): void {
+  remove(before: SessionRecord, cause: RemovalCause): void {
     const { state, tombstones, deletions, times } = this.#ports;
     tombstones.removed(before, state.revision + 1, times.timeMs, state.version);
     deletions.noteRemoved(before, times.timeMs);
-    this.evict(before);
+    this.evict(before, cause);
   }
 
   /**
    * Removes a session without a tombstone, so a restore may bring it back. Eviction is not a logout, and mass eviction
    * would pile up tombstones.
    */
-  evict(before: SessionRecord): void {
-    const { state, times } = this.#ports;
+  evict(before: SessionRecord, cause: RemovalCause = 'evicted'): void {
+    const { state } = this.#ports;
     this.#hasChanged = true;
     state.counters.remove(before);
     state.quotas.count(before, -1);
@@ -197,8 +204,7 @@ export class AppliedChanges implements SessionChanges {
     this.#ports.reclaimer.replaced(before, undefined);
     this.#records.write(before, undefined);
     this.#moveInUserIndexes(before.id, before.user, null);
-    const isDeleted = isLive(before, times.timeMs);
-    this.#ended(isDeleted ? 'delete' : 'expire', before, state.revision + 1);
+    this.#ended(before, state.revision + 1, cause);
   }
 
   /** Charges the work budget for updating both users' session indexes. Null means no user, or no session. */
@@ -214,9 +220,14 @@ export class AppliedChanges implements SessionChanges {
     this.#ports.userIndexes.move(id, from, to);
   }
 
-  #ended(type: 'delete' | 'expire', record: SessionRecord, revision: number): void {
-    const { events, times } = this.#ports;
-    events.changed(type, record.id, revision, times.timeMs, metadataOf(record), this.#lastData(record));
+  #ended(record: SessionRecord, revision: number, cause: RemovalCause): void {
+    const { events, history, times } = this.#ports;
+    const { id } = record;
+    const isDeleted = isLive(record, times.timeMs);
+    const metadata = metadataOf(record);
+    events.changed(isDeleted ? 'delete' : 'expire', id, revision, times.timeMs, metadata, this.#lastData(record));
+    if (!isDeleted) history.expired(id, metadata);
+    else if (cause !== 'moved') history.ended(id, metadata, cause);
   }
 
   /**

@@ -14,6 +14,7 @@ import {
 } from '../records/session-record.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, conflict, done, getLive, notFound } from './context.ts';
+import { byId } from './end-causes.ts';
 import { allChanged } from './field-revisions.ts';
 import { removeByIds, removeWithinBudget } from './remove-within-budget.ts';
 import { revise } from './session-changes.ts';
@@ -97,7 +98,7 @@ export function runTouch(context: Context, command: RequestOf<'touch'>, isChange
 }
 
 export function runDelete(context: Context, { ids }: RequestOf<'delete'>): Reply {
-  return done('delete', removeByIds(context, ids));
+  return done('delete', removeByIds(context, ids, context.causeOfDelete ?? byId));
 }
 
 export function runExpire(context: Context, command: ExpireCommand): Reply {
@@ -110,7 +111,7 @@ export function runExpire(context: Context, command: ExpireCommand): Reply {
     if (at % GROUP_LENGTH === 0) records.table.prefetch(hashes.slice(at, at + GROUP_LENGTH), true);
     const record = changes.peek(id, hashes[at] as number);
     if (record === undefined || isLive(record, times.timeMs)) return 0;
-    changes.remove(record);
+    changes.remove(record, 'expired');
     removed += 1;
     return logicalBytes(record);
   });

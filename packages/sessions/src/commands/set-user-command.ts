@@ -1,6 +1,6 @@
 import { databaseOf, type Failure, type RequestOf } from '@holdfast/protocol';
 import { hashLabels } from '../hash.ts';
-import { plain } from '../records/session-record.ts';
+import { metadataOf, plain } from '../records/session-record.ts';
 import type { Reply } from '../types.ts';
 import { type Context, done, getLive, refused } from './context.ts';
 import { byCreationTime, enforceUserLimit, mustList } from './user-commands.ts';
@@ -32,7 +32,9 @@ export function runSetUser(context: Context, { id, user, userLimit }: RequestOf<
   // OVERLOADED makes the node try again, with a list of the user's sessions.
   if (refusal?.ok === false && refusal.failure.code === 'OVERLOADED') return refusal;
   if (refusal !== undefined) {
-    changes.remove(record);
+    // The login fails for the new user, and a previous one loses the session.
+    context.history.ended(id, { ...metadataOf(record), user }, 'rejected');
+    changes.remove(record, 'user-removed');
     return done('set-user', { outcome: 'rejected' });
   }
   const after = plain(record);

@@ -2,6 +2,7 @@ import { type Guard, isSameValue, RequestError, type RequestOf, type TxnResult }
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, done, peekLive } from './context.ts';
 import { Draft } from './draft.ts';
+import { causeInTransaction } from './end-causes.ts';
 import { parseFields } from './parse-fields.ts';
 
 type RunOne = (context: Context, operation: RequestOf<'txn'>['thenDo'][number]) => Reply;
@@ -18,8 +19,11 @@ export function runTxn(context: Context, command: RequestOf<'txn'>, runOne: RunO
 function runBranch(context: Context, command: RequestOf<'txn'>, runOne: RunOne): Reply {
   const succeeded = command.guards.every((guard) => holds(context, guard));
   const results: TxnResult[] = [];
-  for (const operation of succeeded ? command.thenDo : command.elseDo) {
-    const reply = runOne(context, operation);
+  const branch = succeeded ? command.thenDo : command.elseDo;
+  const causeOfDelete = causeInTransaction(branch);
+  const within = causeOfDelete === undefined ? context : { ...context, causeOfDelete };
+  for (const operation of branch) {
+    const reply = runOne(within, operation);
     if (!reply.ok) return reply;
     results.push({ operation: reply.operation, answer: reply.answer } as TxnResult);
   }

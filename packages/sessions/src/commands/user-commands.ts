@@ -4,6 +4,7 @@ import {
   type Failure,
   isInScope,
   type ListedUser,
+  prefixOf,
   type RequestOf,
   sinceVersion,
   type UserLimit,
@@ -13,6 +14,7 @@ import { logicalBytes } from '../records/session-record.ts';
 import type { UserIndex } from '../records/user-indexes.ts';
 import type { Reply, SessionRecord } from '../types.ts';
 import { type Context, done, peekLive, refused } from './context.ts';
+import { causeOfRevocation } from './end-causes.ts';
 import { removeByIds, removeWithinBudget } from './remove-within-budget.ts';
 import { LOOKUP_BYTES } from './work-meter.ts';
 
@@ -77,6 +79,7 @@ export function enforceUserLimit(
   removeByIds(
     { ...context, isAtomic: true },
     oldest.map((each) => each.id),
+    () => 'user-limit',
   );
   return undefined;
 }
@@ -97,7 +100,7 @@ export function trackAdmitted({ admitted = [], changes, contents }: Context, rep
 export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by-user'>): Reply {
   const { ids, untracked } = sessionsOf(context, user);
   const isAtomic = context.state.version >= sinceVersion.atomicRevocation;
-  const { deleted, left } = removeByIds({ ...context, isAtomic }, ids);
+  const { deleted, left } = removeByIds({ ...context, isAtomic }, ids, () => 'revoked');
   return done('delete-by-user', { deleted, left: untracked + left });
 }
 
@@ -105,14 +108,15 @@ export function runDeleteByUser(context: Context, { user }: RequestOf<'delete-by
 export function runRevokeSessions(context: Context, { user, prefix }: RequestOf<'revoke-sessions'>): Reply {
   const { ids, untracked } = sessionsOf(context, user);
   const matching = ids.filter((id) => id.startsWith(prefix));
-  const { deleted } = removeByIds({ ...context, isAtomic: true }, matching);
+  const { deleted } = removeByIds({ ...context, isAtomic: true }, matching, causeOfRevocation(prefix, null));
   return done('revoke-sessions', { deleted, left: untracked });
 }
 
 export function runRevokeKeys(context: Context, command: RequestOf<'revoke-keys'>): Reply {
   const { ids, untracked } = sessionsOf(context, command.user);
   const matching = ids.filter((id) => id !== command.exceptId && isInScope(command, id));
-  const { deleted } = removeByIds({ ...context, isAtomic: true }, matching);
+  const causeOf = causeOfRevocation(prefixOf(command.db) + command.prefix, command.exceptId);
+  const { deleted } = removeByIds({ ...context, isAtomic: true }, matching, causeOf);
   return done('revoke-keys', { deleted, left: untracked });
 }
 
@@ -126,7 +130,7 @@ export function runDeleteUnchanged(context: Context, { sessions }: RequestOf<'de
       changed += 1;
       return 0;
     }
-    context.changes.remove(record);
+    context.changes.remove(record, 'deleted-by-filter');
     deleted += 1;
     return logicalBytes(record);
   });

@@ -3,6 +3,7 @@ import type { LogIndex } from '@holdfast/raft';
 import { closed, type Rest } from '@holdfast/tables';
 import type { ClientTable } from '../clients/client-table.ts';
 import type { EventLog } from '../events/event-log.ts';
+import type { SessionHistory } from '../history/session-history.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { RestoreStaging } from '../restore/restore-staging.ts';
 import type { CheckpointView, TableStore } from './table-store.ts';
@@ -11,6 +12,7 @@ export interface FlusherPorts {
   readonly store: TableStore;
   readonly state: MachineState;
   readonly events: EventLog;
+  readonly history: SessionHistory;
   readonly staging: RestoreStaging;
   readonly clients: ClientTable;
   /** True while a log entry is being applied, or after that failed. The state in memory is then inconsistent. */
@@ -104,14 +106,16 @@ export class Flusher {
   }
 
   async #checkpoint(): Promise<void> {
-    const { store, state, events, staging, clients } = this.#ports;
+    const { store, state, events, history, staging, clients } = this.#ports;
     if (this.#ports.isApplying()) throw new Error('a flush in the middle of an entry');
     const { appliedIndex } = state;
     const progress = progressOf(state);
-    if (appliedIndex === this.#flushedIndex && progress === this.#flushedProgress && !store.hasChanges) return;
+    const hasChanges = store.hasChanges || history.hasObsolete;
+    if (appliedIndex === this.#flushedIndex && progress === this.#flushedProgress && !hasChanges) return;
     if (!this.hasSpace(0)) throw noSpace();
     // All parts are captured synchronously, so they belong to one applied index.
-    await this.#orFail(store.checkpoint(state, [events.beginWrite(), staging.beginWrite(), clients.beginWrite()]));
+    const writes = [events.beginWrite(), history.beginWrite(), staging.beginWrite(), clients.beginWrite()];
+    await this.#orFail(store.checkpoint(state, writes));
     staging.endWrite();
     clients.endWrite();
     this.#flushedIndex = appliedIndex;

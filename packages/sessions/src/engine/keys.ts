@@ -1,4 +1,4 @@
-/** Keys of the system table, which holds clients, events and restore chunks. No key contains user data. */
+/** Keys of the system table, which holds clients, events, the history and restore chunks. No key contains user data. */
 import { viewOf } from '@holdfast/base';
 import { KEY_PREFIX_BYTES, newKey, numberedKey } from '@holdfast/tables';
 
@@ -8,6 +8,8 @@ const kinds = {
   touch: 20,
   eventHeads: 21,
   staged: 22,
+  history: 23,
+  historyHead: 24,
 } as const;
 /** Touch events, which change only a session's timestamps, are stored separately. */
 export const eventKinds = { change: kinds.change, touch: kinds.touch } as const;
@@ -44,6 +46,17 @@ export function eventKey(kind: number, revision: number, order: number): Uint8Ar
 /** The key that stores the oldest positions from which the event log has no gaps. */
 export function eventHeadsKey(): Uint8Array {
   return newKey(kinds.eventHeads);
+}
+
+/** A page of the history of ended sessions, named after its first ending. */
+export function historyKey(revision: number, order: number): Uint8Array {
+  return eventKey(kinds.history, revision, order);
+}
+
+export const historyRange = rangeOf(kinds.history);
+
+export function historyHeadKey(): Uint8Array {
+  return newKey(kinds.historyHead);
 }
 
 export function rangeOf(kind: number): KeyRange {

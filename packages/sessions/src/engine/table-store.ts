@@ -33,7 +33,7 @@ const TOMBSTONE_WEIGHT = 3;
 /** Compaction after a cutoff counts as finished at this share of live tombstone bytes. It never reaches all. */
 const RECLAIMED_SHARE = 0.75;
 
-/** In the order in which checkpoints list them. `system` holds clients, events and the chunks of a restore. */
+/** In the order in which checkpoints list them. `system` holds clients, events, the history and restore chunks. */
 const tableNames = [
   'sessions',
   'userIndexes',

@@ -196,6 +196,7 @@ export function afterEntry(context: Context, events: EventLog, revisionMax: numb
   state.revision = revision;
   restore.revision = revision;
   events.restart(revision);
+  context.history.restored();
   recent.restoredRevision = revision;
   state.quotas.recount(state.appliedIndex + 1);
   if (restore.mode === 'replace') recent.noteRemovalOfAll(revision);

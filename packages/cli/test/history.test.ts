@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import type { UserHistory } from '@holdfast/protocol';
+import { FakeIo } from './fake-io.ts';
+
+const device = 'Ann\u001b[2J\t\n\u202ephone';
+const item = { endedAt: 60_000, cause: 'user-limit', device, db: 5, createdAt: 1_000, lastAccessedAt: 2_000 } as const;
+
+function run(line: string, history: Partial<UserHistory>, isTTY = false) {
+  const io = new FakeIo();
+  io.tty = isTTY;
+  io.respond = () => ({ history: { completeSince: 500, items: [], cursor: null, ...history } });
+  return io.run(line);
+}
+
+describe('holdfast history', () => {
+  for (const isTTY of [false, true]) {
+    it(`prints a device as text in a ${isTTY ? 'terminal' : 'pipe'}, and since when the history is complete`, async () => {
+      const { stdout, stderr } = await run('history --user ann', { items: [item], cursor: '7.0' }, isTTY);
+      assert.match(stdout, /^1970-01-01T00:01:00.000Z\s+user-limit\s+Ann\S+phone\s+5\s+1970\S+\s+1970\S+\n$/m);
+      assert.ok(!stdout.includes('\u001b') && !stdout.includes('\u202e'));
+      assert.match(stderr, /complete since 1970-01-01T00:00:00.500Z.*\n.*--cursor 7\.0/);
+      assert.equal(stderr.includes("user-limit: a newer login exceeded the user's session limit"), isTTY);
+    });
+  }
+
+  it('names the exact user for whom it finds nothing', async () => {
+    const { stdout, stderr } = await run('history --user ann\u001b', {});
+    assert.equal(stdout, '');
+    assert.match(stderr, /^No ended sessions are recorded for the user "ann\\u001b"\.\nThe history is complete since/);
+  });
+
+  it('says that the history is off', async () => {
+    assert.match((await run('history --user ann', { completeSince: null })).stderr, /keeps no history/);
+    const { stdout } = await run('history --user ann --json', { completeSince: null });
+    assert.deepEqual(JSON.parse(stdout), { user: 'ann', enabled: false, completeSince: null, items: [], cursor: null });
+  });
+
+  it('requires a user', async () => {
+    assert.match((await run('history', {})).stderr, /history requires a user/);
+  });
+});

@@ -1,0 +1,20 @@
+import { endCauses } from '@holdfast/protocol';
+import { boolean, integer, is, listOf, object, orNull, text, time } from '../openapi/schema.ts';
+
+const item = object({
+  endedAt: is(time, 'When the session ended'),
+  cause: is(text, `Why it ended. Later releases may add to these values: ${endCauses.join(', ')}`),
+  description: is(text, 'The cause as an English phrase'),
+  device: is(orNull(text), "The label in the session's tag `device:LABEL`"),
+  db: is(orNull(integer), 'Redis database of the session; null for a restore'),
+  createdAt: is(orNull(time), 'When the session was created; null for a restore'),
+  lastAccessedAt: is(orNull(time), 'When the session was last used; null for a restore'),
+});
+
+export const historySchema = object({
+  user: text,
+  enabled: is(boolean, 'Whether the node keeps a history'),
+  completeSince: is(orNull(time), 'No session that ended at or after this time is missing; null unless `enabled`'),
+  items: is(listOf(item), 'Ended sessions and restores, newest first'),
+  cursor: orNull(text),
+});

@@ -1,0 +1,124 @@
+import { viewOf } from '@holdfast/base';
+import { type EndCause, type EventCursor, endCauses } from '@holdfast/protocol';
+import { hashId } from '../hash.ts';
+import { PackReader } from '../pack-reader.ts';
+import { PackWriter } from '../pack-writer.ts';
+
+/** An ended session, or a restore, which has no user and no ID. Its position is the same on every node. */
+export interface Ending extends EventCursor {
+  readonly endedAt: number;
+  readonly cause: EndCause;
+  readonly user: string | null;
+  readonly id: string;
+  readonly device: string | null;
+  readonly createdAt: number | null;
+  readonly lastAccessedAt: number | null;
+}
+
+/** Each ending begins with its size (16 bits) and its user's hash (32 bits), so that a search decodes only matches. */
+const HEAD_BYTES = 6;
+/** In place of a user's hash, marks an ending that concerns every user. */
+const EVERY_USER = 0;
+const reader = new PackReader();
+
+/** Consecutive endings that are stored under one key, held in memory in their stored encoding. It only grows. */
+export class HistoryPage {
+  readonly key: Uint8Array;
+  /** The size at which the page was last handed to a checkpoint. */
+  writtenBytes = 0;
+  lastRevision = 0;
+  /** The latest time at which one of its sessions ended. */
+  endedAtMax = 0;
+  readonly #bytes: PackWriter;
+
+  constructor(key: Uint8Array, capacityBytes: number) {
+    this.key = key;
+    this.#bytes = new PackWriter(capacityBytes);
+  }
+
+  /** Copies a stored page. */
+  static load(key: Uint8Array, value: Uint8Array): HistoryPage {
+    const page = new HistoryPage(key.slice(), value.length);
+    page.#bytes.append(value);
+    page.writtenBytes = value.length;
+    const { bytes, view } = page.#bytes;
+    for (let at = 0; at < value.length; at += HEAD_BYTES + view.getUint16(at)) {
+      reader.open(bytes, at + HEAD_BYTES);
+      page.#note(reader.integer(), reader.integer());
+    }
+    return page;
+  }
+
+  get sizeBytes(): number {
+    return this.#bytes.length;
+  }
+
+  /** A view, which later endings do not change. */
+  get contents(): Uint8Array {
+    return this.#bytes.contents;
+  }
+
+  /** The size fits into 16 bits, because the limits of an ID, a user and a tag add up to under 45 KiB. */
+  add(ending: Ending): void {
+    const to = this.#bytes;
+    const start = to.extend(HEAD_BYTES);
+    to.integer(ending.revision);
+    to.integer(ending.endedAt);
+    to.integer(ending.order);
+    to.integer(endCauses.indexOf(ending.cause));
+    writeTextOrNull(to, ending.user);
+    to.text(ending.id);
+    writeTextOrNull(to, ending.device);
+    to.integerOrNull(ending.createdAt);
+    to.integerOrNull(ending.lastAccessedAt);
+    to.view.setUint16(start, to.length - start - HEAD_BYTES);
+    to.view.setInt32(start + 2, ending.user === null ? EVERY_USER : hashId(ending.user));
+    this.#note(ending.revision, ending.endedAt);
+  }
+
+  /** Frees unused capacity, once no more endings are added. */
+  close(): void {
+    this.#bytes.trim();
+  }
+
+  #note(revision: number, endedAt: number): void {
+    this.lastRevision = revision;
+    this.endedAtMax = Math.max(this.endedAtMax, endedAt);
+  }
+}
+
+/** The endings in a page's contents that concern this user, oldest first. */
+export function endingsOf(contents: Uint8Array, user: string): Ending[] {
+  const view = viewOf(contents);
+  const userHash = hashId(user) | 0;
+  const endings: Ending[] = [];
+  for (let at = 0; at < contents.length; at += HEAD_BYTES + view.getUint16(at)) {
+    const hash = view.getInt32(at + 2);
+    if (hash !== userHash && hash !== EVERY_USER) continue;
+    reader.open(contents, at + HEAD_BYTES);
+    const ending = readEnding(reader);
+    if (ending.user === user || ending.user === null) endings.push(ending);
+  }
+  return endings;
+}
+
+function writeTextOrNull(to: PackWriter, text: string | null): void {
+  if (text === null) to.nothing();
+  else to.text(text);
+}
+
+function readEnding(from: PackReader): Ending {
+  // The properties must be in the order of `add`.
+  return {
+    revision: from.integer(),
+    endedAt: from.integer(),
+    order: from.integer(),
+    // A later release may have stored a cause that this one lacks.
+    cause: endCauses[from.integer()] ?? 'deleted',
+    user: from.textOrNull(),
+    id: from.text(),
+    device: from.textOrNull(),
+    createdAt: from.integerOrNull(),
+    lastAccessedAt: from.integerOrNull(),
+  };
+}

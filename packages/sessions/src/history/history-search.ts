@@ -1,0 +1,64 @@
+import { Threshold } from '@holdfast/base';
+import {
+  databaseOf,
+  type EventCursor,
+  type HistoryFilter,
+  type HistoryItem,
+  isBefore,
+  isInScope,
+  type Narrowed,
+} from '@holdfast/protocol';
+import { type Ending, endingsOf } from './history-page.ts';
+
+/** A search lets other work run after this many bytes of pages, which take a few milliseconds. */
+const sliceBytes = new Threshold('sessions.historySliceBytes', 16 * 1_048_576, [1, 512]);
+/** Decoding an ending costs about as much as skipping this many bytes. */
+const DECODE_BYTES = 4_096;
+
+export interface HistorySearch {
+  readonly filter: Narrowed<HistoryFilter>;
+  /** Selects only the endings before this position. */
+  readonly before: EventCursor | null;
+  /** Selects only the sessions that ended at or after this log time. */
+  readonly endedAtMin: number;
+  readonly limit: number;
+}
+
+export type FoundItem = HistoryItem & EventCursor;
+
+/** Returns the newest matching endings, newest first, without their IDs. @param pages their contents, oldest first */
+export async function searchPages(
+  pages: readonly Uint8Array[],
+  search: HistorySearch,
+  yieldTurn: () => Promise<void>,
+): Promise<FoundItem[]> {
+  const items: FoundItem[] = [];
+  let workBytes = 0;
+  for (const contents of pages.toReversed()) {
+    const endings = endingsOf(contents, search.filter.user);
+    for (const ending of endings.reverse()) {
+      if (!matches(search, ending)) continue;
+      if (items.push(itemOf(ending)) === search.limit) return items;
+    }
+    workBytes += contents.length + endings.length * DECODE_BYTES;
+    if (!sliceBytes.isReachedBy(workBytes)) continue;
+    workBytes = 0;
+    await yieldTurn();
+  }
+  return items;
+}
+
+function matches({ filter, before, endedAtMin }: HistorySearch, ending: Ending): boolean {
+  if (ending.endedAt < endedAtMin || (before !== null && !isBefore(ending, before))) return false;
+  if (ending.user === null) return true;
+  const { keyPrefix = '', db, scope } = filter;
+  const { id } = ending;
+  if ((db !== undefined && databaseOf(id) !== db) || (scope !== undefined && !isInScope(scope, id))) return false;
+  return keyPrefix === '' || isInScope({ prefix: keyPrefix, db: databaseOf(id) }, id);
+}
+
+function itemOf({ revision, order, endedAt, cause, device, user, id, createdAt, lastAccessedAt }: Ending): FoundItem {
+  const db = databaseOf(id);
+  const isKnown = user !== null && !Number.isNaN(db);
+  return { revision, order, endedAt, cause, device, db: isKnown ? db : null, createdAt, lastAccessedAt };
+}
