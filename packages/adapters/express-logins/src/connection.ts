@@ -37,9 +37,7 @@ export function sendTo(url: string): Send {
     throw misconfigured('the URL must look like redis://:TOKEN@127.0.0.1:6379, or be memory://.');
   let connection: Promise<Send> | undefined;
   const connect = async (): Promise<Send> => {
-    const { createClient } = await import('redis').catch(() => {
-      throw misconfigured('the option url needs `npm install redis`. With ioredis, use the option client.');
-    });
+    const { createClient } = await nodeRedis();
     const client = createClient({ url, socket: { reconnectStrategy: false } }).on('error', () => {});
     // Only a running command's timer keeps the process alive.
     client.unref();
@@ -59,6 +57,15 @@ export function sendTo(url: string): Send {
     return (await connection)(...words);
   };
   return guarded(send);
+}
+
+async function nodeRedis() {
+  // Inside `try`, bundlers accept that the package is missing.
+  try {
+    return await import('redis');
+  } catch {
+    throw misconfigured('the option url needs `npm install redis`. With ioredis, use the option client.');
+  }
 }
 
 function guarded(send: Send): Send {

@@ -32,6 +32,6 @@ export function explained(failure: unknown): LoginsError {
   const isReply = /^[A-Z]{3,} /.test(message);
   const problem = isReply
     ? `the server replied ${message}`
-    : `cannot reach the server (${message || code}). Check the URL, and that the proxy is running.`;
+    : `cannot reach the server (${message || code || 'no reply'}). Check the URL, and that the proxy is running.`;
   return new LoginsError('UNAVAILABLE', `Holdfast logins: ${problem}`);
 }

@@ -92,10 +92,13 @@ function settleAtEnd(logins: SessionLogins, res: ServerResponse, next: Next): vo
     if (phase === 'settling') return res;
     if (phase === 'over' || logins.isSettled) return end.apply(res, words);
     phase = 'settling';
+    // A handler may call `next()` after its response, and Express would then begin a 404 in its place.
+    Object.defineProperty(res, 'headersSent', { configurable: true, value: true });
     logins
       .settle()
       .finally(() => {
         phase = 'over';
+        Reflect.deleteProperty(res, 'headersSent');
       })
       .then(() => end.apply(res, words))
       .catch((error: unknown) => {

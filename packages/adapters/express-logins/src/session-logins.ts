@@ -220,7 +220,8 @@ export class SessionLogins implements RequestLogins {
   }
 
   #checkHeaders(): void {
-    if (this.#res.headersSent)
+    // The response's own `headersSent` is also true while the middleware holds it back.
+    if (Reflect.get(Object.getPrototypeOf(this.#res), 'headersSent', this.#res))
       throw misconfigured(
         "the session's ID must change, but the response has begun. Await req.logins.start() before it.",
       );

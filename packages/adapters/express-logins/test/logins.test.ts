@@ -34,7 +34,8 @@ const routes: Record<string, (req: Request, word: string, res: Response) => unkn
 
 describe('expressLogins', () => {
   const listen = useServers();
-  const sessions = () => session({ secret: 'test', resave: false, saveUninitialized: false });
+  const sessions = (store = new session.MemoryStore()) =>
+    session({ store, secret: 'test', resave: false, saveUninitialized: false });
   const errors: string[] = [];
 
   /** Resolves to a function that opens a browser, which resolves each request to its body, or to the status of an error. */
@@ -110,6 +111,20 @@ describe('expressLogins', () => {
     const browser = (await serve(sessions(), logins, logins))();
     await browser('login/ann');
     assert.deepEqual(await browser('kinds'), ['device']);
+  });
+
+  it('keeps the response of a login whose handler also calls next', async () => {
+    const early: RequestHandler = (req, res, next) => {
+      if (req.path !== '/early') return next();
+      Object.assign(req.session, { userId: 'ann' });
+      res.json('welcome');
+      next('router');
+    };
+    const slowStore = new session.MemoryStore();
+    const { set } = slowStore;
+    slowStore.set = (...words) => void setTimeout(() => set.apply(slowStore, words), 20);
+    const browser = (await serve(sessions(slowStore), expressLogins(memory), early))();
+    assert.deepEqual([await browser('early'), await browser('kinds')], ['welcome', ['device']]);
   });
 
   it('warns once of a user whom it cannot find in the session', async () => {
