@@ -23,9 +23,10 @@ async function linkPackage({ shared, source, run }: Workspace, express: string, 
 }
 
 async function installPackage({ shared, origin, gitUrl, run }: Workspace): Promise<void> {
-  if (origin === 'file') await run(['npm', 'pack', '--pack-destination', shared], inClone('.'));
+  if (origin === 'file')
+    await run(['npm', 'pack', '--ignore-scripts=false', '--pack-destination', shared], inClone('.'));
   const holdfast = origin === 'file' ? `./${(await readdir(shared))[0]}` : `git+${gitUrl}`;
-  await run(['npm', 'install', '--prefix', shared, '--allow-git=all', holdfast, 'express', ...libraries]);
+  await run(['npm', 'install', '--prefix', shared, '--allow-git=root', holdfast, 'express', ...libraries]);
 }
 
 /** @param client the code that makes a client for the package, in place of the option `url` */

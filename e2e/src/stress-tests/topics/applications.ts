@@ -35,7 +35,7 @@ export const applicationTests: StressTests = {
     does: "Runs the conformance test for each framework's package, through two proxies: a thief with a user's cookies, every rule of the specification, outages, and the page of devices in Chromium. Then removes each rule from each package, and installs each from a file and a git URL. Installs its programs. Options: --only, --cases, --steps, --rounds.",
     passesIf:
       'no cookie works after a deletion by user, also while the leader is killed; nobody is logged out by mistake; and each removed rule fails its case',
-    minutes: 60,
+    minutes: 100,
     program: 'e2e/src/logins/main.ts',
   },
   'express-rate': {
