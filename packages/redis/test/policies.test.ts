@@ -67,14 +67,7 @@ describe('Redis keys under a policy', () => {
   }
 
   const creations = ['setex K 9 v', 'mset K v text w', 'append K v', 'incr K', 'setbit K 1 1', 'pfadd K v', 'sadd K v'];
-  const moreCreations = ['hset K f v', 'rpush K v', 'zadd K 1 v', 'xadd K 1-1 f v', 'rpoplpush list K'];
-  for (const line of [
-    ...creations,
-    ...moreCreations,
-    'rename list K',
-    'copy list K replace',
-    'sort list alpha store K',
-  ]) {
+  for (const line of [...creations, 'hset K f v', 'copy text K replace']) {
     it(`are not created by ${line}, which gets its usual reply`, async () => {
       const usual = await send(line);
       await redis.pipeline().del(key, 'list').rpush('list', 'a', 'b').exec();
@@ -83,7 +76,7 @@ describe('Redis keys under a policy', () => {
   }
 
   const conditional = ['set K v nx', 'set K v get', 'getset K v', 'setnx K v', 'msetnx new v K v', 'msetex 1 K v nx'];
-  const moreConditional = ['hsetnx K f v', 'zadd K nx 1 v', 'renamenx text K', 'copy text K'];
+  const moreConditional = ['hsetnx K f v', 'renamenx text K', 'copy text K'];
   const refusal = /stays deleted under the policy "s:\*", and nothing was written/;
   for (const line of [...conditional, ...moreConditional]) {
     it(`never grant a lock by ${line}`, async () => {
@@ -92,6 +85,24 @@ describe('Redis keys under a policy', () => {
       assert.deepEqual(await redis.mget(key, 'new', 'text'), [null, null, 'other']);
     });
   }
+
+  const pushes = ['rpush K v', 'zadd K 1 v', 'zadd K nx 1 v', 'xadd K 1-1 f v', 'xgroup create K g $ mkstream'];
+  const moves = ['rpoplpush list K', 'rename list K', 'copy list K replace', 'sort list alpha store K'];
+  for (const line of [...pushes, ...moves, 'blmove list K left left 1']) {
+    it(`never lose a job by ${line}`, async () => {
+      await redis.pipeline().rpush(key, 'job').lpop(key).exec();
+      await assert.rejects(send(line), refusal);
+      assert.deepEqual([await send('exists K'), await send('lrange list 0 -1')], [0, ['a', 'b']]);
+    });
+  }
+
+  it('refuse the whole script or transaction that refills an emptied queue', async () => {
+    await send('rpush K job');
+    const lines = ['set text changed', 'lpop K', 'rpush K next'];
+    await assert.rejects(redis.eval(lua(lines).join(';'), 0), refusal);
+    await assert.rejects(redis.multi(lines.map(wordsOf)).exec(), refusal);
+    assert.deepEqual([await send('get text'), await send('lrange K 0 -1')], ['other', ['job']]);
+  });
 
   it('never grant a lock to a script or transaction that has found the key missing', async () => {
     await redis.pipeline().set(key, 1).del(key).exec();

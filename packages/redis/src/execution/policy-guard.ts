@@ -5,8 +5,12 @@
  * RENAME or SUNIONSTORE may thus delete its destination and store it again, and no command needs to know about policies.
  */
 import { IdMap, type PolicyView, staysDeleted } from '@holdfast/protocol';
+import { PagedValue } from '../values/paged-value.ts';
 import { Refusal } from './interruptions.ts';
 import type { Key } from './key.ts';
+
+const REFUSAL_HINT =
+  'use a new session ID or, if the key is not a session, set a narrower policy and then remove this one';
 
 export interface EndedCall {
   readonly command: { readonly name: string };
@@ -49,7 +53,7 @@ export class PolicyGuard {
 
   /**
    * @param drop discards a key that the command has created
-   * @throws {Refusal} if the creation was conditional
+   * @throws {Refusal} if the creation was conditional, or the key may be a queue
    */
   endCommand(call: EndedCall, drop: (key: Key) => void): void {
     if (this.#changed.length === 0) return;
@@ -58,7 +62,7 @@ export class PolicyGuard {
       key.wasPresent = undefined;
       if (wasPresent) key.isDeleted = key.isPresent === false;
       else if (key.isPresent === true && (key.isDeleted || this.#policies.staysDeleted(id))) {
-        if (isConditional(call) || this.#tested?.has(id)) throw this.#refusal(id);
+        if (isConditional(call) || mayBeQueue(key) || this.#tested?.has(id)) throw this.#refusal(id);
         drop(key);
       }
     }
@@ -66,9 +70,14 @@ export class PolicyGuard {
   }
 
   #refusal(id: string): Refusal {
-    const { problem, hint } = staysDeleted(this.#policies.policyOf(id) ?? { pattern: '', db: 0 });
-    return new Refusal(`ERR ${problem}, and nothing was written: ${hint}`);
+    const { problem } = staysDeleted(this.#policies.policyOf(id) ?? { pattern: '', db: 0 });
+    return new Refusal(`ERR ${problem}, and nothing was written: ${REFUSAL_HINT}`);
   }
+}
+
+/** Sessions are strings or hashes. A queue is deleted whenever it is empty, and a dropped write would lose its next job. */
+function mayBeQueue({ value }: Key): boolean {
+  return value instanceof PagedValue && ['list', 'zset', 'stream'].includes(value.collection.kind);
 }
 
 /** Whether a command that has created a key did so only because it was missing, or tells its caller that it was. */
@@ -80,8 +89,6 @@ function isConditional(call: EndedCall): boolean {
       return hasOption(3, 'NX', 'GET', 'IFNE');
     case 'msetex':
       return hasOption(2 + 2 * call.keys.length, 'NX');
-    case 'zadd':
-      return hasOption(2, 'NX');
     case 'copy':
       return !hasOption(3, 'REPLACE');
     case 'restore':

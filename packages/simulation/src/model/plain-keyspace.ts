@@ -72,14 +72,14 @@ export class PlainKeyspace {
   endCommand(): void {}
 
   /** Call it after each command. Discards the keys that it created although they stay deleted, and returns them. */
-  applyPolicies(): string[] {
+  applyPolicies(): { readonly id: string; readonly type: Value['type'] | undefined }[] {
     const dropped = [...this.#existed].flatMap(([id, existed]) => {
       if (existed && !this.has(id) && isDeletion(this.#state, id, this.#state.get(id)?.tags ?? []))
         this.#deleted.add(id);
-      return !existed && this.has(id) && this.#wasDeleted(id) ? id : [];
+      return !existed && this.has(id) && this.#wasDeleted(id) ? { id, type: this.typeOf(id) } : [];
     });
     this.#existed.clear();
-    for (const id of dropped) {
+    for (const { id } of dropped) {
       this.keys.set(id, undefined);
       this.dropped.add(id);
     }

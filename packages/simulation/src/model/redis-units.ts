@@ -71,10 +71,11 @@ const conditions: Readonly<Record<string, (options: Words) => boolean>> = {
   ...Object.fromEntries(['setnx', 'msetnx', 'hsetnx', 'renamenx', 'getset', 'move'].map((name) => [name, () => true])),
   set: (options) => ['NX', 'GET', 'IFNE'].some((option) => options.includes(option)),
   msetex: (options) => options.includes('NX'),
-  zadd: (options) => options.includes('NX'),
   copy: (options) => !options.includes('REPLACE'),
   restore: (options) => !options.includes('REPLACE'),
 };
+/** A policy refuses to create a deleted key with one of these types. */
+const queueTypes: ReadonlySet<string | undefined> = new Set(['list', 'zset', 'stream']);
 const writer = new ReplyWriter();
 
 export function respOf(reply: Reply): Resp {
@@ -91,7 +92,7 @@ export function callOf({ principal, database }: Unit, words: Words): Call {
 
 /** Computes the expected reply to a command, script or transaction. If several are valid, it prefers the actual one. */
 export class UnitRun {
-  /** A key that stays deleted, and that the unit has tried to create only because it was missing. */
+  /** A key that stays deleted, and that the unit has tried to create as a queue, or only because it was missing. */
   refusedId: string | undefined;
   /** The keys that the unit has read or watched. */
   readonly #tested: Set<string>;
@@ -161,7 +162,9 @@ export class UnitRun {
     } finally {
       const isConditional = conditions[words[0] ?? '']?.(words.slice(2)) === true;
       const dropped = this.#keyspace.applyPolicies();
-      this.refusedId ??= dropped.find((id) => isConditional || this.#tested.has(id));
+      this.refusedId ??= dropped.find(
+        ({ id, type }) => isConditional || this.#tested.has(id) || queueTypes.has(type),
+      )?.id;
     }
   }
 }

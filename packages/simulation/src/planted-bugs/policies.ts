@@ -98,6 +98,11 @@ export const policyBugs: readonly PlantedBug[] = [
     find: 'isConditional(call) || ',
     replace: '',
   }),
+  trap('a job is dropped', 'a push to an emptied queue is acknowledged and lost', {
+    file: guard,
+    find: 'mayBeQueue(key) || ',
+    replace: '',
+  }),
   trap('SET clears the user', 'a deletion by user misses the session', {
     file: `${commands}/session-commands.ts`,
     find: '(keepsLabels || keepsUser(context, command, live))',
