@@ -9,11 +9,11 @@ export async function healthOf(
   client: SessionClient,
   status: ClusterStatus,
   nowMs: number,
-): Promise<Health & Pick<Overview, 'offsiteBackup' | 'policies'>> {
+): Promise<Health & Partial<Pick<Overview, 'nodes' | 'offsiteBackup' | 'policies'>>> {
   const overview = await overviewOf(client);
   if (overview?.checks !== undefined) {
-    const { verdict, checks, offsiteBackup = null, policies } = overview;
-    return { verdict, checks, offsiteBackup, ...(policies && { policies }) };
+    const { verdict, checks, nodes, offsiteBackup = null, policies } = overview;
+    return { verdict, checks, nodes, offsiteBackup, ...(policies && { policies }) };
   }
   const { verdict, checks } = judge(judgedStatus(status, nowMs));
   // The title reports a quorum instead of full health, because `status` does not show whether writes are accepted.

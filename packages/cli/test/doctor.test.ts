@@ -11,6 +11,27 @@ function ioFor(cluster: JudgedCluster): FakeIo {
   return io;
 }
 
+describe('status', () => {
+  it('counts a stuck voter by its ID, although a learner has the same name', async () => {
+    const info = { snapshotProblem: 'no space' };
+    const marginWith = async (voter: object, learner: object) => {
+      const cluster = clusterOf([
+        { nodeId: 1 },
+        { nodeId: 2 },
+        { nodeId: 3, ...voter },
+        { nodeId: 4, name: 'n3', role: 'learner', ...learner },
+      ]);
+      const io = Object.assign(ioFor(cluster), { tty: true });
+      const [sample = assert.fail()] = overviewOf().nodes;
+      io.overview = () =>
+        overviewOf({ ...judge(cluster), nodes: cluster.nodes.map((each) => ({ ...sample, ...each })) });
+      return (await io.run('status')).stdout;
+    };
+    assert.match(await marginWith({ info }, {}), /3 of 3 voters up, but 1 cannot catch up/);
+    assert.match(await marginWith({}, { info }), /3 of 3 voters up: tolerates 1 failure/);
+  });
+});
+
 describe('doctor', () => {
   it('exits by severity; notices fail only with --strict', async () => {
     const cases = [

@@ -8,6 +8,7 @@ import {
   type ClusterStatus,
   isRequestError,
   isStalled,
+  type NodeOverview,
   type Verdict,
 } from '@holdfast/protocol';
 import type { Command } from 'commander';
@@ -30,10 +31,10 @@ export function statusCommand(io: Io): Command {
       await withClient(io, options, async (client, output) => {
         const problem = options.check === true ? await problemOfService(client) : undefined;
         const status = await client.execute<'status'>({ type: 'status' });
-        const { verdict, offsiteBackup } = await healthOf(client, status, output.nowMs);
+        const { verdict, offsiteBackup, nodes = [] } = await healthOf(client, status, output.nowMs);
         if (output.json)
           output.document({ ...statusDocument(status), verdict, ...(offsiteBackup && { offsiteBackup }) });
-        else printStatus(output, status, verdict, output.nowMs);
+        else printStatus(output, status, verdict, countStuckVoters(verdict, nodes));
         if (offsiteBackup?.copiedAtMs && !output.json)
           output.hint(`last off-site copy: ${output.time(offsiteBackup.copiedAtMs).human}`);
         // The status is printed even if the check failed, because it shows which nodes are missing.
@@ -93,11 +94,16 @@ function backupDocument(backup: BackupStatus | null): Record<string, unknown> | 
   };
 }
 
+function countStuckVoters({ findings }: Verdict, nodes: readonly NodeOverview[]): number {
+  const stuckIds = findings.filter(({ code }) => code === 'node-stuck').map(({ nodeId }) => nodeId);
+  return nodes.filter((node) => isVoter(node) && stuckIds.includes(node.nodeId)).length;
+}
+
 function printStatus(
   output: Output,
   { clusterId, leader, term, commitIndex, nodes }: ClusterStatus,
   { findings }: Verdict,
-  nowMs: number,
+  stuckVoters: number,
 ): void {
   if (output.isTTY) {
     const voters = nodes.filter(isVoter);
@@ -105,10 +111,7 @@ function printStatus(
     output.line(
       `cluster ${printable(clusterId)}  ${nodes.length} nodes  leader ${printable(leader ?? 'none')}  term ${term}  commit ${commitIndex}`,
     );
-    const stuck = voters.filter(({ name }) =>
-      findings.some(({ code, text }) => code === 'node-stuck' && text.startsWith(`${name} `)),
-    );
-    output.line(quorumMargin(up, voters.length, stuck.length));
+    output.line(quorumMargin(up, voters.length, stuckVoters));
     output.line('');
   }
   output.table(
@@ -124,7 +127,7 @@ function printStatus(
       text(node.disk),
       text(node.version),
       text(node.peerId),
-      backupCell(output, node.backup, nowMs),
+      backupCell(output, node.backup, output.nowMs),
     ]),
   );
   for (const line of findingLines(findings)) output.hint(line);
