@@ -282,11 +282,13 @@ groups:
           command: holdfast quota list
 
       - alert: HoldfastPolicyLateDrops
-        expr: min by (cluster, namespace, job, pattern, db) (holdfast_policy_late_drop_age_seconds) < 3600
+        expr: >-
+          min by (cluster, namespace, job, pattern, db) (holdfast_policy_late_drop_age_seconds) < 3600
+          or min by (cluster, namespace, job, pattern, db) (holdfast_policy_repeated_drop_age_seconds) < 3600
         labels: { severity: warning, finding: policy-late-drops }
         annotations:
           summary: 'The policy for "{{ $labels.pattern }}" in database {{ $labels.db }} drops writes long after a deletion. An application probably reuses IDs.'
-          command: holdfast policy list
+          command: holdfast doctor
 
       # The alerts on memory, certificates, connections and disconnected clients above cover proxies too.
       - alert: HoldfastProxyDown

@@ -1,4 +1,4 @@
-import type { BackupStatus, DiskState, PolicyInfo, QuotaInfo } from '@holdfast/protocol';
+import type { BackupStatus, DiskState, ObservedPolicy, QuotaInfo } from '@holdfast/protocol';
 import type { TokenLifetime } from './health/cluster.ts';
 
 /** A node's state at one moment, computed on demand. */
@@ -84,7 +84,7 @@ export interface MemberGauges extends ReplicaGauges {
   /** The access tokens that have an expiry time. */
   readonly tokens: readonly TokenLifetime[];
   readonly quotas: readonly QuotaInfo[];
-  readonly policies: readonly PolicyGauges[];
+  readonly policies: readonly ObservedPolicy[];
   /** All other members. If two share a name, only the newer is listed. */
   readonly peers: readonly PeerGauges[];
 }
@@ -96,9 +96,4 @@ export interface PeerGauges {
   readonly roundTripMs: number | null;
   /** The peer's wall clock minus this node's; null if unknown. */
   readonly clockOffsetMs: number | null;
-}
-
-export interface PolicyGauges extends PolicyInfo {
-  /** The writes that this node has skipped. */
-  readonly skippedTotal: number;
 }

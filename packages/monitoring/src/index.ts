@@ -1,14 +1,16 @@
 /** Metrics and health rules. */
 export { boundsMs, Durations } from './durations.ts';
 export type { EventLoopMeter } from './event-loop-meter.ts';
-export type { Gauges, MemberGauges, PeerGauges, PolicyGauges, ProcessGauges, ReplicaGauges } from './gauges.ts';
+export type { Gauges, MemberGauges, PeerGauges, ProcessGauges, ReplicaGauges } from './gauges.ts';
 export { isVoter, type JudgedCluster, type JudgedNode, judgedStatus, type TokenLifetime } from './health/cluster.ts';
 export { isShortOfCpu } from './health/cpu.ts';
 export { type Health, judge, withClientClock } from './health/judgement.ts';
+export { reusedIdsFinding } from './health/policies.ts';
 export { quorumMargin } from './health/quorum.ts';
 export { LoadSampler } from './load-sampler.ts';
 export { Meters } from './meters.ts';
 export { cacheDatabases, type NodeInfo, parseNodeInfo, reloadProblems } from './node-info.ts';
+export { formatTouchAfter, policyRemoveCommand, policySetCommand, UNBLOCKING_MS } from './policy-commands.ts';
 export type { CommandStats, RedisMeter } from './redis-meter.ts';
 export { isErrorCode, type RequestCount, type RequestMeter } from './request-meter.ts';
 export {

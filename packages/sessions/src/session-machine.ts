@@ -210,7 +210,7 @@ export class SessionMachine {
     return this.#state.tokens;
   }
 
-  get policies(): Pick<MachineState['policies'], 'all' | 'list' | 'policyOf'> {
+  get policies(): Pick<MachineState['policies'], 'all' | 'list' | 'observe' | 'policyOf'> {
     return this.#state.policies;
   }
 

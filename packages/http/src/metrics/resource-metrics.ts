@@ -1,6 +1,6 @@
 /** The memory budget, connection limits, quotas and policies. */
-import type { ListenerCounts, MemoryMeter, MemoryStep, PolicyGauges } from '@holdfast/monitoring';
-import type { QuotaInfo } from '@holdfast/protocol';
+import type { ListenerCounts, MemoryMeter, MemoryStep } from '@holdfast/monitoring';
+import type { ObservedPolicy, QuotaInfo } from '@holdfast/protocol';
 import { counter, type Metric, metric, nodeGauge, type Reading, sample } from './metric.ts';
 
 const memorySteps: readonly MemoryStep[] = ['ok', 'shrinking-caches', 'disconnecting-clients', 'refusing-writes'];
@@ -68,6 +68,12 @@ export const resourceMetrics: readonly Metric[] = [
     'Time since a policy last dropped a write long after the deletion of its key.',
     ({ lateDropAgeMs }) => (lateDropAgeMs === null ? undefined : lateDropAgeMs / 1_000),
   ),
+  policies(
+    'holdfast_policy_repeated_drop_age_seconds',
+    'gauge',
+    'Time since a policy last dropped a write of a key whose writes it had been dropping for 30 s.',
+    ({ repeatedDropAgeMs }) => (repeatedDropAgeMs === null ? undefined : repeatedDropAgeMs / 1_000),
+  ),
 ];
 
 /** Defines a gauge that has no samples on a node without a memory budget. */
@@ -96,7 +102,7 @@ function policies(
   name: string,
   type: Metric['type'],
   help: string,
-  read: (policy: PolicyGauges) => number | undefined,
+  read: (policy: ObservedPolicy) => number | undefined,
 ): Metric {
   return metric(type, name, help, ({ gauges }) =>
     gauges.member?.policies.flatMap((policy) => sample(read(policy), { pattern: policy.pattern, db: policy.db })),

@@ -3,8 +3,8 @@ import type {
   BackupStatus,
   ClusterStatus,
   NodeOverview,
+  ObservedPolicy,
   OffsiteBackup,
-  PolicyInfo,
   QuotaInfo,
 } from '@holdfast/protocol';
 import type { NodeInfo } from '../node-info.ts';
@@ -20,7 +20,7 @@ export interface JudgedCluster {
   /** The access tokens that expire; undefined if unknown. */
   readonly tokens?: readonly TokenLifetime[];
   readonly quotas?: readonly QuotaInfo[];
-  readonly policies?: readonly PolicyInfo[];
+  readonly policies?: readonly ObservedPolicy[];
   readonly offsiteBackup?: OffsiteBackup | null;
 }
 

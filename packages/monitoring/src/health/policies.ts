@@ -1,13 +1,16 @@
 import { formatDuration, formatTime } from '@holdfast/base';
-import { describePolicy, type PolicyInfo } from '@holdfast/protocol';
+import { describePolicy, type ObservedPolicy, type PolicyInfo } from '@holdfast/protocol';
 import { cacheDatabases } from '../node-info.ts';
-import { type Check, type TitledFinding, warning } from './check.ts';
+import { policyRemoveCommand, policySetCommand, UNBLOCKING_MS } from '../policy-commands.ts';
+import { type Check, notice, type TitledFinding, warning } from './check.ts';
 import type { JudgedCluster } from './cluster.ts';
 import { duration, names } from './wording.ts';
 
-/** How long a late drop is reported. */
+/** How long a late or repeated drop is reported. */
 const RECENT_MS = 3_600_000;
 const LIST = 'holdfast policy list';
+/** Patterns for oauth2-proxy's sessions: with its default cookie name, or with any name and an end that excludes its locks. */
+const oauth2ProxyPattern = /^_oauth2_proxy|-\*\[0-9a-f\]$/;
 
 export const policies: Check = {
   name: 'policies',
@@ -21,7 +24,8 @@ export const policies: Check = {
   findings: (cluster) =>
     (cluster.policies ?? []).flatMap((policy) => [
       ...onCache(policy, cluster),
-      ...lateDrops(policy),
+      ...[reusedIdsFinding(policy, RECENT_MS) ?? []].flat(),
+      ...onOauth2Proxy(policy),
       ...cutShort(policy, cluster),
     ]),
 };
@@ -32,18 +36,34 @@ function onCache(policy: PolicyInfo, { nodes }: JudgedCluster): TitledFinding[] 
   const text =
     `The policy for ${describePolicy(policy)} covers a database that is a cache on ${names(caching)}. ` +
     'Its sessions can be evicted, and a cached value that matches cannot be stored again after its deletion. ' +
-    'Remove the policy, or remove the database from --redis-cache.';
+    'If the database holds sessions, remove it from --redis-cache. Remove the policy only if it holds none.';
   return [warning('policy-on-cache', 'a policy covers a cache', text, LIST)];
 }
 
-function lateDrops(policy: PolicyInfo): TitledFinding[] {
-  const { lateDropAgeMs } = policy;
-  if (lateDropAgeMs === null || lateDropAgeMs >= RECENT_MS) return [];
+/** The finding for a late or repeated drop that is less than `withinMs` old. Its text leads into its command. */
+export function reusedIdsFinding(policy: ObservedPolicy, withinMs: number): TitledFinding | undefined {
+  const { lateDropAgeMs, repeatedDropAgeMs } = policy;
+  const ageMs = Math.min(lateDropAgeMs ?? Infinity, repeatedDropAgeMs ?? Infinity);
+  if (ageMs >= withinMs) return undefined;
+  const what =
+    ageMs === repeatedDropAgeMs
+      ? 'keeps dropping the writes of one deleted key, most recently'
+      : 'dropped a write long after its key was deleted,';
   const text =
-    `The policy for ${describePolicy(policy)} dropped a write long after its key was deleted, ${duration(lateDropAgeMs)} ago. ` +
-    "An application probably reuses IDs, so its users cannot log in again. Follow its framework's page in the manual, " +
-    'or narrow the pattern if the keys are not sessions.';
-  return [warning('policy-late-drops', 'a policy drops writes long after a deletion', text, LIST)];
+    `The policy for ${describePolicy(policy)} ${what} ${duration(ageMs)} ago. ` +
+    'An application probably reuses IDs, so its users cannot log in again, or the keys are not sessions: see ' +
+    'docs/operating/policies.md#repair-a-wrong-policy. This unblocks the keys at once, but lets a slow request undo a logout:';
+  const command = policySetCommand({ ...policy, stayDeletedMs: UNBLOCKING_MS });
+  return warning('policy-late-drops', 'a policy drops writes long after a deletion', text, command);
+}
+
+function onOauth2Proxy(policy: PolicyInfo): TitledFinding[] {
+  if (!oauth2ProxyPattern.test(policy.pattern) || policy.stayDeletedMs <= UNBLOCKING_MS) return [];
+  const text =
+    `The policy for ${describePolicy(policy)} seems to cover oauth2-proxy's sessions. Behind nginx's auth_request or ` +
+    "Caddy's forward_auth, it sends users whose session has ended at the identity provider into an endless redirect, " +
+    "unless the web server forwards Set-Cookie. If these keys are oauth2-proxy's, remove the policy:";
+  return [notice('policy-on-oauth2-proxy', text, policyRemoveCommand(policy))];
 }
 
 /** A tombstone cutoff also drops the tombstones that keep keys deleted. */

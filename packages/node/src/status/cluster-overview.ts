@@ -16,6 +16,7 @@ import { MetricsExchange, type MetricsReport } from './metrics-exchange.ts';
 import type { NodeMetrics } from './node-metrics.ts';
 import { OwnMetrics, type OwnMetricsPorts, rounded } from './own-metrics.ts';
 import { PeerInfo, type PeerInfoPorts } from './peer-info.ts';
+import { PolicyLog } from './policy-log.ts';
 import { tokenLifetimes } from './token-lifetimes.ts';
 
 const POLL_EVERY_MS = 1_000;
@@ -48,6 +49,7 @@ export class ClusterOverview {
   readonly #peerInfo: PeerInfo;
   readonly #addresses: AddressProbes;
   readonly #load: LoadSampler;
+  readonly #policyLog: PolicyLog;
   #polls = 0;
   #timer: Timer | undefined;
 
@@ -67,6 +69,7 @@ export class ClusterOverview {
     this.#load = new LoadSampler(ports.meters, ports.clock, ports.log);
     ports.meters.info.provide('load', () => this.#load.info);
     ports.meters.info.provide('offsite', () => ports.meters.offsite.info);
+    this.#policyLog = new PolicyLog(ports);
     this.#history = new ClusterHistory(ports.clock);
     this.#watch = new ClusterWatch({ ...ports, nodes: () => view.nodes() });
   }
@@ -115,7 +118,7 @@ export class ClusterOverview {
       storeRefusal: storeRefusal && describe(storeRefusal),
       tokens: tokenLifetimes(replica, clock),
       quotas: replica.machine.quotas.list(),
-      policies: replica.machine.policies.list(replica.clusterClock.nowMs()),
+      policies: replica.machine.policies.observe(replica.clusterClock.nowMs()),
       offsiteBackup: this.#ports.meters.offsite.current,
       leader: this.#leader(nodes),
       sessionBytes: replica.machine.stats().totalSizeBytes,
@@ -244,6 +247,7 @@ export class ClusterOverview {
     this.#polls += 1;
     this.#watch.poll();
     this.#load.sample();
+    this.#policyLog.poll();
     if (this.#polls % POLLS_PER_PUBLISH === 1) {
       this.#metrics.count();
       this.#exchange.publish();

@@ -54,7 +54,6 @@ export class MemberMeter {
   gauges(): MemberGauges {
     const { self, replica, view, clients, backupStatus, backupEveryMs, isServing, isPeerConnected } = this.#ports;
     const { connections, openRequests, waitingReplyBytes } = clients;
-    const { policies } = replica.machine;
     const { items } = view.members();
     const voters = items.filter(({ role }) => role === 'voter');
     const isUp = (id: NodeId) => id === self.nodeId || isPeerConnected(id);
@@ -75,9 +74,7 @@ export class MemberMeter {
       clockErrorMs: this.#clockErrorMs(),
       tokens: tokenLifetimes(replica, this.#ports.clock),
       quotas: replica.machine.quotas.list(),
-      policies: policies
-        .list(replica.clusterClock.nowMs())
-        .map((policy, at) => ({ ...policy, skippedTotal: policies.all[at]?.skippedTotal ?? 0 })),
+      policies: replica.machine.policies.observe(replica.clusterClock.nowMs()),
       peers: [...this.#newestOfNames.values()].map((member) => this.#peer(member)),
     };
   }

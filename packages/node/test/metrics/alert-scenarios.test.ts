@@ -205,6 +205,7 @@ describe('alerts with service discovery', () => {
       stalled: ['ClientsDisconnected', { holdfast_memory_disconnected_clients_total: '0+1' }],
       full: ['QuotaHigh', quota(95, 0)],
       reusing: ['PolicyLateDrops', { holdfast_policy_late_drop_age_seconds: 60 }],
+      retrying: ['PolicyLateDrops', { holdfast_policy_repeated_drop_age_seconds: 60 }],
       flooded: ['QuotaHigh', quota(110, 1)],
     };
     const quiet = { ...token(0, DAY_S), ...quota(100, 1), holdfast_event_loop_idle_seconds_total: '0+30' };

@@ -19,7 +19,7 @@ describe('the metrics of a member', () => {
       replica: {
         gauges: () => ({}),
         raft: { lead: 0 },
-        machine: { tokens: none, quotas: none, policies: none, tombstoneUsage: {} },
+        machine: { tokens: none, quotas: none, policies: { observe: () => [] }, tombstoneUsage: {} },
         clusterClock: { peerOffsetMs: () => undefined, nowMs: () => 0 },
       },
       view: { members: () => ({ items }) },

@@ -7,6 +7,7 @@
  * - An unconditional write succeeds without effect, as if the session had been evicted at once. An error would fail a
  *   web request after its work is done.
  * - A write that depends on the session being missing is refused, because it may be taking a lock.
+ * - The leader also refuses a Redis command that creates a list, sorted set or stream, because it may be adding a job.
  */
 import { HOUSEKEEPING_TAG, IdMap } from '@holdfast/protocol';
 import type { MachineState } from '../machine-state.ts';
@@ -14,6 +15,7 @@ import { isLive } from '../records/session-record.ts';
 import type { Tombstones } from '../restore/tombstones.ts';
 import type { SessionRecord } from '../types.ts';
 import type { Policy } from './policy-table.ts';
+import { RepeatedDrops } from './repeated-drops.ts';
 
 interface FinalDeletion {
   readonly policy: Policy;
@@ -23,6 +25,7 @@ interface FinalDeletion {
 export class FinalDeletions {
   readonly #state: MachineState;
   readonly #tombstones: Tombstones;
+  readonly #repeatedDrops = new RepeatedDrops();
   /** The sessions that the running command has deleted under a policy. Undefined marks those that it stored again. */
   #deleted: IdMap<{ readonly idHash: number; readonly policy: Policy } | undefined> | undefined;
 
@@ -68,7 +71,11 @@ export class FinalDeletions {
   }
 
   countDrop(id: string, idHash: number, timeMs: number): void {
+    const policy = this.#state.policies.policyOf(id);
+    if (policy === undefined) return;
     // Redis commands that were executed together may have deleted the key too, in which case it has no final tombstone yet.
-    this.#state.policies.policyOf(id)?.countDrop(this.find(id, idHash, timeMs)?.deletedAt ?? timeMs, timeMs);
+    const deletedAt = this.find(id, idHash, timeMs)?.deletedAt ?? timeMs;
+    policy.countDrop(deletedAt, timeMs);
+    if (this.#repeatedDrops.add(idHash, deletedAt, timeMs)) policy.repeatedDropAt = timeMs;
   }
 }

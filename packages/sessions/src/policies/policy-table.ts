@@ -2,6 +2,7 @@ import {
   type Fields,
   invalid,
   KeyPattern,
+  type ObservedPolicy,
   type Packed,
   POLICIES_MAX,
   type PolicyInfo,
@@ -13,6 +14,8 @@ import {
 
 /** A write that is dropped this long after its key's deletion does not come from a request that was still running. */
 const LATE_DROP_MS = 300_000;
+/** Under a policy with a shorter time, a late drop comes so soon after the deletion that any slow request causes one. */
+const LATE_DROP_POLICY_MS_MIN = 60_000;
 
 export class Policy {
   readonly settings: PolicySettings;
@@ -22,6 +25,10 @@ export class Policy {
   lateDropAt: number | null = null;
   /** The writes that this node has skipped. It is not replicated, because a skipped write logs nothing. */
   skippedTotal = 0;
+  /** The log time at which this node last found one key's drops to be repeated. It is not replicated. */
+  repeatedDropAt: number | null = null;
+  /** The value of `lateDropAt` when `stayDeletedMs` was last changed. It is not replicated. */
+  earlierLateDropAt: number | null = null;
 
   /** @throws {RequestError} VALIDATION or TOO_LARGE for the pattern */
   constructor({ pattern, db, stayDeletedMs, touchAfterMs, touchAfterPercent }: PolicySettings) {
@@ -76,8 +83,25 @@ export class PolicyTable {
 
   list(nowMs: number): PolicyInfo[] {
     return this.#policies.map(({ settings, droppedTotal, lateDropAt }) => {
-      return { ...settings, droppedTotal, lateDropAgeMs: lateDropAt === null ? null : Math.max(0, nowMs - lateDropAt) };
+      return { ...settings, droppedTotal, lateDropAgeMs: ageOf(lateDropAt, nowMs) };
     });
+  }
+
+  /** For this node's health checks, log and metrics. Unlike `list`, it can differ between nodes. */
+  observe(nowMs: number): ObservedPolicy[] {
+    return this.#policies.map(
+      ({ settings, droppedTotal, skippedTotal, lateDropAt, earlierLateDropAt, repeatedDropAt }) => {
+        const isTelling = settings.stayDeletedMs >= LATE_DROP_POLICY_MS_MIN && lateDropAt !== earlierLateDropAt;
+        const lateDropAgeMs = isTelling ? ageOf(lateDropAt, nowMs) : null;
+        return {
+          ...settings,
+          droppedTotal,
+          skippedTotal,
+          lateDropAgeMs,
+          repeatedDropAgeMs: ageOf(repeatedDropAt, nowMs),
+        };
+      },
+    );
   }
 
   policyOf(id: string): Policy | undefined {
@@ -97,6 +121,10 @@ export class PolicyTable {
     policy.droppedTotal = existing?.droppedTotal ?? 0;
     policy.skippedTotal = existing?.skippedTotal ?? 0;
     policy.lateDropAt = existing?.lateDropAt ?? null;
+    // A new time is the remedy for reused IDs, so the drops before it no longer raise a warning.
+    const isSameTime = existing?.settings.stayDeletedMs === settings.stayDeletedMs;
+    policy.earlierLateDropAt = isSameTime ? existing.earlierLateDropAt : policy.lateDropAt;
+    policy.repeatedDropAt = isSameTime ? existing.repeatedDropAt : null;
     this.#policies = [...this.#policies.filter((each) => each !== existing), policy].sort(byPrecedence);
     return existing !== undefined;
   }
@@ -111,6 +139,10 @@ export class PolicyTable {
   #get({ pattern, db }: PolicyKeys): Policy | undefined {
     return this.#policies.find(({ settings }) => settings.pattern === pattern && settings.db === db);
   }
+}
+
+function ageOf(atMs: number | null, nowMs: number): number | null {
+  return atMs === null ? null : Math.max(0, nowMs - atMs);
 }
 
 /** Among equal times, the longer pattern comes first, as it is usually the more specific one. */

@@ -55,6 +55,17 @@ export interface PolicyInfo extends PolicySettings {
   readonly lateDropAgeMs: number | null;
 }
 
+/**
+ * A policy as one node's health checks, log and metrics see it. It is never sent. The two ages are null if the drop came
+ * before the last change of `stayDeletedMs`. `lateDropAgeMs` is also null if that time is less than a minute.
+ */
+export interface ObservedPolicy extends PolicyInfo {
+  /** The writes that this node has skipped. */
+  readonly skippedTotal: number;
+  /** The time since the policy last dropped a write of a key whose writes it had been dropping for 30 s or more. */
+  readonly repeatedDropAgeMs: number | null;
+}
+
 /** Creates or replaces a policy. */
 export interface SetPolicyCommand extends PolicySettings {
   readonly type: 'set-policy';
