@@ -12,11 +12,12 @@ describe('policy and set-user commands', () => {
   });
   const redis = server.connect();
   const second = server.connect({ db: 2 });
+  const fourth = server.connect({ db: 4 });
   const run = (line: string) => connectedIo().run([...line.split(' '), '--node', server.node.address]);
   const json = async (line: string) => JSON.parse((await run(`${line} --json`)).stdout);
 
   it('set, list and remove a policy, and audit the changes', async () => {
-    await second.mset('sess:a', 1, 'sess:b', 1, 'other', 1);
+    for (const key of ['sess:a', 'sess:b', 'other']) await second.set(key, 1, 'EX', 600);
     await redis.set('sess:c', 1);
     const { stdout, stderr } = await run('policy set sess:* --db 2 --stay-deleted 2h');
     assert.equal(stdout, 'policy for "sess:*" in database 2: deleted keys stay deleted for 2h\n2 keys match\n');
@@ -25,7 +26,12 @@ describe('policy and set-user commands', () => {
     await second.set('sess:a', 2);
     assert.equal((await run('policy list')).stdout, 'sess:*\t2\t7200000\t1\t\t\n');
     assert.equal((await run('policy remove sess:*')).exitCode, 2);
-    assert.deepEqual(await json('policy remove sess:* --db 2'), { pattern: 'sess:*', db: 2, removed: true });
+    assert.deepEqual(await json('policy remove sess:* --db 2'), {
+      pattern: 'sess:*',
+      db: 2,
+      removed: true,
+      warnings: [],
+    });
     assert.deepEqual(await json('policy list'), { items: [] });
     assert.match(audited.join('\n'), /set-policy .*: ok pattern="sess:\*" db=2 stayDeletedMs=7200000/);
     assert.match(audited.join('\n'), /remove-policy .*: ok pattern="sess:\*" db=2/);
@@ -62,10 +68,57 @@ describe('policy and set-user commands', () => {
     assert.equal(keys.lockExample, 'many:lock:…');
   });
 
-  it('name a policy that takes precedence', async () => {
+  it('warn of collections, and of keys that never expire', async () => {
+    await redis.pipeline().rpush('q:wait', 1).zadd('q:delayed', 1, 1).xadd('q:events', '*', 'f', 1).exec();
+    await redis.pipeline().hset('q:session', 'f', 1).expire('q:session', 600).expire('q:delayed', 600).exec();
+    const { keys, warnings } = await json('policy set q:*');
+    assert.deepEqual([keys.collections, keys.withoutTtl], [3, 2]);
+    assert.match(warnings.join('\n'), /streams match \(at least 3\).*\n.* 2 of the 4 matching keys never will/);
+    assert.match(warnings.at(-1), /first set a narrower pattern.* run: holdfast policy remove 'q:\*'$/);
+  });
+
+  it('name each policy that overlaps, and the command that removes it', async () => {
     assert.deepEqual((await json('policy set shop:* --stay-deleted 1d')).warnings, []);
     const { warnings } = await json('policy set shop:eu:*');
-    assert.match(warnings.join(), /^the policy for "shop:\*" takes precedence .* for 1d$/);
+    assert.match(warnings.join(), /^the policy for "shop:\*" takes precedence .* for 1d\. .*remove 'shop:\*'$/);
+    for (const pattern of ['w:*', 'w:*a']) await run(`policy set ${pattern} --db 3`);
+    const narrowed = await json('policy set w:sess:*b --db 3');
+    assert.match(narrowed.warnings.join(), /^the policy for "w:\*" in database 3 overlaps [^"]*remove 'w:\*' --db 3$/);
+  });
+
+  it('name the likely mistake if no key matches, and the pattern that doctor suggests', async () => {
+    await fourth.set(`sess:${'Z'.repeat(32)}`, '{}', 'EX', 600);
+    await Promise.all([redis.del('sess:c'), second.del('sess:b')]);
+    for (const [pattern, db, mistake] of [
+      ['sess:', 4, /must match the whole key/],
+      ['sess:.*', 4, /not a regular expression/],
+      ['^sess:', 4, /not a regular expression, and .* whole key/],
+      ['^sess:.+$', 4, /not a regular expression\./],
+      ["'sess:*'", 4, /quotes/],
+      ['sess:* ', 4, /space/],
+      ['sess:*', 0, /in database 4, and --db is 0/],
+      ['session:*', 4, undefined],
+    ] as const) {
+      const runFor = (verb: string) =>
+        connectedIo().run(['policy', verb, pattern, '--db', `${db}`, '--node', server.node.address]);
+      const { stderr } = await runFor('set');
+      await runFor('remove');
+      assert.match(stderr, /look like Express sessions.*: holdfast policy set 'sess:\*' --db 4$/m, pattern);
+      assert.equal(/run: holdfast policy set 'sess:\*' --db 4 --stay-deleted 1h && .* remove/.test(stderr), !!mistake);
+      if (mistake) assert.match(stderr, mistake);
+    }
+    await run('policy set sess:* --db 4');
+    assert.deepEqual((await json('policy set sess:* --db 6')).warnings, []);
+  });
+
+  it('warn at a removal if keys with a user are left without a policy', async () => {
+    await redis.set('own:1', 1);
+    for (const pattern of ['own*', 'own:*']) await run(`policy set ${pattern} --touch-after 1%`);
+    await run('set-user own:1 bob');
+    assert.equal((await run('policy remove own*')).stderr, '');
+    const { stderr, exitCode } = await run('policy remove own:*');
+    assert.match(stderr, /SESSION\.SETUSER.*: holdfast policy set 'own:\*' --stay-deleted 1s --touch-after 1%\n$/);
+    assert.equal(exitCode, 0);
   });
 
   it('refuse a policy for a cache', async () => {

@@ -29,10 +29,11 @@ describe('policy suggestions', () => {
     ['php', `PHPREDIS_SESSION:${id(26)}`, `PHPREDIS_SESSION:${id(26)}_LOCK`],
     ['php', `predis_session:${id(32)}`],
     ['laravel', `laravel_database_sessions::${id(40, 'Zk3')}`, `laravel_database_laravel_cache:${id(40)}`],
+    ['laravel', `laravel-database-sessions:${id(40, 'Zk3')}`, 'laravel-database-queues:default'],
+    ['laravel', `my_shop_database_sessions:${id(40, 'Zk3')}`],
     ['mediawiki', `my_wiki:MWSession:${id(32)}`, 'my_wiki:messages:en:lock'],
     ['spring', `spring:session:sessions:${UUID}`, `spring:session:sessions:expires:${UUID}`, 'spring:session:index:a'],
     ['scs', `scs:session:${id(43)}`],
-    ['oauth2-proxy', `_oauth2_proxy-${id(32)}`, `_oauth2_proxy-${id(32)}.lock`],
   ] as const) {
     it(`cover ${session.slice(0, 24)}, and none of the framework's other keys`, () => {
       const [suggestion, ...more] = suggestionsFor(session, ...others);
@@ -45,8 +46,26 @@ describe('policy suggestions', () => {
     });
   }
 
+  it('leave oauth2-proxy without a policy', () => {
+    assert.deepEqual(suggestionsFor(`_oauth2_proxy-${id(32)}`), []);
+  });
+
+  it('name both frameworks whose keys look alike', () => {
+    assert.match(suggestionsFor(`session:${id(43)}`)[0]?.text ?? '', /look like Flask or Fiber sessions/);
+  });
+
+  it("look for Laravel's sessions under the prefix of its other keys", () => {
+    const suggestions = new PolicySuggestions();
+    suggestions.add(0, 'my-shop-database-queues:default');
+    assert.ok(suggestions.sessionPrefixes.includes('my-shop-database-sessions:'));
+  });
+
   it('give only the page if a pattern could cover locks', () => {
-    for (const keys of [[`laravel_database_laravel_cache:${id(40, 'Zk3')}`], [`session:${id(43)}`, 'session:lock:7']]) {
+    for (const keys of [
+      [`laravel_database_laravel_cache:${id(40, 'Zk3')}`],
+      [`session:${id(43)}`, 'session:lock:7'],
+      ['a-database-sessions:lock', `a-database-sessions:${id(40)}`],
+    ]) {
       const [suggestion] = suggestionsFor(...keys);
       assert.equal(suggestion?.command, null);
       assert.match(suggestion.text, /need a prefix that no other key has: see docs/);

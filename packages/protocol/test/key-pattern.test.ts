@@ -9,6 +9,16 @@ const textOf = (...pieces: string[]) =>
   fc.array(fc.constantFrom(...pieces), { maxLength: 4 }).map((all) => all.join(''));
 
 describe('the pattern of a policy', () => {
+  it('overlaps another exactly if some key matches both', () => {
+    const part = fc.array(fc.constantFrom('a', 'b', '?'), { maxLength: 2 }).map((all) => all.join(''));
+    const pattern = fc.tuple(part, fc.constantFrom('*', 'a'), part).map((parts) => new KeyPattern(parts.join(''), 0));
+    const keys = [''];
+    for (const key of keys) if (key.length < 5) keys.push(`${key}a`, `${key}b`);
+    const isShared = (one: KeyPattern, other: KeyPattern) => keys.some((key) => one.matches(key) && other.matches(key));
+    fc.assert(fc.property(pattern, pattern, (one, other) => one.overlaps(other) === isShared(one, other)));
+    assert.ok(!new KeyPattern('*', 0).overlaps(new KeyPattern('*', 1)));
+  });
+
   it('matches the keys that KEYS lists, in its database only', () => {
     const part = textOf('a', 'b', 'é', '?', '[ab]', '[^a]', '[b-a]', '\\*', '\\a', ']', '\uFEFF');
     const pattern = fc

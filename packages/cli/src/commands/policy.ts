@@ -1,5 +1,6 @@
 /** `policy`: sets, lists and removes policies. Each declares that the keys which match a pattern are sessions. */
 import { formatDuration } from '@holdfast/base';
+import { formatTouchAfter } from '@holdfast/monitoring';
 import {
   checkCommand,
   describePolicy,
@@ -13,11 +14,12 @@ import {
 import { type Command, Option } from 'commander';
 import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient } from '../command.ts';
 import { printable } from '../format.ts';
-import type { Io } from '../io.ts';
+import type { Io, SessionClient } from '../io.ts';
 import { type Cell, text } from '../output.ts';
 import { durationOption, integerOption, usageError } from '../parse.ts';
-import { type KeySurvey, surveyKeys } from '../policies/key-survey.ts';
-import { policyWarnings } from '../policies/policy-warnings.ts';
+import { countCollections, type KeySurvey, surveyKeys } from '../policies/key-survey.ts';
+import { noMatchWarnings } from '../policies/pattern-mistakes.ts';
+import { type MatchingKeys, policyWarnings, removalWarnings } from '../policies/policy-warnings.ts';
 import { failWithRelease, listPolicies } from '../policies/requests.ts';
 
 interface KeysOptions extends ClusterOptions {
@@ -32,13 +34,24 @@ interface SetOptions extends KeysOptions {
 }
 
 const SET_HELP = `
-The pattern must match only sessions. A lock or a cached value that matches it
-cannot be created again after its deletion. Each framework's page in the manual
-gives its pattern.
+The pattern must match only sessions. A lock, a queue or a cached value that
+matches it cannot be created again after its deletion. Each framework's page in
+the manual gives its pattern.
+
+A busy client that shares one connection among its requests, such as node-redis,
+gains little from --touch-after.
 
 Examples:
   holdfast policy set 'sess:*' --touch-after 1%
   holdfast policy set 'session:*' --db 2 --stay-deleted 4h`;
+
+const REMOVE_HELP = `
+SESSION.SETUSER is refused for a key without a policy, so an application that
+sends it can no longer log anybody in. To unblock deleted keys, set the policy
+again with --stay-deleted 1s instead. To narrow a pattern, set the new one first.
+
+Example:
+  holdfast policy remove 'session:*' --db 2`;
 
 export function policyCommand(io: Io): Command {
   const forKeys = (name: string) =>
@@ -66,7 +79,7 @@ export function policyCommand(io: Io): Command {
     .action((options: ClusterOptions) => printPolicies(io, options));
   const remove = forKeys('remove')
     .description('Removes a policy. Its keys stay, and the deleted ones can be created again at once.')
-    .addHelpText('after', "\nExample:\n  holdfast policy remove 'session:*' --db 2")
+    .addHelpText('after', REMOVE_HELP)
     .action((pattern: string, options: KeysOptions) => removePolicy(io, pattern, options));
   return newCommand(io, 'policy')
     .description(
@@ -85,23 +98,21 @@ function parseTouchAfter(value: string): TouchAfter {
   throw usageError(`--touch-after ${value} is not valid`, hint);
 }
 
-/** As `--touch-after` takes it. Undefined if the policy skips no writes. */
-function formatTouchAfter({ touchAfterMs, touchAfterPercent }: TouchAfter): string | undefined {
-  if (touchAfterPercent !== undefined) return `${touchAfterPercent}%`;
-  return touchAfterMs === undefined ? undefined : formatDuration(touchAfterMs);
-}
-
 function setPolicy(io: Io, pattern: string, options: SetOptions): Promise<void> {
   const policy = { pattern, db: options.db ?? 0, stayDeletedMs: options.stayDeleted, ...options.touchAfter };
   const command = { type: 'set-policy', ...policy } as const;
   checkCommand(command);
   return withClient(io, options, async (client, output) => {
     const { existed } = await client.execute<'set-policy'>(command).catch(failWithRelease);
-    let keys: KeySurvey | null = null;
+    let keys: MatchingKeys | null = null;
     let warnings: string[];
     try {
-      keys = await surveyKeys(client, policy, () => io.nowMs());
-      warnings = policyWarnings(policy, keys, await listPolicies(client));
+      const nowMs = () => io.nowMs();
+      const survey = await surveyKeys(client, policy, nowMs);
+      keys = { ...survey, collections: survey.examined === 0 ? 0 : await countCollections(client, policy, nowMs) };
+      const all = await listPolicies(client);
+      warnings = policyWarnings(policy, keys, all);
+      if (keys.matches === 0) warnings.push(...(await noMatchWarnings(client, policy, all, nowMs)));
     } catch (error) {
       if (!isRequestError(error)) throw error;
       warnings = [`the policy is set, but its keys could not be examined: ${error.message}`];
@@ -146,9 +157,25 @@ function removePolicy(io: Io, pattern: string, options: KeysOptions): Promise<vo
   const command = { type: 'remove-policy', ...keys } as const;
   checkCommand(command);
   return withClient(io, options, async (client, output) => {
+    // The keys are examined first, so that the warning follows the removal at once.
+    const warnings = await warningsBeforeRemoval(io, client, keys);
     const { existed } = await client.execute<'remove-policy'>(command).catch(failWithRelease);
     if (!existed) throw usageError(`there is no policy for ${describePolicy(keys)}`, 'see holdfast policy list');
-    if (output.json) output.document({ ...keys, removed: true });
-    else output.line(`removed the policy for ${printable(describePolicy(keys))}`);
+    if (output.json) return output.document({ ...keys, removed: true, warnings });
+    output.line(`removed the policy for ${printable(describePolicy(keys))}`);
+    warnings.forEach(warningsOf(io, options));
   });
+}
+
+async function warningsBeforeRemoval(io: Io, client: SessionClient, { pattern, db }: PolicyKeys): Promise<string[]> {
+  const all = await listPolicies(client);
+  const policy = all.find((each) => each.pattern === pattern && each.db === db);
+  if (policy === undefined) return [];
+  const others = all.filter((each) => each !== policy);
+  try {
+    return removalWarnings(policy, await surveyKeys(client, policy, () => io.nowMs(), others));
+  } catch (error) {
+    if (!isRequestError(error)) throw error;
+    return [`the policy is removed, but its keys could not be examined for users: ${error.message}`];
+  }
 }

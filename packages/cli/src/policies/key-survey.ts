@@ -17,6 +17,10 @@ const SAMPLE_KEYS = 10_000;
 /** The sample ends in the middle of a shard at these limits. */
 const READ_KEYS_MAX = 200_000;
 const READ_MS_MAX = 3_000;
+/** A key's type shows only in its value. Larger values are not read, and the others only up to these totals. */
+const VALUE_BYTES_MAX = 262_144;
+const VALUES_BYTES_MAX = 16_777_216;
+const VALUES_MS_MAX = 1_000;
 const SHORT_TTL_MS = 60_000;
 /** The word must stand alone or begin with a capital, because a random session ID can contain any letters. */
 const lockWord =
@@ -32,15 +36,23 @@ export interface KeySurvey {
   /** The form of one such name, without anything that could be a session ID. */
   readonly lockExample: string | null;
   readonly shortTtls: number;
+  readonly withoutTtl: number;
+  readonly withUser: number;
 }
 
-export async function surveyKeys(client: SessionClient, keys: PolicyKeys, nowMs: () => number): Promise<KeySurvey> {
-  const all = new Sample(client, keys);
+/** @param except keys that match one of these do not count as matching */
+export async function surveyKeys(
+  client: SessionClient,
+  keys: PolicyKeys,
+  nowMs: () => number,
+  except: readonly PolicyKeys[] = [],
+): Promise<KeySurvey> {
+  const all = new Sample(client, keys, except);
   if (await all.read({}, () => all.keysRead < SAMPLE_KEYS)) return all.survey('exact', 1);
 
   // Keys are spread evenly over the shards, but are sorted within each, so only whole shards are representative.
   const shards = (await overviewOf(client))?.shards.length ?? 0;
-  const sample = new Sample(client, keys);
+  const sample = new Sample(client, keys, except);
   const endMs = nowMs() + READ_MS_MAX;
   const mayContinue = () => sample.keysRead < READ_KEYS_MAX && nowMs() < endMs;
   let result: KeySurvey | undefined;
@@ -51,32 +63,74 @@ export async function surveyKeys(client: SessionClient, keys: PolicyKeys, nowMs:
   return result ?? (sample.keysRead > all.keysRead ? sample : all).survey('at-least', 1);
 }
 
+/** Counts the lists, sets, sorted sets and streams in a sample of the matching keys. */
+export async function countCollections(client: SessionClient, keys: PolicyKeys, nowMs: () => number): Promise<number> {
+  const pattern = new KeyPattern(keys.pattern, keys.db);
+  const endMs = nowMs() + VALUES_MS_MAX;
+  let [keysRead, bytesRead, collections] = [0, 0, 0];
+  const mayContinue = () => keysRead < SAMPLE_KEYS && bytesRead < VALUES_BYTES_MAX && nowMs() < endMs;
+  const query = { filter: { sizeBytesMax: VALUE_BYTES_MAX }, withData: true };
+  await listKeys(client, { prefix: pattern.prefix, db: keys.db }, query, mayContinue, ({ id, data }) => {
+    keysRead += 1;
+    bytesRead += data?.length ?? 0;
+    if (pattern.matches(id) && isArray(data)) collections += 1;
+  });
+  return collections;
+}
+
+/** Native clients get each of those collections as a MessagePack array. */
+function isArray(data: Uint8Array | null): boolean {
+  const token = data?.[0] ?? 0;
+  return (token >= 0x90 && token <= 0x9f) || token === 0xdc || token === 0xdd;
+}
+
+/** @returns whether it has visited every key that has the prefix and passes the filter */
+async function listKeys(
+  client: SessionClient,
+  scope: { readonly prefix: string; readonly db: number },
+  { filter, withData = false }: { readonly filter: ListFilter; readonly withData?: boolean },
+  mayContinue: () => boolean,
+  visit: (item: ListItem) => void,
+): Promise<boolean> {
+  for (const { prefix = '' } of filtersOfScope(scope)) {
+    const query = { type: 'list', filter: { ...filter, prefix }, limit: limits.listLimitMax, withData } as const;
+    let cursor: string | null = null;
+    do {
+      if (!mayContinue()) return false;
+      const page: Answers['list'] = await client.execute<'list'>({ ...query, cursor });
+      for (const item of page.items) visit(item);
+      cursor = page.cursor;
+    } while (cursor !== null);
+  }
+  return true;
+}
+
 class Sample {
   keysRead = 0;
   readonly #client: SessionClient;
   readonly #db: number;
   readonly #pattern: KeyPattern;
-  readonly #counts = { examined: 0, lockNames: 0, lockExample: null as string | null, shortTtls: 0 };
+  readonly #except: readonly KeyPattern[];
+  readonly #counts = {
+    examined: 0,
+    lockNames: 0,
+    lockExample: null as string | null,
+    shortTtls: 0,
+    withoutTtl: 0,
+    withUser: 0,
+  };
 
-  constructor(client: SessionClient, { pattern, db }: PolicyKeys) {
+  constructor(client: SessionClient, { pattern, db }: PolicyKeys, except: readonly PolicyKeys[]) {
     this.#client = client;
     this.#db = db;
     this.#pattern = new KeyPattern(pattern, db);
+    this.#except = except.map((other) => new KeyPattern(other.pattern, other.db));
   }
 
   /** @returns whether it has read every key that has the pattern's prefix and passes the filter */
-  async read(narrowing: ListFilter, mayContinue: () => boolean): Promise<boolean> {
-    for (const { prefix = '' } of filtersOfScope({ prefix: this.#pattern.prefix, db: this.#db })) {
-      const query = { type: 'list', filter: { ...narrowing, prefix }, limit: limits.listLimitMax } as const;
-      let cursor: string | null = null;
-      do {
-        if (!mayContinue()) return false;
-        const page: Answers['list'] = await this.#client.execute<'list'>({ ...query, cursor });
-        for (const item of page.items) this.#add(item);
-        cursor = page.cursor;
-      } while (cursor !== null);
-    }
-    return true;
+  read(filter: ListFilter, mayContinue: () => boolean): Promise<boolean> {
+    const scope = { prefix: this.#pattern.prefix, db: this.#db };
+    return listKeys(this.#client, scope, { filter }, mayContinue, (item) => this.#add(item));
   }
 
   survey(accuracy: KeySurvey['accuracy'], scale: number): KeySurvey {
@@ -84,12 +138,14 @@ class Sample {
     return { matches: accuracy === 'estimate' ? Number(matches.toPrecision(2)) : matches, accuracy, ...this.#counts };
   }
 
-  #add({ id, metadata: { ttlMs } }: ListItem): void {
+  #add({ id, metadata: { ttlMs, expiresAt, user } }: ListItem): void {
     this.keysRead += 1;
-    if (!this.#pattern.matches(id)) return;
+    if (!this.#pattern.matches(id) || this.#except.some((other) => other.matches(id))) return;
     const counts = this.#counts;
     counts.examined += 1;
     if (ttlMs !== null && ttlMs <= SHORT_TTL_MS) counts.shortTtls += 1;
+    if (expiresAt === null) counts.withoutTtl += 1;
+    if (user !== null) counts.withUser += 1;
     const key = keyOf(this.#db, id)?.toString() ?? '';
     const found = lockWord.exec(key);
     if (found === null) return;

@@ -1,39 +1,64 @@
-/** What an operator should know about a policy that was just set. */
+/** What an operator should know about a policy that was just set or removed. */
 import { formatDuration } from '@holdfast/base';
+import { policyRemoveCommand, policySetCommand, UNBLOCKING_MS } from '@holdfast/monitoring';
 import { describePolicy, KeyPattern, type PolicySettings } from '@holdfast/protocol';
 import type { KeySurvey } from './key-survey.ts';
 
-/** @param all every policy, in order of precedence */
-export function policyWarnings(policy: PolicySettings, keys: KeySurvey, all: readonly PolicySettings[]): string[] {
-  return [...lockWarnings(keys), ...precedenceWarnings(policy, all)];
+export interface MatchingKeys extends KeySurvey {
+  readonly collections: number;
 }
 
-function lockWarnings({ accuracy, examined, lockNames, lockExample, shortTtls }: KeySurvey): string[] {
-  const among = `of the ${examined} ${accuracy === 'exact' ? 'matching' : 'sampled'} keys`;
-  const signs = [
+/** @param all every policy, in order of precedence */
+export function policyWarnings(policy: PolicySettings, keys: MatchingKeys, all: readonly PolicySettings[]): string[] {
+  return [...otherKeyWarnings(policy, keys), ...overlapWarnings(policy, all)];
+}
+
+/** @param keys the matching keys that no other policy covers */
+export function removalWarnings(policy: PolicySettings, keys: KeySurvey): string[] {
+  if (keys.withUser === 0) return [];
+  const unblocking = { ...policy, stayDeletedMs: Math.min(policy.stayDeletedMs, UNBLOCKING_MS) };
+  return [
+    `keys with a user now have no policy (${keys.withUser} ${among(keys)}). If the application sends SESSION.SETUSER, ` +
+      `that is refused, and its logins fail. To allow it again without blocking deleted keys, run: ${policySetCommand(unblocking)}`,
+  ];
+}
+
+function among({ accuracy, examined }: KeySurvey): string {
+  return `of the ${examined} ${accuracy === 'exact' ? 'matching' : 'sampled'} keys`;
+}
+
+/** Warns of matching keys that are probably not sessions. */
+function otherKeyWarnings(policy: PolicySettings, keys: MatchingKeys): string[] {
+  const { lockNames, lockExample, shortTtls, collections, withoutTtl } = keys;
+  const lockSigns = [
     ...(lockNames === 0 ? [] : [`${lockNames} named like ${JSON.stringify(lockExample)}`]),
     ...(shortTtls === 0 ? [] : [`${shortTtls} with a time to live of a minute or less`]),
   ];
-  if (signs.length === 0) return [];
-  return [
-    `some ${among} look like locks: ${signs.join(', and ')}. ` +
-      'A released lock cannot be taken again under a policy. Unless these keys are sessions, remove the policy and set a narrower pattern.',
-  ];
+  const warnings: string[] = [];
+  if (lockSigns.length > 0)
+    warnings.push(
+      `some ${among(keys)} look like locks: ${lockSigns.join(', and ')}. A released lock cannot be taken again under a policy.`,
+    );
+  if (collections > 0)
+    warnings.push(
+      `lists, sets, sorted sets or streams match (at least ${collections}). ` +
+        'Once such a key is empty, it cannot be filled again under a policy, which stops a job queue.',
+    );
+  if (withoutTtl > 0) warnings.push(`sessions usually expire, but ${withoutTtl} ${among(keys)} never will.`);
+  if (warnings.length === 0) return [];
+  const remedy = `unless all these keys are sessions, first set a narrower pattern that covers the sessions, and then run: ${policyRemoveCommand(policy)}`;
+  return [...warnings, remedy];
 }
 
-function precedenceWarnings(policy: PolicySettings, all: readonly PolicySettings[]): string[] {
+function overlapWarnings(policy: PolicySettings, all: readonly PolicySettings[]): string[] {
   const position = all.findIndex(({ pattern, db }) => pattern === policy.pattern && db === policy.db);
-  const { prefix } = new KeyPattern(policy.pattern, policy.db);
-  const mayOverlap = ({ pattern, db }: PolicySettings): boolean => {
-    const other = new KeyPattern(pattern, db).prefix;
-    return db === policy.db && (other.startsWith(prefix) || prefix.startsWith(other));
-  };
-  return all
-    .slice(0, Math.max(0, position))
-    .filter(mayOverlap)
-    .map(
-      (other) =>
-        `the policy for ${describePolicy(other)} takes precedence for keys that match both patterns, ` +
-        `and keeps them deleted for ${formatDuration(other.stayDeletedMs)}`,
-    );
+  const keys = new KeyPattern(policy.pattern, policy.db);
+  return all.flatMap((other, at) => {
+    if (at === position || !keys.overlaps(new KeyPattern(other.pattern, other.db))) return [];
+    const effect =
+      at < position
+        ? `takes precedence for keys that match both patterns, and keeps them deleted for ${formatDuration(other.stayDeletedMs)}`
+        : 'overlaps this one, and stays in force for its other keys';
+    return `the policy for ${describePolicy(other)} ${effect}. If no session needs it any more, run: ${policyRemoveCommand(other)}`;
+  });
 }

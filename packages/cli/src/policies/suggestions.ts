@@ -1,6 +1,6 @@
 /** Recognizes the session keys of web frameworks, and suggests their policies. */
+import { policySetCommand } from '@holdfast/monitoring';
 import { KeyPattern } from '@holdfast/protocol';
-import { shellWord } from '../command-name.ts';
 
 interface Framework {
   readonly name: string;
@@ -8,13 +8,21 @@ interface Framework {
   readonly page: string;
   /** Matches a whole key. */
   readonly key: RegExp;
-  /** Null if no pattern separates these keys from locks. A function derives the pattern from a key. */
-  readonly pattern: string | null | ((key: string) => string);
+  /** Null if no pattern separates these keys from locks. An expression finds a prefix that depends on the application. */
+  readonly pattern: string | null | RegExp;
+  /** Another framework, without a page of its own, whose keys look the same. */
+  readonly lookalike?: string;
   /** The application must change too, or the policy harms it or is not enough. */
   readonly needsChanges?: true;
 }
 
-/** The first that matches a key applies. */
+/** Laravel begins every key with the application's name and `_database_`, or in newer projects `-database-`. */
+const laravelPrefix = /^[\w-]{0,64}[_-]database[_-]/;
+
+/**
+ * The first that matches a key applies. oauth2-proxy is left out, because it reuses the key of a session that it has
+ * deleted if the web server drops its Set-Cookie header, so a policy would lock its users out.
+ */
 const frameworks: readonly Framework[] = [
   { name: 'Express', page: 'express', key: /^sess:[\w-]{32}$/, pattern: 'sess:*' },
   {
@@ -25,7 +33,14 @@ const frameworks: readonly Framework[] = [
   },
   { name: 'Rails', page: 'rails', key: /^session:2::[\da-f]{64}$/, pattern: 'session:2::*' },
   { name: 'Rails', page: 'rails', key: /^_session_id:2::[\da-f]{64}$/, pattern: '_session_id:*' },
-  { name: 'Flask', page: 'flask', key: /^session:[\w-]{43}$/, pattern: 'session:*', needsChanges: true },
+  {
+    name: 'Flask',
+    page: 'flask',
+    key: /^session:[\w-]{43}$/,
+    pattern: 'session:*',
+    needsChanges: true,
+    lookalike: 'Fiber',
+  },
   { name: 'Rack', page: 'rack', key: /^2::[\da-f]{64}$/, pattern: '2::*' },
   { name: 'Symfony', page: 'symfony', key: /^sf_s[\da-v]{26,32}$/, pattern: 'sf_s*' },
   {
@@ -39,8 +54,8 @@ const frameworks: readonly Framework[] = [
   {
     name: 'Laravel',
     page: 'laravel',
-    key: /^laravel_database_sessions::?[a-zA-Z\d]{40}$/,
-    pattern: 'laravel_database_sessions:*',
+    key: new RegExp(`${laravelPrefix.source}sessions::?[a-zA-Z\\d]{40}$`),
+    pattern: new RegExp(`${laravelPrefix.source}sessions:`),
     needsChanges: true,
   },
   // Rate limiters use the same prefix and a SHA-1, which has no capitals.
@@ -54,7 +69,7 @@ const frameworks: readonly Framework[] = [
     name: 'MediaWiki',
     page: 'mediawiki',
     key: /^[\w-]{1,64}:MWSession:[\da-v]{32}$/,
-    pattern: (key) => `${key.slice(0, -32)}*`,
+    pattern: /^[\w-]{1,64}:MWSession:/,
   },
   {
     name: 'Spring Session',
@@ -63,21 +78,19 @@ const frameworks: readonly Framework[] = [
     pattern: 'spring:session:sessions:????????-*',
   },
   { name: 'SCS', page: 'scs', key: /^scs:session:[\w-]{43}$/, pattern: 'scs:session:*' },
-  {
-    name: 'oauth2-proxy',
-    page: 'oauth2-proxy',
-    key: /^_oauth2_proxy-[\da-f]{32}$/,
-    pattern: '_oauth2_proxy-*[0-9a-f]',
-  },
 ];
 
 const fixedPatterns = frameworks.flatMap(({ pattern }) =>
   typeof pattern === 'string' ? [{ pattern, keys: new KeyPattern(pattern, 0) }] : [],
 );
+const derivedPatterns = frameworks.flatMap(({ pattern }) => (pattern instanceof RegExp ? [pattern] : []));
 const SUGGESTIONS_MAX = 32;
+const SHARED_PATTERNS_MAX = 1_024;
 
-/** The beginnings of the recognized keys, as far as they do not depend on the application's name. */
-export const sessionPrefixes: readonly string[] = fixedPatterns.map(({ keys }) => keys.prefix);
+function derivePattern(prefix: RegExp, key: string): string | null {
+  const found = prefix.exec(key);
+  return found && `${found[0]}*`;
+}
 
 export interface PolicySuggestion {
   readonly framework: string;
@@ -92,28 +105,41 @@ export class PolicySuggestions {
   readonly #found = new Map<string, { framework: Framework; db: number; pattern: string | null }>();
   /** The databases and patterns that match a key which is not a recognized session. */
   readonly #shared = new Set<string>();
+  readonly #laravelPrefixes = new Set(['laravel_database_', 'laravel-database-']);
+
+  /** The beginnings of sessions' keys: the frameworks' defaults, and those that the added keys point to. */
+  get sessionPrefixes(): string[] {
+    const laravel = [...this.#laravelPrefixes].map((prefix) => `${prefix}sessions:`);
+    return [...fixedPatterns.map(({ keys }) => keys.prefix), ...laravel];
+  }
 
   add(db: number, key: string): void {
+    const [prefix] = laravelPrefix.exec(key) ?? [];
+    if (prefix !== undefined && this.#laravelPrefixes.size < SUGGESTIONS_MAX) this.#laravelPrefixes.add(prefix);
     const framework = frameworks.find((each) => each.key.test(key));
     if (framework === undefined) {
       for (const { pattern, keys } of fixedPatterns) if (keys.matches(key)) this.#shared.add(`${db} ${pattern}`);
+      for (const pattern of derivedPatterns.map((each) => derivePattern(each, key)))
+        if (pattern !== null && this.#shared.size < SHARED_PATTERNS_MAX) this.#shared.add(`${db} ${pattern}`);
     } else if (this.#found.size < SUGGESTIONS_MAX) {
-      const pattern = typeof framework.pattern === 'function' ? framework.pattern(key) : framework.pattern;
+      const pattern = framework.pattern instanceof RegExp ? derivePattern(framework.pattern, key) : framework.pattern;
       this.#found.set(`${db} ${pattern}`, { framework, db, pattern });
     }
   }
 
   list(): PolicySuggestion[] {
     const found = [...this.#found].sort(([left], [right]) => (left < right ? -1 : 1));
-    return found.map(([name, { framework, db, pattern }]) => {
+    return found.map(([id, { framework, db, pattern }]) => {
+      const { name, lookalike, needsChanges } = framework;
       const page = `docs/using/frameworks/${framework.page}.md#make-logouts-final`;
-      const problem = `Keys in database ${db} look like ${framework.name} sessions. Without a policy, a request that is still running can undo a logout.`;
-      const about = { framework: framework.name, db, page };
-      if (pattern === null || this.#shared.has(name))
+      const names = lookalike === undefined ? name : `${name} or ${lookalike}`;
+      const problem = `Keys in database ${db} look like ${names} sessions. Without a policy, a request that is still running can undo a logout.`;
+      const about = { framework: names, db, page };
+      if (pattern === null || this.#shared.has(id))
         return { ...about, text: `${problem} They need a prefix that no other key has: see ${page}`, command: null };
-      const step = framework.needsChanges ? `First change the application as ${page} shows` : `Read ${page}`;
-      const command = `holdfast policy set ${shellWord(pattern)}${db === 0 ? '' : ` --db ${db}`}`;
-      return { ...about, text: `${problem} ${step}, then run:`, command };
+      const step = needsChanges ? `First change the application as ${page} shows` : `Read ${page}`;
+      const other = lookalike === undefined ? '' : ` (for ${lookalike}, docs/using/frameworks/other.md)`;
+      return { ...about, text: `${problem} ${step}${other}, then run:`, command: policySetCommand({ pattern, db }) };
     });
   }
 }

@@ -9,7 +9,7 @@ import {
   prefixOf,
 } from '@holdfast/protocol';
 import type { SessionClient } from '../io.ts';
-import { type PolicySuggestion, PolicySuggestions, sessionPrefixes } from './suggestions.ts';
+import { type PolicySuggestion, PolicySuggestions } from './suggestions.ts';
 
 const DATABASE_KEYS = 1_000;
 const PREFIX_KEYS = 100;
@@ -44,7 +44,7 @@ export async function suggestPolicies(
     if (!(await sample('', DATABASE_KEYS))) {
       for (let db = 0; db < DATABASES_MAX; db += 1) {
         if (db > 0 && (await sample(prefixOf(db), DATABASE_KEYS))) continue;
-        for (const prefix of sessionPrefixes) await sample(prefixOf(db) + prefix, PREFIX_KEYS);
+        for (const prefix of suggestions.sessionPrefixes) await sample(prefixOf(db) + prefix, PREFIX_KEYS);
       }
     }
     const found = suggestions.list();

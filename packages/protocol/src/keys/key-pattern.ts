@@ -13,6 +13,7 @@ const literalStart = /^(?:[^*?[\\]|\\.)*/su;
 
 /** For each value of a byte, 1 if it matches. */
 type Element = Uint8Array;
+const anyByte: Element = new Uint8Array(BYTE_VALUES).fill(1);
 
 /**
  * A Redis glob pattern with at most one `*`, for the keys of one database. The elements before the star are compared with
@@ -64,6 +65,23 @@ export class KeyPattern {
     if (tail === undefined) return key.length === head.length && matchesAt(head, key, 0);
     const tailAt = key.length - tail.length;
     return tailAt >= head.length && matchesAt(head, key, 0) && matchesAt(tail, key, tailAt);
+  }
+
+  /** Whether some key matches both patterns. */
+  overlaps(other: KeyPattern): boolean {
+    const fixed = [this, other].find((each) => each.#tail === undefined);
+    // If both have a star, a key can be so long that no head meets a tail.
+    const length = fixed === undefined ? 2 * PATTERN_ELEMENTS_MAX : fixed.#head.length;
+    const [ours, theirs] = [this.#elementsFor(length), other.#elementsFor(length)];
+    if (this.#db !== other.#db || ours === undefined || theirs === undefined) return false;
+    return ours.every((element, at) => element.some((isMatch, byte) => isMatch === 1 && theirs[at]?.[byte] === 1));
+  }
+
+  /** The element for each byte of a key of this length. Undefined if no such key matches. */
+  #elementsFor(length: number): Element[] | undefined {
+    const starBytes = length - this.#head.length - (this.#tail?.length ?? 0);
+    if (starBytes < 0 || (starBytes > 0 && this.#tail === undefined)) return undefined;
+    return [...this.#head, ...Array<Element>(starBytes).fill(anyByte), ...(this.#tail ?? [])];
   }
 }
 
