@@ -64,6 +64,14 @@ export const applicationTests: StressTests = {
     minutes: 10,
     program: 'e2e/src/applications/streams-main.ts',
   },
+  'wrong-policies': {
+    does: "Logs out beside busy requests, locks a user out of an application that adopts a dead cookie's ID, and adds SIZE BullMQ jobs under the pattern *. Follows the advised remedies. Installs its npm packages.",
+    passesIf:
+      'only the lockout is reported, by doctor and every log, within three logins; every acknowledged job runs; and no login fails during a remedy',
+    minutes: 2,
+    size: 25,
+    load: async () => (await import('../../policies/wrong-policies.ts')).proveWrongPolicies,
+  },
   'redis-libraries': {
     does: 'Runs session, lock and rate limit libraries while the leader is killed SIZE times. Lists the Debian packages it needs.',
     passesIf: 'no session is lost, no lock has too many holders, and no limit is exceeded',
