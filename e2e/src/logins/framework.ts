@@ -96,6 +96,8 @@ export interface Framework {
    * becomes `PREFIX`. A PHP file gets its opening tag.
    */
   readonly files: Readonly<Record<string, readonly string[]>>;
+  /** The arguments of `holdfast policy set`, if the framework's sessions need a policy beside the package. */
+  readonly policy?: readonly string[];
   /** Further replacements in those files, which are made first. */
   readonly replacements?: (settings: Settings) => Readonly<Record<string, string>>;
   /** Starts an instance. It may first write further files. */

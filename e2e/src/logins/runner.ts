@@ -41,6 +41,7 @@ function reasonToSkip(framework: Framework, name: CaseName): string | undefined 
 /** Resolves to the results, and to the end of the instances' output. @throws if the application does not start */
 export async function runCases(framework: Framework, run: Run): Promise<{ results: Result[]; logs: string }> {
   const { servers, names, rounds, origin = 'path', removal, report } = run;
+  if (framework.policy) await servers.store.cluster.run('policy', 'set', ...framework.policy);
   await using directory = await temporaryDirectory();
   await using site = new Site(framework, await prepareWorkspace(framework, directory.path, origin, removal), servers);
   // A broken application fails here, so that it is not taken for one that notices a removal.
