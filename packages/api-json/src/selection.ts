@@ -13,9 +13,11 @@ import {
   type ListFilter,
   type ListItem,
   limits,
+  mayBeApplied,
   type Operation,
   prefixOf,
   type Request,
+  RequestError,
 } from '@holdfast/protocol';
 
 /** A database's number, or `all`. Without one, a prefix is matched against whole IDs. */
@@ -30,10 +32,14 @@ interface DeleteOptions extends CallOptions {
   readonly onProgress?: (deleted: number) => void;
 }
 
+interface StepOptions extends DeleteOptions {
+  readonly except?: (id: string) => boolean;
+}
+
 interface SelectionClient {
   execute<O extends Operation>(request: Extract<Request, { type: O }>, options?: CallOptions): Promise<Answers[O]>;
   deleteByUser(user: string, options: DeleteOptions): Promise<number>;
-  deleteMatching(filter: ListFilter, options: DeleteOptions & { except?: (id: string) => boolean }): Promise<number>;
+  deleteMatching(filter: ListFilter, options: StepOptions): Promise<number>;
 }
 
 interface PageRequest {
@@ -170,14 +176,19 @@ export class Selection {
     }
     // This is also sent if nothing was listed, so that the token's role is checked, and the attempt is audited.
     const { deleted, left } = await this.#revokeInDatabase0(user, prefix, call);
-    return left === 0 ? deleted : deleted + (await this.#client.deleteMatching(filter, { ...options, except }));
+    return left === 0 ? deleted : this.#deleteEach([filter], { ...options, except }, deleted);
   }
 
-  async #deleteEach(filters: readonly ListFilter[], options: DeleteOptions): Promise<number> {
-    let total = 0;
+  async #deleteEach(filters: readonly ListFilter[], options: StepOptions, deletedBefore = 0): Promise<number> {
+    let total = deletedBefore;
     for (const filter of filters) {
       const onProgress = (deleted: number): void => options.onProgress?.(total + deleted);
-      total += await this.#client.deleteMatching(filter, { ...options, onProgress });
+      total += await this.#client.deleteMatching(filter, { ...options, onProgress }).catch((error: unknown) => {
+        if (total === 0 || !isRequestError(error) || mayBeApplied(error.failure)) throw error;
+        // This error would say that nothing was written.
+        const problem = `the deletion failed partway (${error.code}); sessions deleted so far: ${total}`;
+        throw new RequestError({ code: 'TIMEOUT', timeoutMs: 0, problem }, { cause: error });
+      });
     }
     return total;
   }

@@ -35,7 +35,7 @@ export async function missedSessionWarnings(
   const warnings: string[] = [];
   if (deleted === 0) {
     warnings.push(
-      `no session of the user ${JSON.stringify(deletion.user)} was found. The name must match exactly, including letter case and white space, and it is usually the account's ID, not its login name`,
+      `no matching session of the user ${JSON.stringify(deletion.user)} was found. The name must match exactly, including letter case and white space, and it is usually the account's ID, not its login name`,
     );
   }
   try {
