@@ -1,21 +1,31 @@
-/** `npm run pictures`: retakes the manual's pictures of the dashboard. It needs Chromium, and an idle machine. */
+/**
+ * `npm run pictures`: retakes the manual's pictures of the dashboard. It needs Chromium, and an idle machine. With the
+ * argument `sessions`, it takes only those of the pages for sessions and users, which need no load.
+ */
 import assert from 'node:assert/strict';
 import { randomBytes, randomInt } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
 import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { inParallel, sleep } from '../../test-kit/src/waiting.ts';
 import { executablePath, launch } from './browser.ts';
 import { ClusterProcess } from './cluster-process.ts';
 import { ProxyProcess } from './proxy-process.ts';
+import { picturePath, takeSessionPictures } from './session-pictures.ts';
 
 const SESSIONS = 50_000;
 /** Every fifth page view also saves its session. */
 const PAGE_VIEWS_PER_SECOND = 250;
 /** The charts show a minute of latencies that each cover a minute. */
 const SETTLE_MS = 130_000;
+
+await using browser = await launch(executablePath ?? assert.fail('install Chromium'));
+await takeSessionPictures(browser);
+if (process.argv.includes('sessions')) {
+  await browser.close();
+  process.exit();
+}
 
 await using scratch = await temporaryDirectory();
 const [rootSecret, tokenFile] = [randomBytes(32).toString('hex'), join(scratch.path, 'token')];
@@ -41,12 +51,10 @@ try {
       if (views % 5 === 0) save(views % 50 === 0 ? SESSIONS + views : id).catch(() => {});
     }
   }, 5).unref();
-  await using browser = await launch(executablePath ?? assert.fail('install Chromium'));
   const page = await browser.newPage({ viewport: { width: 1_280, height: 600 } });
   const take = async (name: string, heading: string): Promise<void> => {
     await page.getByRole('heading', { name: heading }).first().waitFor();
-    const path = fileURLToPath(new URL(`../../docs/operating/${name}.png`, import.meta.url));
-    await page.screenshot({ path, fullPage: true });
+    await page.screenshot({ path: picturePath(name), fullPage: true });
   };
   await sleep(SETTLE_MS);
   const [first, second, third] = cluster.nodes;

@@ -18,8 +18,13 @@ function sessionOf(id: string, user: string | null): StubSession {
   return {
     id,
     data: { [id]: id },
-    metadata: { ...times, sizeBytes: 421, accessCount: 1, revision: 3, user, tags: [id] },
+    metadata: { ...times, sizeBytes: 421, accessCount: 1, revision: 3, user, tags: [id, `device:${id}`] },
   };
+}
+
+function endingOf(text: string): object {
+  const time = new Date().toISOString();
+  return { endedAt: time, cause: text, description: text, device: text, db: 5, createdAt: time, lastAccessedAt: time };
 }
 
 describeInBrowser('the dashboard', function (browser: () => Browser) {
@@ -53,9 +58,11 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     });
     port.slowLog = [slowEntryOf(markup)];
     port.sessions = [sessionOf(markup, markup)];
+    port.endings = [endingOf(markup)];
     for (const address of [
       '',
       '#/sessions',
+      `#/sessions?${new URLSearchParams({ user: markup })}`,
       `#/sessions/${encodeURIComponent(markup)}`,
       '#/slowlog',
       '#/backups',
@@ -63,6 +70,7 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     ]) {
       await open(address);
       await page.getByText(markup).first().waitFor();
+      if (address.includes('user=')) await page.getByRole('grid', { name: 'Ended sessions' }).waitFor();
       if (address.startsWith('#/sessions/')) await page.getByRole('button', { name: 'Show data' }).click();
       assert.equal(await page.locator('img, #page script').count(), 0, address);
       assert.notEqual(await page.title(), '1', address);
@@ -161,29 +169,32 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     await press('Tab');
     await page.keyboard.type('ann');
     await press('Enter');
-    await page.getByText('1 session', { exact: true }).waitFor();
-    const logOut = page.getByRole('button', { name: 'Log out ann everywhere' });
-    await logOut.focus();
+    await page.getByText(/^1 session · last used/).waitFor();
+    await press('Tab', 'Tab');
+    assert.equal(await page.locator(':focus').innerText(), 'Log out everywhere');
     await press('Enter', 'Escape', 'Enter', 'Enter');
     assert.equal(port.sessions.length, 2, 'neither Escape nor the first button does it');
     await press('Enter', 'Tab', 'Enter');
-    await page.getByText('ann is logged out: 1 session deleted.').waitFor();
+    await page.getByText('User “ann” is logged out: 1 session deleted.').waitFor();
     assert.deepEqual(
       port.sessions.map(({ id }) => id),
       ['s2'],
     );
     await page.goBack();
     await page.getByRole('link', { name: 's2' }).first().waitFor();
-    assert.equal(await page.getByLabel('User').inputValue(), '', 'the search is that of the address');
+    assert.equal(await page.getByLabel('User', { exact: true }).inputValue(), '', 'the search is that of the address');
   });
 
   it('does not say that a logout has failed when nobody knows', async () => {
     port.sessions = [sessionOf('s1', 'ann')];
     await open('#/sessions?user=ann');
-    await page.getByRole('button', { name: 'Log out ann everywhere' }).click();
+    await page.getByRole('button', { name: 'Log out everywhere' }).click();
     await port[Symbol.asyncDispose]();
     await page.getByRole('button', { name: 'Log out', exact: true }).click();
-    assert.match(`${await page.getByText(/ann .*logged out/).textContent()}`, /^ann may or may not be logged out/);
+    assert.match(
+      `${await page.getByText(/ann.*logged out/).textContent()}`,
+      /^User “ann” may or may not be logged out/,
+    );
   });
 
   it('fills its charts with the minutes that a young node has seen', async () => {
@@ -239,7 +250,10 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     assert.equal(await page.getByLabel('Token').inputValue(), 'web');
     const search = page.waitForRequest(/v1\/sessions/);
     await page.getByRole('link', { name: 'report…' }).click();
-    assert.equal((await search).headers()['holdfast-query'], `prefix=report&sizeBytesMin=${155 * 1_024}`);
+    assert.equal(
+      (await search).headers()['holdfast-query'],
+      `db=0&prefix=report&sizeBytesMin=${155 * 1_024}&limit=1000`,
+    );
     await page.getByLabel('Minimum size').fill('big');
     await page.keyboard.press('Enter');
     await page.getByText('"big" is not a size').waitFor();
@@ -264,13 +278,16 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     });
     port.slowLog = [slowEntryOf('s1')];
     port.sessions = [sessionOf('s1', 'ann')];
-    for (const address of ['', '#/sessions?user=ann', '#/sessions/s1', '#/slowlog', '#/backups', '#/events']) {
+    port.endings = [endingOf('expired')];
+    const ofSessions = ['#/sessions', '#/sessions?tag=s1', '#/sessions?user=ann', '#/sessions/s1'];
+    for (const address of ['', ...ofSessions, '#/slowlog', '#/backups', '#/events']) {
       await page.emulateMedia({ colorScheme: 'light' });
       await open(address);
       await page
         .getByText(/^(s1|n3)$/)
         .first()
         .waitFor();
+      if (address.includes('user=')) await page.getByRole('grid', { name: 'Ended sessions' }).waitFor();
       await page.evaluate(await axe);
       assert.deepEqual(await faults('axe.run()'), [], address);
       // Themes differ in their colours alone.

@@ -23,7 +23,7 @@ describeInBrowser('the dashboard of a Redis application', (browser) => {
   async function search(user: string) {
     const page = await browser().newPage();
     await page.goto(`http://${server.node.http}/#/sessions`);
-    await page.getByLabel('User').fill(user);
+    await page.getByLabel('User', { exact: true }).fill(user);
     await page.getByRole('button', { name: 'Search' }).click();
     await page.waitForURL(/user=/);
     return page;
@@ -35,20 +35,20 @@ describeInBrowser('the dashboard of a Redis application', (browser) => {
       await logIn(user, key);
       await logIn('bob', 'sess:bob');
       await using page = await search(user);
-      await page.getByText('2 sessions', { exact: true }).waitFor();
-      assert.equal(await page.getByRole('link', { name: user, exact: true }).count(), 2);
-      const row = page.getByRole('row', { name: 'Redis database 3' });
+      await page.getByText(/^2 sessions ·/).waitFor();
+      await page.getByRole('heading', { name: user, exact: true }).waitFor();
+      const row = page.getByRole('listitem').filter({ hasText: 'Database 3' });
       await row.getByRole('link', { name: key, exact: true }).click();
       await page.getByRole('heading', { name: key, exact: true }).waitFor();
       await page.getByRole('button', { name: 'Show data' }).click();
       await page.getByText('logged in').waitFor();
       await page.goBack();
-      await page.getByText('2 sessions', { exact: true }).waitFor();
+      await page.getByText(/^2 sessions ·/).waitFor();
 
-      await page.getByRole('button', { name: `Log out ${user} everywhere` }).click();
+      await page.getByRole('button', { name: 'Log out everywhere' }).click();
       await page.locator('dialog').getByRole('button', { name: 'Log out' }).click();
-      await page.getByText(`${user} is logged out: 2 sessions deleted.`).waitFor();
-      await page.getByText('No matching sessions.').waitFor();
+      await page.getByText(`User “${user}” is logged out: 2 sessions deleted.`).waitFor();
+      await page.getByText('No session has this user.').waitFor();
       for (const redis of databases) {
         await redis.set(key, 'saved by a slow request');
         assert.deepEqual(await redis.mget(key, 'sess:bob'), [null, 'logged in']);
@@ -56,14 +56,14 @@ describeInBrowser('the dashboard of a Redis application', (browser) => {
     });
   }
 
-  it('says that a read does not renew a key, and offers only the filters that an operator needs', async () => {
+  it('says that a read does not renew a key, and takes a typed prefix out of the address', async () => {
     await databases[0]?.set('cart', 'book', 'EX', 86_400);
     const expiry = await databases[0]?.pexpiretime('cart');
     await using page = await browser().newPage();
     await page.goto(`http://${server.node.http}/#/sessions?prefix=cart`);
     await page.getByRole('search').waitFor();
-    const filters = await page.getByRole('search').locator('label').allInnerTexts();
-    assert.deepEqual(filters, ['User', 'ID prefix', 'Tag', 'Minimum size']);
+    assert.equal(await page.getByLabel('ID prefix').inputValue(), 'cart');
+    assert.doesNotMatch(page.url(), /cart/);
     await page.getByRole('link', { name: 'cart' }).click();
     await page.getByRole('button', { name: 'Show data' }).click();
     await page.getByText('book').waitFor();
@@ -89,9 +89,9 @@ describeInBrowser('the dashboard of a Redis application', (browser) => {
   it('explains why a search or a logout may find nothing', async () => {
     await logIn('eve', 'sess:eve');
     await using listed = await search('eve');
-    await listed.getByText('2 sessions', { exact: true }).waitFor();
+    await listed.getByText(/^2 sessions ·/).waitFor();
     for (const redis of databases) await redis.call('SESSION.SETUSER', 'sess:eve', '');
-    await listed.getByRole('button', { name: 'Log out eve everywhere' }).click();
+    await listed.getByRole('button', { name: 'Log out everywhere' }).click();
     await listed.locator('dialog').getByRole('button', { name: 'Log out' }).click();
     await listed.locator('#notice').getByText(hint).waitFor();
     await using page = await search('eve');

@@ -41,7 +41,8 @@ describeInBrowser('the dashboard of a real node', (browser) => {
     assert.deepEqual([await client.get(id), await client.count()], [undefined, 60]);
 
     await open('sessions/secret-1');
-    await click('Log out ann everywhere');
+    await page.getByRole('link', { name: 'ann' }).click();
+    await click('Log out everywhere');
     await confirm(/^Log out/);
     assert.equal(await client.count(), 0);
 
@@ -49,7 +50,7 @@ describeInBrowser('the dashboard of a real node', (browser) => {
     for (const url of urls)
       assert.match(
         url,
-        /^\/(v1\/(cluster(\/stream)?|events|sessions(\/-(\/metadata|\/members)?)?)(\?queryInHeader)?)?$/,
+        /^\/(v1\/(cluster(\/stream)?|events|history|sessions(\/-(\/metadata|\/members)?)?)(\?queryInHeader)?)?$/,
       );
   });
 });

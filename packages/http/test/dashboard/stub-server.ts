@@ -21,6 +21,7 @@ export class StubServer implements AsyncDisposable {
   overview: Overview | Error;
   sessions: readonly StubSession[] = [];
   slowLog: readonly SlowEntry[] = [];
+  endings: readonly object[] = [];
   readonly #server = createServer((request, response) => void this.#exchange(request, response));
 
   private constructor(overview: Overview | Error) {
@@ -59,8 +60,11 @@ export class StubServer implements AsyncDisposable {
     if (this.overview instanceof Error) return failed(this.overview);
     if (path === '/v1/cluster') return json(this.overview);
     if (path === '/v1/slowlog') return json({ entries: this.slowLog, total: this.slowLog.length, missing: ['n3'] });
+    if (path === '/v1/history')
+      return json({ completeSince: new Date().toISOString(), items: this.endings, cursor: null });
+    const isFiltered = ['id', 'user', 'prefix'].some((name) => query.has(name));
     const chosen = this.sessions.filter(
-      ({ id, metadata }) => id === query.get('id') || metadata.user === query.get('user') || query.size === 0,
+      ({ id, metadata }) => id === query.get('id') || metadata.user === query.get('user') || !isFiltered,
     );
     if (method === 'DELETE') {
       this.sessions = this.sessions.filter((session) => !chosen.includes(session));

@@ -9,11 +9,13 @@ import { type Child, vnode } from './markup/vnode.ts';
 import { type Address, readAddress } from './pages/address.ts';
 import { backupsPage } from './pages/backups.ts';
 import { eventsPage } from './pages/events.ts';
+import { incompleteLinkPage } from './pages/incomplete-link.ts';
 import { overviewPage } from './pages/overview.ts';
 import type { Page } from './pages/page.ts';
 import { sessionPage } from './pages/session.ts';
 import { sessionsPage } from './pages/sessions.ts';
 import { slowLogPage } from './pages/slow-log.ts';
+import { userPage } from './pages/user.ts';
 import { tabIcon } from './parts/tab-icon.ts';
 import { bannerOf, verdict } from './parts/verdict.ts';
 
@@ -26,11 +28,17 @@ const links = [
 ] as const;
 
 const feed = new ClusterFeed();
-let address = readAddress(location.hash);
+let address = readAddress();
 let page = pageOf(address);
 
-function pageOf({ name, id, query }: Address): Page {
-  if (name === 'sessions') return id === undefined ? sessionsPage(query) : sessionPage(id);
+function pageOf({ name, id, query, isIncomplete }: Address): Page {
+  if (isIncomplete) return incompleteLinkPage;
+  if (id !== undefined) return sessionPage(id);
+  if (name === 'sessions') {
+    const { user, db, prefix, ...others } = Object.fromEntries(query);
+    const isOfUser = user !== undefined && Object.keys(others).length === 0;
+    return isOfUser ? userPage({ user, ...(db && { db }), ...(prefix && { prefix }) }) : sessionsPage(query);
+  }
   if (name === 'slowlog') return slowLogPage(query);
   if (name === 'backups') return backupsPage;
   return name === 'events' ? eventsPage(query) : overviewPage;
@@ -73,9 +81,9 @@ function header(): Child {
   );
 }
 
-addEventListener('hashchange', () => {
+addEventListener('popstate', () => {
   page.leave?.();
-  address = readAddress(location.hash);
+  address = readAddress();
   page = pageOf(address);
   draw();
   // Move keyboard and screen reader users to the top of the new page.

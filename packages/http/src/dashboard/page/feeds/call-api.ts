@@ -1,22 +1,26 @@
 /** The JSON body of an error response. */
 export interface ErrorDocument {
-  readonly error?: { readonly code: string; readonly message: string; readonly hint?: string | null };
+  readonly error?: {
+    readonly code: string;
+    readonly message: string;
+    readonly hint?: string | null;
+    /** The role of a token that was refused. */
+    readonly role?: string;
+  };
 }
 
 export class ApiError extends Error {
   readonly code: string;
   /** The suggested next step; may be empty. */
   readonly hint: string;
+  /** Whether the token has the role `monitor`, which may not see sessions. */
+  readonly needsReadRole: boolean;
 
-  constructor({ code, message, hint }: NonNullable<ErrorDocument['error']>) {
+  constructor({ code, message, hint, role }: NonNullable<ErrorDocument['error']>) {
     super(message);
     this.code = code;
     this.hint = hint ?? '';
-  }
-
-  /** Whether the token has the role `monitor`, which may not see sessions. */
-  get needsReadRole(): boolean {
-    return this.code === 'FORBIDDEN' && this.hint.endsWith('the role read');
+    this.needsReadRole = code === 'FORBIDDEN' && role === 'monitor';
   }
 }
 
@@ -28,7 +32,7 @@ export class ApiError extends Error {
 export async function callApi(path: string, options: Pick<RequestInit, 'method' | 'signal'> = {}): Promise<Response> {
   const [route = '', query] = path.split('?', 2);
   const url = query ? `${route}?queryInHeader` : route;
-  const headers = query ? { 'holdfast-query': query } : {};
+  const headers = { 'holdfast-tool': 'dashboard', ...(query && { 'holdfast-query': query }) };
   // Without `no-store`, the browser's cache would queue concurrent requests for the same URL.
   const response = await fetch(url, { ...options, headers, cache: 'no-store' }).catch(() => {
     options.signal?.throwIfAborted();

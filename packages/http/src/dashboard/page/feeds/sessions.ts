@@ -20,6 +20,10 @@ export interface SessionItem {
   readonly metadata: Metadata;
 }
 
+interface ListedSession extends SessionItem {
+  readonly data?: unknown;
+}
+
 export interface SessionEvent extends SessionItem {
   readonly type: string;
   readonly time: string;
@@ -32,19 +36,58 @@ export interface SessionPage {
   readonly cursor: string | null;
 }
 
-export async function findSessions(conditions: URLSearchParams, cursor: string | null): Promise<SessionPage> {
-  const query = new URLSearchParams(conditions);
-  const minSize = query.get('minSize');
-  query.delete('minSize');
-  if (minSize !== null) query.set('sizeBytesMin', `${bytesIn(minSize)}`);
-  if (cursor !== null) query.set('cursor', cursor);
-  return (await (await callApi(`v1/sessions?${query}`)).json()) as SessionPage;
+/** A search's filters, as the form names them. */
+type Filters = Readonly<Record<string, string>>;
+
+/** Reads one page, and puts its most recently used session first. */
+export async function findSessions(filters: Filters, cursor: string | null, limit = 1_000): Promise<SessionPage> {
+  const page = await call<SessionPage>('v1/sessions', {
+    ...queryOf(filters),
+    limit: `${limit}`,
+    ...(cursor && { cursor }),
+  });
+  const usedMs = ({ metadata }: SessionItem): number => Date.parse(metadata.lastAccessedAt);
+  return { ...page, items: page.items.toSorted((left, right) => usedMs(right) - usedMs(left)) };
 }
 
-/** Judges by one page of the sessions that the token may see. False if that cannot be read. */
-export async function hasSessionsWithoutUser(): Promise<boolean> {
-  const page = await findSessions(new URLSearchParams({ limit: '1000' }), null).catch(() => undefined);
-  return page?.items.some(({ metadata }) => metadata.user === null) === true;
+export async function countSessions(filters: Filters): Promise<number> {
+  return (await call<{ count: number }>('v1/count', queryOf(filters))).count;
+}
+
+/** Resolves to the number of deleted sessions. */
+export async function deleteSessions(filters: Filters): Promise<number> {
+  return (await call<{ deleted: number }>('v1/sessions', queryOf(filters), 'DELETE')).deleted;
+}
+
+/** A user's first thousand sessions whose whole IDs begin with `prefix`. This does not count as an access. */
+export async function listAtPrefix(user: string, prefix: string, withData = false): Promise<readonly ListedSession[]> {
+  const items: ListedSession[] = [];
+  for (let cursor: string | null = ''; cursor !== null && items.length < 1_000; ) {
+    const query: Filters = { user, prefix, limit: '1000', withData: `${withData}`, ...(cursor && { cursor }) };
+    const page: SessionPage = await call<SessionPage>('v1/sessions', query);
+    items.push(...page.items);
+    ({ cursor } = page);
+  }
+  return items;
+}
+
+export async function deleteAtPrefix(user: string, prefix: string): Promise<number> {
+  return (await call<{ deleted: number }>('v1/sessions', { user, prefix }, 'DELETE')).deleted;
+}
+
+async function call<T>(path: string, query: Filters, method = 'GET'): Promise<T> {
+  return (await (await callApi(`${path}?${new URLSearchParams(query)}`, { method })).json()) as T;
+}
+
+/** @throws {ApiError} */
+function queryOf({ minSize, createdBefore, ...others }: Filters): Filters {
+  return {
+    ...others,
+    ...(others.prefix !== undefined && others.db === undefined && { db: 'all' }),
+    ...(minSize !== undefined && { sizeBytesMin: `${bytesIn(minSize)}` }),
+    // The form's time has no zone, and means the viewer's. The node names the mistake in an invalid one.
+    ...(createdBefore !== undefined && { createdBefore: new Date(createdBefore).toJSON() ?? createdBefore }),
+  };
 }
 
 /** Parses a size as the CLI accepts it (`2000`, `500k`) or this page shows it (`1.5 MiB`). @throws {ApiError} */
@@ -91,17 +134,12 @@ async function read<T>(id: string, part: string, query = ''): Promise<T & { read
   }
 }
 
-export async function deleteSession(id: string): Promise<void> {
-  await callApi(pathOf(id), { method: 'DELETE' });
-}
-
-/** Resolves to how many sessions the user had. */
-export async function logOut(user: string): Promise<number> {
-  const response = await callApi(`v1/sessions?${new URLSearchParams({ user })}`, { method: 'DELETE' });
-  return ((await response.json()) as { readonly deleted: number }).deleted;
+/** Resolves to whether the session existed. */
+export async function deleteSession(id: string): Promise<boolean> {
+  return (await call<{ deleted: number }>('v1/sessions/-', { id }, 'DELETE')).deleted > 0;
 }
 
 /** The ID goes in the query, which `callApi` keeps out of the URL. */
-function pathOf(id: string, part = ''): string {
+function pathOf(id: string, part: string): string {
   return `v1/sessions/-${part}?${new URLSearchParams({ id })}`;
 }

@@ -67,3 +67,9 @@ export function time(atMs: number, nowMs: number): string {
 export function exactTime(atMs: number): string {
   return `${exactly.format(atMs)} = ${new Date(atMs).toISOString()}`;
 }
+
+/** `in 5 min`, `2 h ago`. The page's clock can lag behind a new session's by a moment. */
+export function relative(atMs: number, nowMs: number): string {
+  if (Math.abs(atMs - nowMs) < 2_000) return 'now';
+  return atMs > nowMs ? `in ${duration(atMs - nowMs)}` : `${duration(nowMs - atMs)} ago`;
+}

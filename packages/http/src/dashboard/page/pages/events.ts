@@ -6,9 +6,8 @@ import { redraw } from '../markup/redraw.ts';
 import { button, vnode } from '../markup/vnode.ts';
 import { refused } from '../parts/refused.ts';
 import { searchForm } from '../parts/search-form.ts';
-import { sessionLink } from '../parts/session-link.ts';
+import { sessionLink, userLink } from '../parts/session-link.ts';
 import { type Row, table } from '../parts/table.ts';
-import { listAddress } from './address.ts';
 import type { Page } from './page.ts';
 
 const KEPT = 100;
@@ -103,7 +102,7 @@ function rowOf({ type, id, next, time: at, metadata }: SessionEvent, nowMs: numb
       { shown: time(Date.parse(at), nowMs), hint: exactTime(Date.parse(at)) },
       { shown: type },
       sessionLink(id),
-      { shown: user === null ? '' : vnode('a', { href: listAddress({ user }) }, user) },
+      { shown: user === null ? '' : userLink(user) },
       { shown: String(revision) },
     ],
   };

@@ -1,17 +1,19 @@
 import { type ApiError, apiErrorOf } from '../feeds/call-api.ts';
-import { deleteSession, type MemberPage, readData, readMembers, readMetadata } from '../feeds/sessions.ts';
-import { bytes, duration, exactTime, many } from '../markup/format.ts';
+import { locate } from '../feeds/keys.ts';
+import { listAtPrefix, type MemberPage, readData, readMembers, readMetadata } from '../feeds/sessions.ts';
+import { endSession } from '../feeds/users.ts';
+import { bytes, duration, exactTime, many, relative } from '../markup/format.ts';
 import { notice } from '../markup/notice.ts';
 import { redraw } from '../markup/redraw.ts';
+import { formatted, shortened, visible } from '../markup/text.ts';
 import { button, type Child, vnode } from '../markup/vnode.ts';
 import { confirmDialog } from '../parts/confirm-dialog.ts';
-import { logOutButton } from '../parts/log-out.ts';
 import { members } from '../parts/members.ts';
 import { panel } from '../parts/panel.ts';
 import { refused } from '../parts/refused.ts';
-import { keyOf } from '../parts/session-link.ts';
+import { databaseLabel, userLink } from '../parts/session-link.ts';
 import { tags } from '../parts/tags.ts';
-import { listAddress } from './address.ts';
+import { go, searchTarget } from './address.ts';
 import type { Page } from './page.ts';
 
 type Known = Awaited<ReturnType<typeof readMetadata>>;
@@ -21,6 +23,7 @@ export function sessionPage(id: string): Page {
   let known: Known | undefined;
   let data: Child | undefined;
   let refusal: ApiError | undefined;
+  let showsId = false;
 
   /** Runs an action, then redraws with its result or error. */
   const attempt = async (act: () => Promise<void>) => {
@@ -32,49 +35,58 @@ export function sessionPage(id: string): Page {
     }
     redraw();
   };
-  const load = () =>
-    attempt(async () => {
-      [known, data] = [undefined, undefined];
-      known = await readMetadata(id);
-    });
   const reveal = () =>
     attempt(async () => {
+      const user = known?.isStale === false ? known.metadata.user : null;
+      const listed = user === null ? undefined : (await listAtPrefix(user, id, true)).find((each) => each.id === id);
+      if (listed !== undefined) {
+        data = valueBox(listed.data);
+        return;
+      }
       // Ignore errors: the session may not be a collection, and `readData` below reports any other problem.
       const first = await readMembers(id, 0).catch(() => undefined);
-      data =
-        first !== undefined && needsTable(first)
-          ? members(first, [0], showPage)
-          : vnode('pre', { tabindex: 0 }, JSON.stringify(await readData(id), null, 2));
+      data = first !== undefined && needsTable(first) ? members(first, [0], showPage) : valueBox(await readData(id));
     });
   const showPage = (offsets: readonly number[]): Promise<void> =>
     attempt(async () => {
       data = members(await readMembers(id, offsets.at(-1) ?? 0), offsets, showPage);
     });
-  const remove = async () => {
+  const remove = async (session: Known) => {
     const text = 'Its user will be logged out and its data deleted. This cannot be undone.';
     if (!(await confirmDialog({ title: 'Delete this session?', text, yes: 'Delete' }))) return;
     await attempt(async () => {
-      await deleteSession(id);
-      notice('Session deleted.');
-      [known, data] = [undefined, undefined];
-      location.hash = '#/sessions';
+      notice((await endSession(session)) ? 'Session deleted.' : 'This session had already ended, or has a new ID.');
+      const { user } = session.metadata;
+      go(searchTarget('sessions', user === null ? {} : { user }));
     });
   };
-  void load();
+  const toggleId = () => {
+    showsId = !showsId;
+    redraw();
+  };
+  void attempt(async () => {
+    known = await readMetadata(id);
+  });
 
-  const { key, database } = keyOf(id);
+  const [{ key }, database] = [locate(id), databaseLabel(id)];
+  const [short, whole] = [shortened(key), visible(key)];
   return {
-    title: `Session ${key}`,
+    title: 'Session',
     draw: ({ nowMs }) => [
       vnode('p', { class: 'path' }, vnode('a', { href: '#/sessions' }, 'Sessions')),
-      vnode('h1', { tabindex: -1, class: 'id' }, key),
+      vnode(
+        'div',
+        { class: 'above' },
+        vnode('h1', { tabindex: -1, class: 'id' }, showsId ? whole : short),
+        short !== whole && button(showsId ? 'Hide ID' : 'Show ID', toggleId),
+      ),
       database !== undefined && vnode('p', { class: 'below' }, database),
       refusal !== undefined && refused(refusal),
       known?.isStale === true &&
         vnode('p', { role: 'status' }, 'No quorum: showing the local copy, which may be stale.'),
       known !== undefined && panel('Metadata', details(known, nowMs)),
-      known !== undefined && panel('Data', data ?? concealed(reveal)),
-      known !== undefined && actions(known.metadata.user, remove, load),
+      known !== undefined && panel('Data', data ?? concealed(known, reveal)),
+      known !== undefined && button('Delete this session', () => known && remove(known), { class: 'danger' }),
     ],
   };
 }
@@ -87,28 +99,24 @@ function needsTable({ type, nextOffset }: MemberPage): boolean {
   return (type !== 'hash' && type !== 'set') || nextOffset !== null;
 }
 
-function concealed(reveal: () => unknown): Child {
+function valueBox(value: unknown): Child {
+  return vnode('pre', { tabindex: 0 }, formatted(value));
+}
+
+function concealed({ metadata, isStale }: Known, reveal: () => unknown): Child {
+  const counts = metadata.user === null || isStale ? 'can count' : 'does not count';
   return vnode(
     'div',
     { class: 'above' },
-    vnode('p', {}, 'Session data may be sensitive. Viewing it can count as an access.'),
+    vnode('p', {}, `Session data may be sensitive. Viewing it ${counts} as an access.`),
     button('Show data', reveal),
-  );
-}
-
-function actions(user: string | null, remove: () => unknown, load: () => unknown): Child {
-  return vnode(
-    'div',
-    { class: 'buttons' },
-    button('Delete this session', remove, { class: 'danger' }),
-    user !== null && logOutButton(user, load),
   );
 }
 
 function details({ metadata }: Known, nowMs: number): Child {
   const { createdAt, lastAccessedAt, expiresAt, ttlMs, lifetimeMs, sizeBytes, accessCount, revision, user } = metadata;
   const rows: readonly (readonly [string, Child])[] = [
-    ['User', user === null ? 'none' : vnode('a', { href: listAddress({ user }) }, user)],
+    ['User', user === null ? 'none' : userLink(user)],
     ['Tags', metadata.tags.length === 0 ? 'none' : tags(metadata.tags)],
     ['Created', when(createdAt, nowMs)],
     ['Last access', when(lastAccessedAt, nowMs)],
@@ -124,6 +132,5 @@ function details({ metadata }: Known, nowMs: number): Child {
 
 function when(time: string, nowMs: number): Child {
   const atMs = Date.parse(time);
-  const near = atMs > nowMs ? `in ${duration(atMs - nowMs)}` : `${duration(nowMs - atMs)} ago`;
-  return vnode('span', {}, `${near} `, vnode('span', { class: 'below' }, exactTime(atMs)));
+  return vnode('span', {}, `${relative(atMs, nowMs)} `, vnode('span', { class: 'below' }, exactTime(atMs)));
 }

@@ -8,7 +8,7 @@ import { refused } from '../parts/refused.ts';
 import { searchForm } from '../parts/search-form.ts';
 import { type Row, table } from '../parts/table.ts';
 import { tokenLink } from '../parts/traffic.ts';
-import { listAddress } from './address.ts';
+import { link, searchTarget } from './address.ts';
 import type { Page } from './page.ts';
 
 const FIRST_LIMIT = 10;
@@ -100,14 +100,14 @@ function rowOf(entry: SlowEntry, nowMs: number): Row {
 }
 
 /**
- * Shows the entry's key prefix. If the request was logged for its size and used database 0, links to the large sessions
+ * Shows the entry's key prefix. If the request was logged for its size, links to the large sessions
  * with that prefix.
  */
 function keyOf({ key, reason, database, sizeBytes }: SlowEntry): Child {
   if (key === null) return '';
-  if (reason !== 'size' || database !== 0) return vnode('code', {}, key);
-  const href = listAddress({ prefix: key.slice(0, -1), minSize: `${Math.floor(sizeBytes / 4_096)}k` });
-  return vnode('a', { href }, vnode('code', {}, key));
+  if (reason !== 'size') return vnode('code', {}, key);
+  const filters = { prefix: key.slice(0, -1), db: `${database ?? 0}`, minSize: `${Math.floor(sizeBytes / 4_096)}k` };
+  return link(searchTarget('sessions', filters), {}, vnode('code', {}, key));
 }
 
 function spentOn({ phases, durationMs }: SlowEntry): Row['cells'][number] {

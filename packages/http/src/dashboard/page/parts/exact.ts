@@ -1,4 +1,4 @@
-import { exactTime, time } from '../markup/format.ts';
+import { exactTime, relative, time } from '../markup/format.ts';
 import { type Child, vnode } from '../markup/vnode.ts';
 
 /** The placeholder for an unknown value, which must never appear as 0. */
@@ -16,4 +16,10 @@ export const unknown: Child = vnode(
 export function moment(atMs: number, nowMs: number, isFirst = true): Child {
   const datetime = new Date(atMs).toISOString();
   return vnode('time', { datetime, 'data-hint': exactTime(atMs), tabindex: isFirst ? 0 : -1 }, time(atMs, nowMs));
+}
+
+/** Like `moment`, as a distance from now. */
+export function relativeMoment(atMs: number, nowMs: number, isFirst: boolean): Child {
+  const attributes = { datetime: new Date(atMs).toISOString(), 'data-hint': exactTime(atMs) };
+  return vnode('time', { ...attributes, tabindex: isFirst ? 0 : -1 }, relative(atMs, nowMs));
 }

@@ -1,32 +1,77 @@
-import { notDone } from '../feeds/call-api.ts';
-import { hasSessionsWithoutUser, logOut } from '../feeds/sessions.ts';
+/** The actions that end sessions. Each asks first, and resolves to whether the page should be loaded again. */
+import { apiErrorOf, notDone } from '../feeds/call-api.ts';
+import { loginRecordOf } from '../feeds/keys.ts';
+import { countSessions, deleteSessions, type SessionItem } from '../feeds/sessions.ts';
+import { type Doubts, endSession, findDoubts, type UserSearch } from '../feeds/users.ts';
 import { many } from '../markup/format.ts';
 import { notice } from '../markup/notice.ts';
-import { button, type Child } from '../markup/vnode.ts';
+import { quoted, visible } from '../markup/text.ts';
+import type { Conditions } from '../pages/address.ts';
 import { confirmDialog } from './confirm-dialog.ts';
 
-export const USERS_NOT_SET =
-  'Some sessions have no user. If the application does not set users, this user may still be logged in: see docs/using/redis-users.md.';
+const CANNOT_BE_UNDONE = 'This cannot be undone.';
 
-export function logOutButton(user: string, onDone: () => unknown): Child {
-  return button(`Log out ${user} everywhere`, async () => (await askToLogOut(user)) && onDone(), { class: 'danger' });
+export const userlessNotes: Readonly<Record<Doubts['userless'], string>> = {
+  none: '',
+  some: 'Some sessions have no user. That is normal for visitors and caches, but if one is a login, as after an import, this user may still be logged in: see docs/using/redis-users.md.',
+  unknown: 'Not all sessions were examined. A login without a user would be neither listed nor deleted.',
+};
+
+/** Such as `with the prefix “shop:” in database 5`. Empty if the search covers everything. */
+export function describeLimits({ db, prefix }: UserSearch): string {
+  return [prefix && `with the prefix ${quoted(prefix)}`, db && `in database ${db}`].filter(Boolean).join(' ');
 }
 
-/** Asks for confirmation, then deletes all of the user's sessions. Resolves to whether the deletion succeeded. */
-async function askToLogOut(user: string): Promise<boolean> {
+/** @param found the sessions that the page shows */
+export async function askToLogOut(search: UserSearch, found: readonly SessionItem[]): Promise<boolean> {
+  const [who, limits] = [`User ${quoted(search.user)}`, describeLimits(search)];
   const isMeant = await confirmDialog({
-    title: `Log out ${user} everywhere?`,
-    text: 'All of this user’s sessions will be deleted. This cannot be undone.',
+    title: `Log out user ${quoted(search.user)}${limits === '' ? ' everywhere' : ''}?`,
+    text: `All of this user’s sessions ${limits || 'in every database'} will be deleted. ${CANNOT_BE_UNDONE}`,
     yes: 'Log out',
   });
   if (!isMeant) return false;
   try {
-    const deleted = await logOut(user);
-    if (deleted === 0 && (await hasSessionsWithoutUser())) notice(`No session of ${user} was found. ${USERS_NOT_SET}`);
-    else notice(`${user} is logged out: ${many(deleted, 'session')} deleted.`);
+    const deleted = await deleteSessions({ ...search });
+    const { userless, spellings } = await findDoubts(search, found);
+    const doubts = [userlessNotes[userless], ...spellings.map((other) => `${quoted(other)} still has sessions.`)];
+    const result = `${many(deleted, 'session')} deleted.`;
+    const isCertain = deleted > 0 && doubts.join('') === '';
+    notice(isCertain ? `${who} is logged out: ${result}` : [result, ...doubts].join(' '));
     return true;
   } catch (error) {
-    notice(notDone(user, 'logged out', error));
+    notice(notDone(who, 'logged out', error));
     return false;
   }
+}
+
+export async function askToEndDevice(item: SessionItem, name: string): Promise<boolean> {
+  const isRecord = loginRecordOf(item.id) !== undefined;
+  const effect = isRecord ? 'It will be logged out at its next request.' : 'Its session and data will be deleted.';
+  const text = `${effect} ${CANNOT_BE_UNDONE}`;
+  if (!(await confirmDialog({ title: `Log out ${visible(name)}?`, text, yes: 'Log out' }))) return false;
+  try {
+    const existed = await endSession(item);
+    notice(existed ? 'The device is logged out.' : 'This session had already ended, or has a new ID. Check the list.');
+    return true;
+  } catch (error) {
+    notice(notDone('The device', 'logged out', error));
+    return false;
+  }
+}
+
+export async function askToDeleteMatching(conditions: Conditions): Promise<boolean> {
+  const total = await countSessions(conditions).catch((error: unknown) => {
+    notice(`The sessions could not be counted: ${apiErrorOf(error).message}`);
+  });
+  if (total === undefined) return false;
+  const where = conditions.db === undefined ? 'in any database' : `in database ${conditions.db}`;
+  const text = `Every key ${where} that matches these filters will be deleted, and its user logged out. ${CANNOT_BE_UNDONE}`;
+  if (!(await confirmDialog({ title: `Delete ${many(total, 'session')}?`, text, yes: 'Delete' }))) return false;
+  try {
+    notice(`${many(await deleteSessions(conditions), 'session')} deleted.`);
+  } catch (error) {
+    notice(`The deletion did not finish: ${apiErrorOf(error).message}`);
+  }
+  return true;
 }

@@ -1,5 +1,6 @@
 import type { MemberPage } from '../feeds/sessions.ts';
 import { many } from '../markup/format.ts';
+import { visible } from '../markup/text.ts';
 import { button, type Child, vnode } from '../markup/vnode.ts';
 import { table } from './table.ts';
 
@@ -41,13 +42,11 @@ export function members(
   );
 }
 
-/** Shows a value as JSON, to tell text from bytes. Escapes control characters, which could hide or reorder text. */
+/** Shows a value as JSON, to tell text from bytes. */
 function cellOf(value: unknown): { readonly shown: string; readonly below: string | undefined } {
   const text = JSON.stringify(value);
   return {
-    shown: text
-      .slice(0, CHARACTERS_MAX)
-      .replace(/[\p{Cc}\p{Bidi_Control}]/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`),
+    shown: visible(text.slice(0, CHARACTERS_MAX)),
     below: text.length > CHARACTERS_MAX ? `and ${many(text.length - CHARACTERS_MAX, 'more character')}` : undefined,
   };
 }

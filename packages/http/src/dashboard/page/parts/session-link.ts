@@ -1,18 +1,19 @@
-import { type Child, vnode } from '../markup/vnode.ts';
-import { sessionAddress } from '../pages/address.ts';
+import { locate } from '../feeds/keys.ts';
+import { shortened, visible } from '../markup/text.ts';
+import type { Child } from '../markup/vnode.ts';
+import { link, searchTarget, sessionTarget } from '../pages/address.ts';
 
-/** The ID of a key outside Redis database 0 begins with this character, the database's number and a colon. */
-const DATABASE_SIGN = '\u0010';
-
-/** Splits an ID into the key as its application knows it, and a label for its database unless that is 0. */
-export function keyOf(id: string): { readonly key: string; readonly database: string | undefined } {
-  const number = id.startsWith(DATABASE_SIGN) ? /^.(\d{1,2}):/.exec(id) : null;
-  if (number === null) return { key: id, database: undefined };
-  return { key: id.slice(number[0].length), database: `Redis database ${number[1]}` };
+/** Undefined for database 0, which most applications use. */
+export function databaseLabel(id: string): string | undefined {
+  const { db } = locate(id);
+  return db === 0 ? undefined : `Redis database ${db}`;
 }
 
 /** A table cell that leads to a session. */
 export function sessionLink(id: string): { readonly shown: Child; readonly below: string | undefined } {
-  const { key, database } = keyOf(id);
-  return { shown: vnode('a', { class: 'id', href: sessionAddress(id) }, key), below: database };
+  return { shown: link(sessionTarget(id), { class: 'id' }, shortened(locate(id).key)), below: databaseLabel(id) };
+}
+
+export function userLink(user: string): Child {
+  return link(searchTarget('sessions', { user }), {}, visible(user));
 }

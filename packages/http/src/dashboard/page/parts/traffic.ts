@@ -1,7 +1,7 @@
 import type { ClientTraffic, TokenTraffic } from '@holdfast/protocol';
 import { bytes, percent, rate } from '../markup/format.ts';
 import { type Child, vnode } from '../markup/vnode.ts';
-import { conditionsAddress } from '../pages/address.ts';
+import { link, searchTarget } from '../pages/address.ts';
 import { type Row, table } from './table.ts';
 
 const metricColumns = ['Requests/s', 'Errors/s', 'Received/s', 'Sent/s', 'CPU'].map((name) => ({
@@ -29,7 +29,7 @@ export function clientTraffic(clients: readonly ClientTraffic[]): Child {
 
 /** Leads to the token's entries in the slow log. */
 export function tokenLink(token: string): Child {
-  return vnode('a', { href: conditionsAddress('slowlog', { token }) }, token);
+  return link(searchTarget('slowlog', { token }), {}, token);
 }
 
 function cellsOf(row: TokenTraffic): Row['cells'] {

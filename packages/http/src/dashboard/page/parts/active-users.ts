@@ -1,0 +1,57 @@
+import type { SessionItem } from '../feeds/sessions.ts';
+import { count, many, relative } from '../markup/format.ts';
+import { visible } from '../markup/text.ts';
+import { type Child, vnode } from '../markup/vnode.ts';
+import { type Conditions, link, searchTarget } from '../pages/address.ts';
+import { avatar } from './avatar.ts';
+import { panel } from './panel.ts';
+
+const SHOWN_MAX = 8;
+
+interface Activity {
+  sessions: number;
+  lastUsedMs: number;
+}
+
+/** The users of the sessions that have been read so far. */
+export class ActiveUsers {
+  readonly #byName = new Map<string, Activity>();
+  #examined = 0;
+  #recent: readonly (readonly [string, Activity])[] = [];
+
+  add(items: readonly SessionItem[]): void {
+    const candidates = new Map(this.#recent);
+    for (const { user, lastAccessedAt } of items.map(({ metadata }) => metadata)) {
+      if (user === null) continue;
+      const activity = this.#byName.get(user) ?? { sessions: 0, lastUsedMs: 0 };
+      activity.sessions += 1;
+      activity.lastUsedMs = Math.max(activity.lastUsedMs, Date.parse(lastAccessedAt));
+      this.#byName.set(user, activity);
+      candidates.set(user, activity);
+    }
+    this.#examined += items.length;
+    this.#recent = [...candidates]
+      .sort(([, left], [, right]) => right.lastUsedMs - left.lastUsedMs)
+      .slice(0, SHOWN_MAX);
+  }
+
+  /**
+   * @param within the database and prefix to which a user's page is limited
+   * @param countAll a button that reads the remaining sessions; false if none remain
+   */
+  draw(within: Conditions, nowMs: number, countAll: Child): Child {
+    const { size } = this.#byName;
+    const among = countAll === false ? 'logged in' : `in the first ${many(this.#examined, 'session')}`;
+    const cards = this.#recent.map(([user, { sessions, lastUsedMs }]) => {
+      const facts = vnode('span', { class: 'below' }, `${many(sessions, 'session')} · ${relative(lastUsedMs, nowMs)}`);
+      const text = vnode('span', {}, vnode('b', {}, visible(user)), facts);
+      return vnode('li', { key: user }, link(searchTarget('sessions', { user, ...within }), {}, avatar(user), text));
+    });
+    const total = [vnode('strong', {}, count(size)), vnode('span', {}, ` ${size === 1 ? 'user' : 'users'} ${among}`)];
+    return panel(
+      'Users',
+      vnode('div', { class: 'above' }, vnode('p', { class: 'big', role: 'status' }, ...total), countAll),
+      cards.length > 0 && vnode('ul', { class: 'people', 'aria-label': 'Recently active users' }, ...cards),
+    );
+  }
+}

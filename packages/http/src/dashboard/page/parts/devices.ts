@@ -1,0 +1,68 @@
+import { deviceIn, locate, loginRecordOf } from '../feeds/keys.ts';
+import type { Device } from '../feeds/users.ts';
+import { visible } from '../markup/text.ts';
+import { button, type Child, vnode } from '../markup/vnode.ts';
+import { relativeMoment } from './exact.ts';
+import { sessionLink } from './session-link.ts';
+
+const outlines = {
+  phone:
+    'M8.5 3h7A1.5 1.5 0 0 1 17 4.5v15a1.5 1.5 0 0 1-1.5 1.5h-7A1.5 1.5 0 0 1 7 19.5v-15A1.5 1.5 0 0 1 8.5 3zM11 18h2',
+  computer: 'M5 5h14a1 1 0 0 1 1 1v10H4V6a1 1 0 0 1 1-1zM2 19h20',
+  unknown: 'M7.5 8a4 4 0 1 0 0 8 4 4 0 0 0 0-8zM11.5 12H21v3M17.5 12v2.5',
+} as const;
+
+/** A list of a user's sessions, each with a button that ends it. */
+export function deviceList(
+  all: readonly Device[],
+  nowMs: number,
+  end: (device: Device, name: string) => unknown,
+): Child {
+  const rows = all.map((device) => rowOf(device, nowMs, end));
+  return vnode('ul', { class: 'devices', 'aria-label': 'Devices' }, ...rows);
+}
+
+function rowOf(device: Device, nowMs: number, end: (device: Device, name: string) => unknown): Child {
+  const { id, metadata, agent, address } = device;
+  const [record, label] = [loginRecordOf(id), deviceIn(metadata.tags)];
+  const name = record?.kind === 'transition' ? 'Logins from before the package' : (label ?? 'Unnamed device');
+  const { db } = locate(id);
+  const fact = (title: string, value: Child): Child => vnode('div', {}, vnode('dt', {}, title), vnode('dd', {}, value));
+  const when = (time: string, isFirst = false): Child => relativeMoment(Date.parse(time), nowMs, isFirst);
+  return vnode(
+    'li',
+    { key: id },
+    icon(label),
+    vnode(
+      'div',
+      { class: 'what' },
+      vnode(
+        'p',
+        {},
+        vnode('b', { 'data-hint': agent && visible(agent), tabindex: agent !== undefined && 0 }, visible(name)),
+        record?.kind === 'impersonation' && vnode('span', { class: 'badge caution' }, 'Impersonation'),
+        db !== 0 && vnode('span', { class: 'badge quiet' }, `Database ${db}`),
+      ),
+      vnode(
+        'p',
+        { class: 'origin' },
+        address !== undefined && vnode('span', {}, visible(address)),
+        sessionLink(id).shown,
+      ),
+    ),
+    vnode(
+      'dl',
+      { 'data-arrows': true },
+      fact('Last used', when(metadata.lastAccessedAt, true)),
+      fact('Started', when(metadata.createdAt)),
+      fact('Expires', metadata.expiresAt === null ? 'never' : when(metadata.expiresAt)),
+    ),
+    button('Log out', () => end(device, name), { 'aria-label': `Log out ${visible(name)}` }),
+  );
+}
+
+function icon(label = ''): Child {
+  const isPhone = /phone|iPad|iOS|Android/i.test(label);
+  const kind = isPhone ? 'phone' : /Windows|mac|Linux|ChromeOS|laptop/i.test(label) ? 'computer' : 'unknown';
+  return vnode('svg', { viewBox: '0 0 24 24', 'aria-hidden': 'true' }, vnode('path', { d: outlines[kind] }));
+}
