@@ -1,0 +1,183 @@
+/** Runs the commands of docs/operating/session-runbooks.md and the code of docs/using/websockets.md, as they are written. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { Client } from '@holdfast/client';
+import { Redis } from 'ioredis';
+import { WebSocket } from 'ws';
+import { sleep, until } from '../../test-kit/src/waiting.ts';
+import { ClusterProcess, command, type NodeProcess } from '../src/cluster-process.ts';
+import { Program, runProgram } from '../src/program.ts';
+import { ProxyProcess } from '../src/proxy-process.ts';
+
+const read = (page: string): string => readFileSync(new URL(`../../docs/${page}`, import.meta.url), 'utf8');
+const blocks = new Map(
+  [...read('operating/session-runbooks.md').matchAll(/```sh ([\w-]+)\n(.*?)```/gs)].map(([, name, code]) => [
+    name,
+    code,
+  ]),
+);
+const recipe = /```js\n(.*?)```/s.exec(read('using/websockets.md'))?.[1];
+const socketServer = `
+  import { WebSocketServer } from 'ws';
+  const guard = closeAtLogout(process.env.REDIS_URL);
+  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 }, () => console.log('port', server.address().port));
+  server.on('connection', (socket, { url }) => {
+    guard(socket, url.slice(1));
+    socket.on('message', () => socket.send('open'));
+  });`;
+
+const recordKey = (): string => `shop:login:d${randomBytes(16).toString('hex').slice(1)}`;
+
+describe("the runbooks for users' sessions", function () {
+  this.timeout(180_000);
+  let cluster: ClusterProcess;
+  let node: NodeProcess;
+  let proxy: ProxyProcess;
+  let root: Client;
+
+  before(async () => {
+    cluster = await ClusterProcess.start(0);
+    const tokenFile = join(cluster.directory, 'root');
+    writeFileSync(tokenFile, randomBytes(32).toString('hex'), { mode: 0o600 });
+    node = await cluster.add(['--token-file', tokenFile]);
+    proxy = await ProxyProcess.start(cluster.addresses);
+    root = new Client({ nodes: cluster.addresses, timeoutMs: 60_000 });
+    const token = await cluster.run('token', 'create', 'helpdesk', '--role', 'app');
+    writeFileSync(join(cluster.directory, 'helpdesk'), token, { mode: 0o600 });
+  });
+  after(async () => {
+    await root?.close();
+    await proxy?.kill();
+    await cluster?.[Symbol.asyncDispose]();
+  });
+
+  for (const db of [0, 5]) {
+    describe(`in database ${db}`, () => {
+      let url: string;
+      let redis: Redis;
+
+      before(async () => {
+        const scope = ['--prefix', 'shop:', '--db', `${db}`];
+        const token = await cluster.run('token', 'create', `shop${db}`, '--role', 'app', ...scope);
+        url = `redis://:${token.trim()}@${proxy.address}/${db}`;
+        redis = new Redis(url).on('error', () => {});
+        await root.execute({ type: 'set-policy', pattern: 'shop:sess:*', db, stayDeletedMs: 3_600_000 });
+      });
+      beforeEach(() => redis.flushdb());
+      after(() => redis?.disconnect());
+
+      /** @param time replaces the time in the page's commands */
+      async function run(name: string, time = ''): Promise<{ stdout: string; stderr: string }> {
+        const script = (blocks.get(name) ?? assert.fail(name))
+          .replaceAll('--db 5', `--db ${db}`)
+          .replaceAll('2026-11-23T12:00:00Z', time);
+        const holdfast = `holdfast() { '${process.execPath}' '${command}' "$@" --timeout 1m; }`;
+        const env = { ...process.env, HOLDFAST_NODE: node.address, HOLDFAST_TOKEN_FILE: 'helpdesk' };
+        const result = await runProgram(['sh', '-ec', `${holdfast}\n${script}`], { cwd: cluster.directory, env });
+        assert.equal(result.code, 0, result.stderr);
+        return result;
+      }
+
+      async function logIn(user: string | null, device = 'a phone', ...options: string[]): Promise<string> {
+        if (device !== 'session' && user !== null) {
+          const key = recordKey();
+          await redis.call('SESSION.CREATE', key, user, '{}', 'PX', 600_000, 'DEVICE', device, ...options);
+          return key;
+        }
+        const key = `shop:sess:${randomBytes(16).toString('hex')}`;
+        await redis.set(key, 'data', 'EX', 600);
+        if (user !== null) await redis.call('SESSION.SETUSER', key, user);
+        return key;
+      }
+
+      /** A time between the writes before and after the call. */
+      async function now(): Promise<string> {
+        await sleep(100);
+        const time = new Date().toISOString();
+        await sleep(100);
+        return time;
+      }
+
+      it('end a stolen account, including a running login and an idle imported session', async () => {
+        await logIn(null);
+        const usersAreSetSince = await now();
+        const bystander = await logIn('43', 'session');
+        await logIn('42', 'session');
+        await logIn('42', 'Firefox on Windows');
+        const { stdout, stderr } = await run('stolen');
+        assert.match(stdout, /device:Firefox on Windows.*\n2\n$/s);
+        assert.match(stderr, /may still be logged in/);
+        await logIn('42');
+        assert.equal((await run('stolen-again')).stdout, '1\n');
+        assert.equal((await run('stolen-idle', usersAreSetSince)).stdout, '1\n');
+        assert.deepEqual(await redis.keys('*'), [bystander]);
+      });
+
+      it('end the sessions from before a leak, count the remaining users, and spare the queue', async () => {
+        await redis.rpush('shop:queue', 'job');
+        const old = [await logIn('1', 'session'), await logIn(null)];
+        const time = await now();
+        const kept = ['shop:queue', await logIn('2', 'session'), await logIn('2'), await logIn('3', 'session')];
+        await redis.set(old[0] ?? '', 'saved later', 'EX', 600);
+        assert.equal((await run('leaked', time)).stdout, '2\n2\n');
+        assert.deepEqual((await redis.keys('*')).sort(), kept.sort());
+        assert.equal((await run('users')).stdout, '2\n');
+      });
+
+      it('explain a logout, and name the token that caused it, but no key', async () => {
+        for (const device of ['old phone', 'laptop']) await logIn('42', device, 'LIMIT', '1', 'PREFIX', 'shop:login:d');
+        assert.equal(await redis.call('SESSION.DELUSER', '42'), 1);
+        const { stdout } = await run('history');
+        assert.match(stdout, /^\S+\trevoked\tlaptop\t.*\n\S+\tuser-limit\told phone\t/);
+        const line = new RegExp(`delete-by-user by shop${db} .* details=user="42" db=${db} deleted=1\n`);
+        await until('the deletion is logged', async () => line.test(node.stderr), 20_000);
+        writeFileSync(join(cluster.directory, 'node.log'), node.stderr);
+        const audit = (await run('audit')).stdout;
+        assert.match(audit, line);
+        assert.doesNotMatch(audit + stdout, /shop:|[0-9a-f]{31}/);
+      });
+
+      it('close the WebSockets of login records and of session keys', async () => {
+        const words = [process.execPath, '--input-type=module', '-e', recipe + socketServer];
+        const cwd = fileURLToPath(new URL('..', import.meta.url));
+        await using server = new Program(words, { cwd, env: { ...process.env, REDIS_URL: url } });
+        const [, port] = await server.printed(/port \D*(\d{4,5})/);
+        const open = async (key: string) => {
+          const socket = new WebSocket(`ws://127.0.0.1:${port}/${key}`);
+          const closed = once(socket, 'close').then(([code]) => code);
+          await once(socket, 'open');
+          return { key, socket, closed };
+        };
+        /** The module's own check comes only after a minute, and must not hide a lost notification. */
+        const closes = async ({ closed }: Awaited<ReturnType<typeof open>>) =>
+          assert.equal(await Promise.race([closed, once(AbortSignal.timeout(30_000), 'abort')]), 4401);
+
+        const bystander = await open(await logIn('43'));
+        await closes(await open(recordKey()));
+        for (const kind of ['a phone', 'session']) {
+          const revoked = await open(await logIn('42', kind));
+          const expired = await open(await logIn('44', kind));
+          const renamed = await open(await logIn('45', kind));
+          await root.deleteByUser('42');
+          await redis.pexpire(expired.key, 100);
+          if (kind === 'session') await redis.rename(renamed.key, `${renamed.key}2`);
+          else await redis.call('SESSION.RENAME', renamed.key, recordKey(), '45');
+          for (const each of [revoked, expired, renamed]) await closes(each);
+        }
+
+        const missed = await open(await logIn('42'));
+        await proxy.kill();
+        await root.deleteByUser('42');
+        await proxy.restart();
+        await closes(missed);
+        bystander.socket.send('');
+        assert.equal(`${await Promise.race([once(bystander.socket, 'message'), bystander.closed])}`, 'open,false');
+        bystander.socket.terminate();
+      });
+    });
+  }
+});
