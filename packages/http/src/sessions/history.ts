@@ -13,6 +13,7 @@ export const history = operation({
   query: { user: text, db: integer, prefix: text, limit: integer, cursor: text },
   responses: { 'application/json': 'History' },
   async run({ requester, query: { user, ...selection }, options }) {
+    requester.require('read', 'getHistory');
     if (user === undefined) throw invalid('the query parameter user is missing', 'add it, as in /v1/history?user=ann');
     const page = await requester.endedSessions(user, { ...selection, ...options });
     return json(historyDocument(user, page, wallOffsetOf(requester)));

@@ -8,6 +8,7 @@ import { watchResponses } from '../invariants/one-response.ts';
 import { watchRemovals } from '../invariants/reachable-quorum.ts';
 import type { Violation } from '../invariants/violation.ts';
 import { watchExecutions } from '../model/ledger.ts';
+import { sometimesRollBack } from '../workload/ended-sessions.ts';
 import type { TriggerKind } from '../world/triggers.ts';
 import type { World } from '../world/world.ts';
 import type { Incarnation } from './incarnation.ts';
@@ -65,6 +66,7 @@ export class RunningNode {
     };
     watchCopies(this.replica, world.copyIncarnations, countRefusal, fail);
     world.proxies.watch(this.requests, () => this.#fire('resume'));
+    sometimesRollBack(world, this.replica.machine.history, this.stored.bootCounter);
     this.#fire('start');
   }
 

@@ -9,6 +9,7 @@ import type { ApplyObserver } from '@holdfast/sessions';
 import { Ballast, checksum, DataDirectory, noCompression } from '@holdfast/storage';
 import { RESERVE_BYTES } from '../disk/disk-health.ts';
 import { SimulatedEngine } from '../disk/simulated-engine.ts';
+import { historyLimitsOf } from '../workload/ended-sessions.ts';
 import type { World } from '../world/world.ts';
 import { type Hardware, NORMAL_MEMORY_SHARE } from './hardware.ts';
 import type { Incarnation } from './incarnation.ts';
@@ -183,7 +184,10 @@ export function storagePorts(
     ...(profile.hasDiskEngine && {
       openEngine: ({ directory }) => SimulatedEngine.open({ disk, directory, delay, counts }),
     }),
-    machineOptions: { blocks: { blockBytes, segmentBytes: 8 * blockBytes, batchBytes: 8 * blockBytes, mergeWidth: 3 } },
+    machineOptions: {
+      blocks: { blockBytes, segmentBytes: 8 * blockBytes, batchBytes: 8 * blockBytes, mergeWidth: 3 },
+      history: historyLimitsOf(world.seed),
+    },
     sessionMemoryBytes: profile.sessionMemoryBytes,
     report,
     directory: {

@@ -30,7 +30,7 @@ const none = new Uint8Array(0);
 
 const live = (inputs: Inputs): string => inputs.key((id) => inputs.session(id) !== undefined);
 const ttl = (inputs: Inputs): number | null => (inputs.option() ? inputs.ttlMs() : null);
-const tags = (inputs: Inputs): string[] => ['x', 'y'].filter(() => inputs.option());
+const tags = (inputs: Inputs): string[] => ['x', 'device:y'].filter(() => inputs.option());
 const prefix = ({ random }: Inputs): string => random.pick(['', 'a/', 'a/1', 'b/']);
 const stale = (inputs: Inputs): boolean => inputs.option() && inputs.option();
 const value = (inputs: Inputs): unknown => (inputs.random.chance(0.5) ? inputs.random.below(3) : inputs.value());

@@ -107,6 +107,16 @@ export class History {
     });
   }
 
+  /** The sessions that have expired before anything replaced them. */
+  *expired(): Generator<readonly [id: string, session: Session]> {
+    for (const [id, versions] of this.#versions) {
+      for (const [at, { session }] of versions.entries()) {
+        const { timeMs } = this.#times[versions[at + 1]?.position ?? this.position] as Time;
+        if ((session?.expiresAt ?? Number.POSITIVE_INFINITY) <= timeMs) yield [id, session as Session];
+      }
+    }
+  }
+
   #setDeletedAt(id: string, deletedAt: number | undefined): void {
     const deletions = this.#deletions.get(id) ?? [];
     if (deletions.at(-1)?.deletedAt === deletedAt) return;

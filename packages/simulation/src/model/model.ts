@@ -19,6 +19,7 @@ import { Violation } from '../invariants/violation.ts';
 import { isRefusal, type Resp } from '../redis/resp-client.ts';
 import { matches, show } from './compare.ts';
 import { type Deletion, idsNamedBy, isLogin, possiblyByUser } from './deletions.ts';
+import { causeInEffects, causeOfRevocation, Endings } from './endings.ts';
 import { History, isWithin, type Position } from './history.ts';
 import { Account, nameOfCommand, nameOfUnit } from './ledger.ts';
 import { describeKey, keyOfSession, PlainKeyspace } from './plain-keyspace.ts';
@@ -58,6 +59,7 @@ export class Model {
   readonly #history = new History();
   readonly oracle = new RestoreOracle(this.#history);
   readonly policies = new PolicyHistory(this.#history);
+  readonly endings = new Endings(this.#history);
   /** The points in the history to which a backup can be restored, in order. */
   readonly points: Point[] = [];
   /** The running nodes' state machines. If a restore may either keep or drop a session, the model copies their choice. */
@@ -86,6 +88,10 @@ export class Model {
   constructor(hasExactConflicts: boolean, fail: (error: unknown) => void) {
     this.#hasExactConflicts = hasExactConflicts;
     this.#fail = fail;
+  }
+
+  get isLost(): boolean {
+    return this.#isLost;
   }
 
   /** The history, updated with any restore that a node has finished. Call this getter again after every `await`. */
@@ -188,6 +194,7 @@ export class Model {
     try {
       this.oracle.complete(restore, revision, revisionOf);
       this.policies.noteRestore(restore);
+      this.endings.addRestore(this.#history.at().timeMs);
       if (restore.outcome?.restored.size) this.restoredAfter.push(revision);
       // The restore has raised the revision by an unknown amount. Adding 0.5 sorts this point after the old revision.
       this.#addPoint(revision + 0.5);
@@ -251,7 +258,10 @@ export class Model {
       // Take the removed sessions from the state machine.
       const removed = [...write.changes.keys()].filter((id) => !step.isStored(id));
       write = new Write(this.#history.at(), step.revision);
-      expected = { ok: true, answer: { deleted: write.remove(removed) } };
+      expected = {
+        ok: true,
+        answer: { deleted: write.remove(removed, (id) => causeOfRevocation(command as RequestOf<'revoke-keys'>, id)) },
+      };
     }
     if (command.type === 'save' && !this.#hasExactConflicts && hasMoreConflicts(expected, reply)) {
       expected = reply.ok
@@ -307,13 +317,17 @@ export class Model {
   /** Copies an eviction's result from the state machine. The `quotas` workload checks the choice of victims. */
   #followRemovals(ids: readonly string[], step: Step): void {
     const write = new Write(this.#history.at(), step.revision);
-    write.remove(ids.filter((id) => !step.isStored(id)));
+    write.remove(
+      ids.filter((id) => !step.isStored(id)),
+      () => 'evicted',
+    );
     write.deletions.clear();
     this.#commit(write, step);
     this.policies.noteRemovals(write.changes.keys());
   }
 
-  #followEffects({ operations, causes, output, revision }: EffectsCommand, step: Step): void {
+  #followEffects(command: EffectsCommand, step: Step): void {
+    const { operations, causes, output, revision } = command;
     if (!step.reply.ok || (step.reply.answer as EffectsResult).outcome !== 'applied') return;
     // A batch of plain SETs is logged without running on the leader, so treat each as a native store.
     if (revision === null && operations.every(({ type }) => type === 'store')) {
@@ -328,6 +342,7 @@ export class Model {
     }
     const keyspace = new PlainKeyspace(this.#history.at());
     const write = new Write(this.#history.at(), step.revision);
+    write.causeOfDelete = (id, { user }) => causeInEffects(command, id, user);
     write.applyEffects(operations);
     const dropped = causes.flatMap(({ id, cause }) => (cause === 'dropped' ? id : []));
     if (write.dropped.length > 0)
@@ -416,13 +431,14 @@ export class Model {
   }
 
   #commit(
-    { changes, events, deletions, dropped }: Write,
+    { changes, events, deletions, dropped, ended }: Write,
     { revision }: Step,
     named: readonly string[] = [],
     byUser: readonly Deletion[] = [],
   ): Position {
     this.#history.add({ ...this.#history.at(), policies: this.policies.afterDrops(dropped) }, changes, deletions);
     this.policies.noteDeletions(deletions, revision);
+    this.endings.add(ended);
     this.oracle.written(named, changes, byUser);
     for (const event of events) this.events.push({ ...event, revision });
     return this.#history.position;

@@ -7,6 +7,7 @@ import {
   decodeMemberChanges,
   decodeNumber,
   type Effect,
+  type EndCause,
   encodeNumber,
   type FieldValue,
   type Guard,
@@ -20,6 +21,7 @@ import {
   storeCommand,
   type UserLimit,
 } from '@holdfast/protocol';
+import { causeInTransaction, causeOfRevocation, type Ended } from './endings.ts';
 import { isLive, isWithin, type Session, type State } from './history.ts';
 import { isDeletion, policyOf, staysDeleted } from './policies.ts';
 import { changeTree } from './trees.ts';
@@ -28,6 +30,7 @@ import { changeTree } from './trees.ts';
 export type Expected =
   { readonly ok: true; readonly answer: object } | { readonly ok: false; readonly failure: object };
 
+type CauseOf = (id: string, session: Session) => EndCause | undefined;
 type Fields = Map<string, Uint8Array | undefined>;
 
 /** Thrown when a command fails. It is not an `Error`, because capturing stack traces is slow. */
@@ -46,6 +49,9 @@ export class Write {
   readonly events: { readonly type: string; readonly id: string; readonly user: string | null }[] = [];
   /** The sessions that this command has deleted under a policy, with the time. Undefined ends an earlier deletion. */
   readonly deletions = new Map<string, number | undefined>();
+  readonly ended: Ended[] = [];
+  /** Why a `delete` ends a session, which depends on the transaction or Redis command. Undefined if it moves. */
+  causeOfDelete: CauseOf = () => 'deleted';
   /** The ID of each write that a policy has dropped. */
   readonly dropped: string[] = [];
   /** A policy has refused the command. */
@@ -73,6 +79,7 @@ export class Write {
       this.changes.clear();
       this.deletions.clear();
       this.events.length = 0;
+      this.ended.length = 0;
       this.dropped.length = 0;
       return { ok: false, failure: error.failure };
     }
@@ -87,7 +94,7 @@ export class Write {
     }
   }
 
-  remove(ids: Iterable<string>): number {
+  remove(ids: Iterable<string>, causeOf: CauseOf = () => 'deleted'): number {
     let deleted = 0;
     for (const id of ids) {
       const session = this.#get(id);
@@ -95,6 +102,8 @@ export class Write {
       this.changes.set(id, undefined);
       this.deletions.set(id, isDeletion(this.#state, id, session.tags) ? this.#state.timeMs : undefined);
       this.events.push({ type: 'delete', id, user: session.user });
+      const cause = causeOf(id, session);
+      if (cause !== undefined) this.ended.push({ id, session, cause });
       deleted += 1;
     }
     return deleted;
@@ -123,7 +132,7 @@ export class Write {
         const session = this.#require(command.id);
         this.#requireRevision(command.newId, null);
         this.#isDropped(command.newId, true);
-        this.remove([command.id]);
+        this.remove([command.id], () => undefined);
         const fields = { storedRevision: this.#revision, fieldRevisions: new Map() };
         return this.#put(command.newId, { ...session, ...fields, createdRevision: this.#revision });
       }
@@ -133,11 +142,11 @@ export class Write {
         return { id: command.id, data: session.data, metadata: metadataOf(session) };
       }
       case 'delete':
-        return { deleted: this.remove(command.ids) };
+        return { deleted: this.remove(command.ids, this.causeOfDelete) };
       case 'delete-unchanged': {
         let [deleted, changed] = [0, 0];
         for (const { id, revision } of command.sessions) {
-          if (this.#get(id)?.revision === revision) deleted += this.remove([id]);
+          if (this.#get(id)?.revision === revision) deleted += this.remove([id], () => 'deleted-by-filter');
           else if (this.#get(id) !== undefined) changed += 1;
         }
         return { deleted, changed };
@@ -145,11 +154,12 @@ export class Write {
       case 'delete-by-user':
       case 'revoke-sessions': {
         const prefix = 'prefix' in command ? command.prefix : '';
-        return { deleted: this.remove(this.#idsOf(command.user).filter((id) => id.startsWith(prefix))), left: 0 };
+        const ids = this.#idsOf(command.user).filter((id) => id.startsWith(prefix));
+        return { deleted: this.remove(ids, (id) => causeOfRevocation(command, id)), left: 0 };
       }
       case 'revoke-keys': {
         const ids = this.#idsOf(command.user).filter((id) => id !== command.exceptId && isWithin(command, id));
-        return { deleted: this.remove(ids), left: 0 };
+        return { deleted: this.remove(ids, (id) => causeOfRevocation(command, id)), left: 0 };
       }
       case 'set-user':
         return { outcome: this.#setUser(command) };
@@ -157,6 +167,7 @@ export class Write {
         this.#guarded = command.guards.map(({ id }) => id);
         const succeeded = command.guards.every((guard) => this.#holds(guard));
         const branch = succeeded ? command.thenDo : command.elseDo;
+        this.causeOfDelete = (id, { user }) => causeInTransaction(branch, id, user);
         return { succeeded, results: branch.map((part) => ({ operation: part.type, answer: this.#run(part) })) };
       }
       case 'load-members':
@@ -203,7 +214,8 @@ export class Write {
     const session = this.#get(id);
     if (session === undefined) return 'missing';
     if (!this.#admit(id, user, userLimit, 'set-user')) {
-      this.remove([id]);
+      this.ended.push({ id, session: { ...session, user }, cause: 'rejected' });
+      this.remove([id], () => 'user-removed');
       return 'rejected';
     }
     if (session.user !== user) this.#put(id, { ...session, user });
@@ -285,7 +297,7 @@ export class Write {
     const age = (other: string): number => this.#get(other)?.createdRevision ?? 0;
     const timeMs = (other: string): number => (by === undefined ? 0 : (this.#get(other)?.createdAt ?? 0));
     others.sort((a, b) => timeMs(a) - timeMs(b) || age(a) - age(b) || (a < b ? -1 : 1));
-    this.remove(others.slice(0, others.length + 1 - limit.sessions));
+    this.remove(others.slice(0, others.length + 1 - limit.sessions), () => 'user-limit');
     return true;
   }
 
@@ -345,7 +357,12 @@ export class Write {
 
   #put(id: string, session: Session): object {
     const after = { ...session, revision: this.#revision };
-    this.events.push({ type: this.#get(id) === undefined ? 'create' : 'update', id, user: after.user });
+    const before = this.#get(id);
+    if (before !== undefined && before.user !== after.user)
+      this.ended.push({ id, session: before, cause: 'user-removed' });
+    const drafted = this.changes.get(id);
+    if (before === undefined && drafted !== undefined) this.ended.push({ id, session: drafted, cause: 'expired' });
+    this.events.push({ type: before === undefined ? 'create' : 'update', id, user: after.user });
     this.changes.set(id, after);
     this.deletions.delete(id);
     return metadataOf(after);

@@ -102,8 +102,8 @@ import type { Clock } from '../time/clock.ts';`,
     patches: [
       {
         file: 'packages/sessions/src/commands/user-commands.ts',
-        find: '...context, isAtomic }, ids)',
-        replace: '...context, isAtomic }, ids.slice(1))',
+        find: '...context, isAtomic }, ids,',
+        replace: '...context, isAtomic }, ids.slice(1),',
       },
     ],
     foundBy: ['effects match the model', ...wrongReplies],

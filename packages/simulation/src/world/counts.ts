@@ -162,6 +162,9 @@ export function newCounts() {
     mergingRestores: 0,
     emptyRestores: 0,
     pagesFreed: 0,
+    /** Endings that a user's history had to list, and histories that lacked earlier ones. */
+    checkedEndings: 0,
+    historyGaps: 0,
   };
 }
 

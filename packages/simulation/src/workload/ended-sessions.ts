@@ -1,0 +1,82 @@
+/** Reads the history of ended sessions through every node, and compares it with the model. */
+import { Requester, rootPrincipal } from '@holdfast/frontend';
+import { type HistoryItem, isRequestError, isRetryable } from '@holdfast/protocol';
+import type { HistoryLimits, SessionHistory } from '@holdfast/sessions';
+import type { Machine } from '../cluster/machine.ts';
+import { Violation } from '../invariants/violation.ts';
+import { show } from '../model/compare.ts';
+import type { Ending } from '../model/endings.ts';
+import type { World } from '../world/world.ts';
+
+const USERS_MAX = 4;
+const PAGES = 3;
+const RETRY_MS = 100;
+const DAY_MS = 86_400_000;
+
+/** Half of the seeds keep so little that they reach the limit of its size or age. */
+export function historyLimitsOf(seed: number): HistoryLimits {
+  return { retentionMs: seed % 4 === 2 ? 4_000 : DAY_MS, sizeBytesMax: seed % 4 === 3 ? 8_192 : 1_048_576 };
+}
+
+/** Makes some processes checkpoint like a release without a history, as after a rollback: they leave its rows alone. */
+export function sometimesRollBack({ seed, hasHealed }: World, history: SessionHistory, bootCounter: number): void {
+  if (hasHealed || seed % 3 !== 0 || (seed + bootCounter) % 2 !== 0) return;
+  const beginWrite = history.beginWrite.bind(history);
+  history.beginWrite = () => beginWrite().slice(0, 0);
+}
+
+/** Every item must have happened, as often as it is listed, and none may be missing since `completeSince`. */
+export async function checkEndedSessions(world: World, machines: readonly Machine[]): Promise<void> {
+  const { model, counts } = world;
+  if (model.isLost) return;
+  model.followRestore();
+  const required = model.endings.all();
+  const users = [...new Set(required.flatMap(({ user }) => user ?? []))].slice(-USERS_MAX);
+  for (const machine of machines) {
+    for (const user of users) {
+      const isOfUser = (ending: Ending): boolean => ending.user === user || ending.user === null;
+      const wanted = required.filter(isOfUser);
+      const { items, completeSince } = await readAll(world, machine, user, Math.ceil((wanted.length + 1) / PAGES));
+      const where = `the history of ${show(user)} on ${machine.name}, complete since ${completeSince},`;
+      const extra = firstSurplus(items.filter(model.endings.isCertain), model.endings.all().filter(isOfUser));
+      if (extra !== undefined) throw new Violation('the history is true', `${where} has ${extra} too often`);
+      const due = wanted.filter((ending) => ending.endedAt >= completeSince && model.endings.isCertain(ending));
+      const missing = firstSurplus(due, items);
+      if (missing !== undefined) throw new Violation('the history is complete', `${where} lacks ${missing}`);
+      counts.checkedEndings += due.length;
+      if (items.length < wanted.length) counts.historyGaps += 1;
+    }
+  }
+}
+
+async function readAll({ scheduler }: World, machine: Machine, user: string, limit: number) {
+  const items: HistoryItem[] = [];
+  let completeSince = 0;
+  for (let cursor: string | null | undefined; cursor !== null; ) {
+    // A member that was removed may stop at any time.
+    if (machine.node === undefined) return { items, completeSince: Number.POSITIVE_INFINITY };
+    const requester = new Requester(machine.node.requests, rootPrincipal('history'));
+    const page = await requester.endedSessions(user, { limit: Math.min(limit, 10_000), cursor }).catch((error) => {
+      if (!isRequestError(error) || !isRetryable(error.failure)) throw error;
+    });
+    if (page === undefined) {
+      await scheduler.sleep(RETRY_MS);
+      continue;
+    }
+    items.push(...page.items);
+    completeSince = Math.max(completeSince, page.completeSince ?? Number.POSITIVE_INFINITY);
+    ({ cursor } = page);
+  }
+  return { items, completeSince };
+}
+
+type Compared = Omit<Ending, 'user'>;
+
+/** The first ending that is more frequent in `some` than in `all`. */
+function firstSurplus(some: readonly Compared[], all: readonly Compared[]): string | undefined {
+  const nameOf = ({ endedAt, cause, device, db, createdAt }: Compared): string =>
+    JSON.stringify({ endedAt, cause, device, db, createdAt });
+  const left = new Map<string, number>();
+  for (const name of all.map(nameOf)) left.set(name, (left.get(name) ?? 0) + 1);
+  return some.map(nameOf).find((name) => (left.set(name, (left.get(name) ?? 0) - 1).get(name) ?? 0) < 0);
+}
