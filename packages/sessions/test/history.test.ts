@@ -166,7 +166,7 @@ describe('the history of ended sessions', () => {
       assert.ok(node.machine.history.sizeBytes <= sizeBytesMax);
     }
     const kept = await withThresholds({ 'sessions.historySliceBytes': 1 }, () => read(node.machine));
-    assert.ok(kept.items.length > 300);
+    assert.ok(kept.items.length > 200);
     assert.deepEqual([kept.sinceMs, kept.items.at(-1)?.endedAt], Array(2).fill(3_011 - kept.items.length));
     assert.deepEqual(await read(await openMachine(node.engine, { history })), kept);
 

@@ -19,6 +19,8 @@ export interface Ending extends EventCursor {
 const HEAD_BYTES = 6;
 /** In place of a user's hash, marks an ending that concerns every user. */
 const EVERY_USER = 0;
+/** The size of a page's Bloom filter, with which a search skips about 15 of 16 pages. */
+const FILTER_BYTES = 256;
 const reader = new PackReader();
 
 /** Consecutive endings that are stored under one key, held in memory in their stored encoding. It only grows. */
@@ -26,10 +28,14 @@ export class HistoryPage {
   readonly key: Uint8Array;
   /** The size at which the page was last handed to a checkpoint. */
   writtenBytes = 0;
+  firstRevision = 0;
   lastRevision = 0;
   /** The latest time at which one of its sessions ended. */
   endedAtMax = 0;
   readonly #bytes: PackWriter;
+  /** One bit for each user's hash. */
+  readonly #filter = new Uint8Array(FILTER_BYTES);
+  #concernsEveryUser = false;
 
   constructor(key: Uint8Array, capacityBytes: number) {
     this.key = key;
@@ -44,7 +50,7 @@ export class HistoryPage {
     const { bytes, view } = page.#bytes;
     for (let at = 0; at < value.length; at += HEAD_BYTES + view.getUint16(at)) {
       reader.open(bytes, at + HEAD_BYTES);
-      page.#note(reader.integer(), reader.integer());
+      page.#note(view.getInt32(at + 2), reader.integer(), reader.integer());
     }
     return page;
   }
@@ -72,8 +78,13 @@ export class HistoryPage {
     to.integerOrNull(ending.createdAt);
     to.integerOrNull(ending.lastAccessedAt);
     to.view.setUint16(start, to.length - start - HEAD_BYTES);
-    to.view.setInt32(start + 2, ending.user === null ? EVERY_USER : hashId(ending.user));
-    this.#note(ending.revision, ending.endedAt);
+    const userHash = ending.user === null ? EVERY_USER : hashId(ending.user);
+    to.view.setInt32(start + 2, userHash);
+    this.#note(userHash, ending.revision, ending.endedAt);
+  }
+
+  mayConcern(userHash: number): boolean {
+    return this.#concernsEveryUser || ((this.#filter[byteOf(userHash)] ?? 0) & bitOf(userHash)) !== 0;
   }
 
   /** Frees unused capacity, once no more endings are added. */
@@ -81,7 +92,10 @@ export class HistoryPage {
     this.#bytes.trim();
   }
 
-  #note(revision: number, endedAt: number): void {
+  #note(userHash: number, revision: number, endedAt: number): void {
+    this.#filter[byteOf(userHash)] = (this.#filter[byteOf(userHash)] ?? 0) | bitOf(userHash);
+    this.#concernsEveryUser ||= userHash === EVERY_USER;
+    this.firstRevision ||= revision;
     this.lastRevision = revision;
     this.endedAtMax = Math.max(this.endedAtMax, endedAt);
   }
@@ -100,6 +114,14 @@ export function endingsOf(contents: Uint8Array, user: string): Ending[] {
     if (ending.user === user || ending.user === null) endings.push(ending);
   }
   return endings;
+}
+
+function byteOf(userHash: number): number {
+  return (userHash >>> 3) % FILTER_BYTES;
+}
+
+function bitOf(userHash: number): number {
+  return 1 << (userHash & 7);
 }
 
 function writeTextOrNull(to: PackWriter, text: string | null): void {

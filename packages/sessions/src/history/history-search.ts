@@ -8,7 +8,8 @@ import {
   isInScope,
   type Narrowed,
 } from '@holdfast/protocol';
-import { type Ending, endingsOf } from './history-page.ts';
+import { hashId } from '../hash.ts';
+import { type Ending, endingsOf, type HistoryPage } from './history-page.ts';
 
 /** A search lets other work run after this many bytes of pages, which take a few milliseconds. */
 const sliceBytes = new Threshold('sessions.historySliceBytes', 16 * 1_048_576, [1, 512]);
@@ -26,15 +27,18 @@ export interface HistorySearch {
 
 export type FoundItem = HistoryItem & EventCursor;
 
-/** Returns the newest matching endings, newest first, without their IDs. @param pages their contents, oldest first */
+/** Returns the newest endings that match at the call, newest first, without their IDs. @param pages oldest first */
 export async function searchPages(
-  pages: readonly Uint8Array[],
+  pages: readonly HistoryPage[],
   search: HistorySearch,
   yieldTurn: () => Promise<void>,
 ): Promise<FoundItem[]> {
   const items: FoundItem[] = [];
   let workBytes = 0;
-  for (const contents of pages.toReversed()) {
+  const userHash = hashId(search.filter.user);
+  const revisionMax = search.before?.revision ?? Number.POSITIVE_INFINITY;
+  const candidates = pages.filter((page) => page.firstRevision <= revisionMax && page.mayConcern(userHash));
+  for (const contents of candidates.map((page) => page.contents).reverse()) {
     const endings = endingsOf(contents, search.filter.user);
     for (const ending of endings.reverse()) {
       if (!matches(search, ending)) continue;

@@ -126,8 +126,7 @@ export class SessionHistory {
   /** Searches the history as it is at the call. */
   async read(search: HistorySearch): Promise<LocalHistory> {
     const coverage = this.#coverage();
-    const pages = this.#pages.map((page) => page.contents);
-    return { ...coverage, items: await searchPages(pages, search, this.#yieldTurn) };
+    return { ...coverage, items: await searchPages(this.#pages, search, this.#yieldTurn) };
   }
 
   /** The writes that persist all changes since the last call. Later changes do not affect them. */

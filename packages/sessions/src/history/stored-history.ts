@@ -6,7 +6,7 @@ import { HistoryPage } from './history-page.ts';
 
 const FORMAT = 1;
 /** The memory that a page needs besides its endings. */
-export const PAGE_OVERHEAD_BYTES = 512;
+export const PAGE_OVERHEAD_BYTES = 1_024;
 
 /** If either limit is 0, no history is kept. */
 export interface HistoryLimits {
