@@ -1,4 +1,4 @@
-/** Runs the command with which docs/operating/upgrading.md checks the disks. */
+/** Runs the command with which docs/reference/older-releases.md checks the disks. */
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
@@ -13,7 +13,8 @@ describe('the free space that an upgrade needs', function () {
   this.timeout(60_000);
 
   it('is printed by one command, which gives no figure without the statistics', async () => {
-    const [line] = /^holdfast stats .*?\n(?=```)/ms.exec(readFromClone('docs/operating/upgrading.md')) ?? assert.fail();
+    const [line] =
+      /^holdfast stats .*?\n(?=```)/ms.exec(readFromClone('docs/reference/older-releases.md')) ?? assert.fail();
     const run = async (holdfast: string, env = {}): Promise<string> => {
       const script = `holdfast() { ${holdfast}; }\n${line.replace(/--token-file \S+/, '')}`;
       return (await runProgram(['sh', '-c', script], { env: { ...process.env, ...env } })).stdout;

@@ -1,7 +1,7 @@
 /**
- * A rolling upgrade, a rollback and a second upgrade, all under load. The part `v8` starts from the previous release's
- * state machine version. `v7` to `v3` start from clusters that it holds at earlier ones. All end with the switch, which
- * `unheld` reaches without `--hold-upgrade`. The part `proxies` follows the manual.
+ * A rolling upgrade, a rollback and a second upgrade, all under load. The part `v9` starts from the previous release's
+ * state machine version, which is also this one's. `v8` to `v3` start from clusters that it holds at earlier ones, and end
+ * with the switch. The part `proxies` follows the manual.
  */
 import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
@@ -29,14 +29,14 @@ const fixtures: Readonly<Record<number, string>> = {
   5: 'fourth-release',
   6: 'sixth-release',
   7: 'seventh-release',
+  8: 'eighth-release',
 };
 
-assert.ok(isPrevious, 'only version 0.8.0 can be upgraded node by node: use the stress test full-stop');
+assert.ok(isPrevious, 'only version 0.9.0 can be upgraded node by node: use the stress test full-stop');
 const versions = [PREVIOUS_VERSION, ...Object.keys(fixtures).map(Number).reverse()];
 const parts: Readonly<Record<string, () => Promise<void>>> = {
   bootstrap: bootstrapsBesideRelease,
   proxies: upgradesWithProxies,
-  unheld: upgradesWithoutHold,
   ...Object.fromEntries(versions.map((version) => [`v${version}`, () => upgradesFrom(version)])),
 };
 for (const name of process.argv[3]?.split(',') ?? Object.keys(parts))
@@ -71,30 +71,9 @@ async function bootstrapsBesideRelease(): Promise<void> {
       await node.stop();
       await node.start(flags(i));
     }
-    await untilSwitched(mixed.nodes);
     assert.ok((await client.check()).equal);
   }
   print('bootstrap: nodes of both releases form a cluster together, and agree on its state');
-}
-
-async function upgradesWithoutHold(): Promise<void> {
-  await using processes = await ClusterProcess.start(0);
-  await using cluster = await LoadedCluster.start(processes, [], released);
-  for (const node of processes.nodes) {
-    await cluster.run('drain', node.name, '--timeout', '1m');
-    await node.stop();
-    await cluster.start(node, []);
-    if (node === processes.nodes.at(-1)) break;
-    // Under a leader of each release.
-    for (const leader of [node, ...processes.nodes.slice(-1)]) {
-      await cluster.leadBy(leader);
-      await checkVersion(cluster, processes, PREVIOUS_VERSION);
-    }
-  }
-  await untilSwitched(processes.nodes);
-  await checkVersion(cluster, processes, MACHINE_VERSION_MAX);
-  await cluster.settle();
-  print(`without a hold, the cluster switches after the last restart: ${await cluster.verify()}`);
 }
 
 async function upgradesFrom(version: number): Promise<void> {
@@ -141,6 +120,7 @@ async function upgradesFrom(version: number): Promise<void> {
 
   for (const node of [n1, n2, n3]) await replace(node, node === n1 ? HOLD : []);
   await verify('second upgrade');
+  if (version === MACHINE_VERSION_MAX) return;
 
   await until('status shows the hold of one node', isHeld, TIMEOUT_MS);
   assert.match((await holdfast(['doctor', '--json', '--node', n1.address])).stdout, /upgrade-held/);
@@ -154,14 +134,6 @@ async function upgradesFrom(version: number): Promise<void> {
   await verify('switch');
 
   await n1.stop();
-  const { code, stderr } = await holdfast(['downgrade', '--data', n1.dataDirectory]);
-  assert.notEqual(code, 0);
-  assert.match(stderr, new RegExp(`version ${MACHINE_VERSION_MAX}`));
-  await assert.rejects(
-    cluster.start(n1, [], released),
-    new RegExp(`ended with exit.*version ${MACHINE_VERSION_MAX}`, 's'),
-  );
-  await cluster.start(n1, []);
-  await cluster.run('check');
-  await verify('a rollback after the switch is refused and harms nothing');
+  await cluster.start(n1, [], released);
+  await verify('a rollback after the switch');
 }

@@ -1,4 +1,4 @@
-/** Follows docs/operating/upgrading.md from 0.8.0 and back, with a writer on a proxy of each release. */
+/** Follows docs/operating/upgrading.md from 0.9.0 and back, with a writer on a proxy of each release. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -8,7 +8,8 @@ import { settled } from '../failure-detection/settled.ts';
 import { Program } from '../program.ts';
 import { requires } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
-import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
+import { LoadedCluster, TIMEOUT_MS } from './loaded-cluster.ts';
+import { LoginRecords } from './login-records.ts';
 import { servesPolicies } from './policies.ts';
 import { released, runReleased } from './release.ts';
 import { servesStreams } from './streams.ts';
@@ -74,10 +75,13 @@ export async function upgradesWithProxies(): Promise<void> {
   await early.upgrade();
   await cluster.settle();
   await servesStreams([early.address, late.address]);
+  using logins = new LoginRecords(early.address);
+  await logins.check();
   for (const node of await leaderLast()) {
     await runReleased('drain', node.name, ...nodeFlags);
     await node.stop();
-    await cluster.start(node, ['--hold-upgrade']);
+    await cluster.start(node, []);
+    await logins.check();
   }
   await late.upgrade();
   await cluster.settle();
@@ -89,25 +93,25 @@ export async function upgradesWithProxies(): Promise<void> {
   await cluster.settle();
   const nodes = await leaderLast();
   for (const node of nodes) {
-    // The leader is killed under load, so that 0.8.0 replays a log that this release wrote.
+    // The leader is killed under load, so that 0.9.0 replays a log that this release wrote.
     if (node === nodes.at(-1)) await node.kill();
     else await processes.run('drain', node.name, '--timeout', '1m').then(() => node.stop());
     await succeed('downgrade', '--data', node.dataDirectory);
     await cluster.start(node, [], released);
+    await logins.check();
   }
   await early.runRelease();
   await cluster.settle();
   await runReleased('check', ...nodeFlags);
-  await verify('rollback, also after a kill, and the check of 0.8.0 passes', '0.8.0');
+  await verify('rollback, also after a kill, and the check of 0.9.0 passes', '0.9.0');
 
   await early.upgrade();
   for (const node of await leaderLast()) {
     await node.stop();
     await cluster.start(node, []);
   }
-  await untilSwitched(processes.nodes);
   await servesPolicies(processes.addresses, [late.address, early.address]);
   await servesStreams([late.address, early.address]);
   await cluster.settle();
-  print(`proxies, switch with a proxy of each release: ${await cluster.verify()}`);
+  print(`proxies, second upgrade with a proxy of each release: ${await cluster.verify()}`);
 }

@@ -12,7 +12,8 @@ import { restoreBackup } from '../src/index.ts';
 /**
  * Each archive holds two clusters of one node, written by that release itself. `plain` is as a killed node left it,
  * `sealed` as a stopped one did. Of each there is a full backup of revision 4, and an incremental one. The second release
- * added a Redis list, the third a quota, the seventh a stream, and the eighth a login with a limit within a prefix.
+ * added a Redis list, the third a quota, the seventh a stream, the eighth a login with a limit within a prefix, and the
+ * ninth a policy with a Redis key that has a user.
  */
 const releases = [
   { name: 'first', heldVersion: 3 },
@@ -22,6 +23,7 @@ const releases = [
   { name: 'sixth', heldVersion: 6 },
   { name: 'seventh', heldVersion: 7 },
   { name: 'eighth', heldVersion: 8 },
+  { name: 'ninth', heldVersion: 9 },
 ] as const;
 
 for (const { name, heldVersion } of releases) {
@@ -48,6 +50,9 @@ for (const { name, heldVersion } of releases) {
       if (name !== 'first') assert.deepEqual(await dataOf(node, 'list'), [list]);
       if (heldVersion >= 7) assert.match(JSON.stringify(await dataOf(node, 'stream')), /1-0.*event.*added/);
       if (heldVersion >= 8) assert.deepEqual(await dataOf(node, 'shop:1', 'blog:1', 'shop:2'), [undefined, 1, 1]);
+      if (heldVersion < 9) return;
+      assert.deepEqual(await dataOf(node, 'sess:1', 'sess:2'), ['saved', undefined]);
+      assert.equal((await client.meta('sess:1'))?.user, 'joe');
     }
 
     for (const kind of ['plain', 'sealed'] as const) {
@@ -59,8 +64,7 @@ for (const { name, heldVersion } of releases) {
         assert.equal((await downgrade()).machineVersion, heldVersion);
         await checkLast(await start(kind, keys));
         await stopAll();
-        const refusal = `switched to state machine version ${MACHINE_VERSION_MAX}, which the previous release cannot run`;
-        await assert.rejects(downgrade(), new RegExp(refusal));
+        assert.equal((await downgrade()).machineVersion, MACHINE_VERSION_MAX);
 
         const node = await start(kind, keys);
         await checkLast(node);

@@ -45,7 +45,7 @@ const lowLimits = {
 };
 const logs = [
   { title: 'at its newest version', versions: [PREVIOUS_VERSION], limits: {} },
-  { title: 'with version switches and low limits', versions: [3, 4, 5, 6, 7, PREVIOUS_VERSION], limits: lowLimits },
+  { title: 'with version switches and low limits', versions: [3, 4, 5, 6, 7, 8, PREVIOUS_VERSION], limits: lowLimits },
 ];
 const neverLogged: readonly string[] = ['execute', ...proxyWrites.map(({ type }) => type)];
 const loggedWrites = [...writes, ...systemWrites].filter(

@@ -8,8 +8,8 @@ import type { withThresholds } from '@holdfast/base';
 import { build } from 'esbuild';
 import type { SessionMachine } from '../src/index.ts';
 
-/** Release 0.8.0. */
-export const previousCommit = 'cee881d931a7f1cfeb8530129e1df9670e81aab0';
+/** Release 0.9.0. */
+export const previousCommit = '25542c6183908b2679912192c15bed0e0520852a';
 const packages = ['base', 'protocol', 'raft', 'sessions', 'storage', 'tables'];
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 

@@ -39,6 +39,7 @@ export async function variedLog(seed: number, versions: readonly number[]): Prom
     if (version >= sinceVersion.streams) writer.stream();
     await writer.quotas();
     if (version >= sinceVersion.tombstoneCutoff) writer.cutoff();
+    if (version >= sinceVersion.policies) writer.policy();
     await writer.restore('merge');
     await writer.restore('replace');
     writer.malformed();
@@ -136,6 +137,19 @@ class LogWriter {
     const cutoff = { type: 'drop-tombstones', revision: this.#node.machine.revision, timeMs: this.#timeMs } as const;
     this.#run({ type: 'delete', ids: ['cut:new'] });
     assert.ok(this.#run(cutoff)?.ok);
+  }
+
+  /** Deletes sessions under a policy in each way, and writes them again. */
+  policy(): void {
+    const keys = { pattern: 'p:*', db: 0 };
+    const userLimit = { sessions: 2, whenFull: 'drop-oldest' } as const;
+    const ids = ['p:evicted', 'p:revoked', 'p:kept'];
+    this.#run({ type: 'set-policy', ...keys, stayDeletedMs: DAY_MS }, store('p:deleted'));
+    for (const id of ids) this.#run(store(id), { type: 'set-user', id, user: 'ann', userLimit });
+    this.#run({ type: 'revoke-keys', user: 'ann', db: 0, prefix: 'p:', exceptId: 'p:kept' });
+    this.#run({ type: 'delete', ids: ['p:deleted'] });
+    for (const id of [...ids, 'p:deleted']) this.#run(store(id), effects(store(id)), store(id, { ifAbsent: true }));
+    this.#run({ type: 'remove-policy', ...keys });
   }
 
   async quotas(): Promise<void> {

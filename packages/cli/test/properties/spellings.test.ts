@@ -117,8 +117,7 @@ describe('files that a person writes', function () {
     if (name === 'start' || name === 'proxy') return serves(line);
     if (kind === 'PEM') return reachesRedis(name, line);
     const { exitCode, stderr } = await connectedIo().run(line);
-    // `downgrade` refuses a new cluster, after it has decrypted the data.
-    return { works: exitCode === 0 || stderr.includes('has switched to state machine version'), stderr };
+    return { works: exitCode === 0, stderr };
   }
 
   for (const [name, kind, prefix] of [
