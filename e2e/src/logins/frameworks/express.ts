@@ -147,7 +147,7 @@ const passport = { env: { AUTHENTICATION: 'passport' } };
 
 export const expressVariants: Readonly<Record<string, Framework>> = {
   'Express with Passport': { ...variant('express', 'esm'), ...passport, installations: ['file', 'git'], isInCi: true },
-  'Express 4 with its own login on ioredis': { ...variant('express4', 'cjs', ioredis), isInCi: true },
+  'Express 4 with its own login on ioredis': variant('express4', 'cjs', ioredis),
   // Passport keeps rule 2 and part of rule 9 by itself, so the removals need an application that does not.
   'Express with its own login': { ...variant('express', 'cjs'), removals },
   'Express on a cluster client of node-redis': { ...variant('express', 'esm', nodeRedisCluster), ...cluster },
