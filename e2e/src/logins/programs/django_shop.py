@@ -311,8 +311,9 @@ elif is_asgi:
     from django.utils.asyncio import async_unsafe
     from redis.connection import AbstractConnection
 
-    # A command that would block the event loop fails its request.
-    AbstractConnection.send_packed_command = async_unsafe(AbstractConnection.send_packed_command)
+    # A command that would block the event loop fails its request. Without the package, Django's `cached_db` sends one.
+    if package:
+        AbstractConnection.send_packed_command = async_unsafe(AbstractConnection.send_packed_command)
     uvicorn.run(get_asgi_application(), port=int(env("PORT")), lifespan="off", access_log=False, timeout_keep_alive=600)
 else:
     from django.core.servers.basehttp import WSGIRequestHandler, WSGIServer, run

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from django.contrib.sessions.backends import cache
+from django.core.cache.backends.base import InvalidCacheKey
 
 from ._session import CheckedSession
 from ._settings import wrapped_store
@@ -18,7 +19,11 @@ class _StrictCacheStore(cache.SessionStore):
     _cache: Any
 
     def load(self) -> dict[str, Any]:
-        data: dict[str, Any] | None = self._cache.get(self.cache_key)
+        try:
+            data: dict[str, Any] | None = self._cache.get(self.cache_key)
+        except InvalidCacheKey:
+            # Memcached refuses some of the keys that a cookie can name.
+            data = None
         if data is None:
             self._session_key = None
         return data or {}
