@@ -61,7 +61,12 @@ const inCore = (name: Removal['case'], what: string, from: string, to: string): 
 
 export const coreRemovals: readonly Removal[] = [
   inCore('rule-5', 'the log of a refusal', 'logger.info("Refused', 'logger.debug("Refused'),
-  inCore('rule-6', 'a new secret', 'secret=secrets.token_urlsafe(24)))', 'secret=login.claims[-1].secret))'),
+  inCore(
+    'rule-6',
+    'a new secret',
+    'is_allowed = ',
+    'if self.check(login):\n            return login\n        is_allowed = ',
+  ),
   inCore('rule-6', 'recent authentication', 'authenticated_at > RECENT_S', 'authenticated_at > math.inf'),
   inCore('rule-7', "the administrator's record", 'self._records.check(checks)', 'self._records.check(checks[-1:])'),
   inCore('rule-10', 'clean headers', 'agent = _clean(agent)', 'agent = agent or ""'),
@@ -74,8 +79,8 @@ export const coreRemovals: readonly Removal[] = [
   inCore(
     'transition',
     'its deletion at a logout',
-    '[*transitions, *keys]',
-    '[key for key in keys if ":login:t" not in key]',
+    '[self._key("t", claim.user) for claim in login.claims]',
+    'keys = [key for key in keys if ":login:t" not in key]',
   ),
   inCore('two-applications', 'the prefix in a list', 'rows(user, self._prefix)', 'rows(user, self._prefix[:4])'),
   removal('odd-user', 'the type of an ID', '_login.py', 'not isinstance(value, str | int)', 'False'),

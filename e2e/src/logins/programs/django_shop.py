@@ -66,8 +66,6 @@ if (alias := env("CACHE_ALIAS")) and "CACHES" in options:
     options.update(SESSION_CACHE_ALIAS=alias, CACHES={"default": unused, alias: options["CACHES"]["default"]})
 if package := options.get("HOLDFAST_LOGINS"):
     package.update(LIMIT=int(env("LIMIT") or 0) or None, LIFETIME=int(env("MAX_AGE_S") or 0) or None)
-    # The tests of failovers need only the package's session engine, and also run on Valkey.
-    package["URL"] = package["URL"] if shared else "memory://"
     options["DEBUG"] = package["URL"] == "memory://" and not env("PRODUCTION")
 settings.configure(**{name: value for name, value in options.items() if name.isupper()})
 django.setup()
@@ -163,9 +161,13 @@ def act(request, action, word):
     match action:
         case "":
             message, cart = "".join(map(str, messages.get_messages(request))), session.get("cart")
-            return reply({"user": request.user.username or None, "cart": cart, "values": [cart], "message": message})
+            return reply({"user": request.user.username or session.get("user"), "cart": cart, "values": [cart], "message": message})
         case "register":
             return reply({"id": str(User.objects.create_user(word, password="secret").pk)})
+        case "login" if package and not shared:
+            # The tests of failovers need the package's session engine, but no records, because they also run on Valkey.
+            session.cycle_key()
+            session["user"] = word
         case "login":
             user = auth.authenticate(request, username=word, password=request.GET.get("password"))
             if user is None:
