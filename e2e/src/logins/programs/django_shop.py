@@ -49,7 +49,8 @@ if shared:
     sqlite = {"timeout": 30, "transaction_mode": "IMMEDIATE", "init_command": "PRAGMA synchronous=OFF"}
     options["DATABASES"] = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": f"{shared}/db", "OPTIONS": sqlite}}
 else:
-    options["SESSION_COOKIE_AGE"] = int(env("LIFETIME_S"))
+    options["INSTALLED_APPS"].append("django_accounts")
+    options.update(AUTH_USER_MODEL="django_accounts.Account", SESSION_COOKIE_AGE=int(env("LIFETIME_S")))
 if os.path.exists("session_users.py"):
     options["MIDDLEWARE"].insert(0, "session_users.set_user")
 if not is_asgi:
@@ -70,24 +71,21 @@ if package := options.get("HOLDFAST_LOGINS"):
 settings.configure(**{name: value for name, value in options.items() if name.isupper()})
 django.setup()
 
-from django.contrib.auth.models import User
-
+User = auth.get_user_model()
 if package:
     from holdfast_logins import NotLoggedInError, ReauthenticationRequiredError
     from holdfast_logins import django as logins
 refusals = (NotLoggedInError, ReauthenticationRequiredError) if package else ()
-if not shared:
-    auth.user_logged_in.disconnect(dispatch_uid="update_last_login")
 
 
 class UnsavedAccounts:
-    """For instances that share no database. A primary key spells the account's name."""
+    """For instances that share no database."""
 
     def authenticate(self, request, username, password):
-        return self.get_user(int.from_bytes(username.encode()))
+        return self.get_user(username)
 
-    def get_user(self, key):
-        return User(pk=key, username=key.to_bytes(key.bit_length() // 8 + 1).decode())
+    def get_user(self, username):
+        return User(username=username)
 
 
 def forwarded(get_response):
