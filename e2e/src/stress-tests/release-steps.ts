@@ -13,6 +13,9 @@ export function releaseSteps(previous: string, runtime: string): string[][] {
     ['lost-site', '5000'],
     // Applications.
     ['applications', '--routes', 'proxy', '--size', 'short', '--events', events],
+    ['applications', '--routes', 'cluster', '--size', 'short', '--events', 'drain,kill'],
+    ['logins', '--rounds', '20'],
+    ['logouts', '--rounds', '20'],
     ['stream-libraries'],
     ['messages', '--rounds', '6'],
     // Overload and slow nodes.

@@ -94,6 +94,20 @@ export const loadTests: StressTests = {
     size: 100_000,
     load: async () => (await import('../../costs/footprint.ts')).proveFootprint,
   },
+  'login-checks': {
+    does: 'Compares the CPU of SESSION.CHECK with that of GET, in SIZE alternating turns, with a connection for each of 64 visitors, on a node and through a proxy.',
+    passesIf: 'a check costs at most 1.5 times as much',
+    minutes: 1,
+    size: 10,
+    load: async () => (await import('../../costs/login-records.ts')).proveCheckCost,
+  },
+  'login-sizes': {
+    does: 'Measures the memory and disk of a node with SIZE login records, and with their tombstones.',
+    passesIf: 'all records are stored and deleted',
+    minutes: 1,
+    size: 100_000,
+    load: async () => (await import('../../costs/login-records.ts')).proveRecordSizes,
+  },
   growth: {
     does: 'Compares CPU per store and per get with SIZE sessions and with 10,000.',
     passesIf: 'a store costs at most 1.3 times as much',
