@@ -52,6 +52,12 @@ describe('the examples for a local cluster', function () {
     assert.match(output, /^OK\nhello\n.*"revision":\d+.*\n\{"cart":\["book"\]\}\n$/);
   });
 
+  it('README.md: a deletion ends a login record, and the history shows it', async function () {
+    if (!isInstalled('redis-cli')) skip(this, 'requires redis-cli');
+    const output = await project.run(example('README.md', 'sh', 'session.create'));
+    assert.match(output, /OK\n1\n1\n0\n.*phone/s);
+  });
+
   it('README.md: a save does not undo the logout of a user', async function () {
     if (!isInstalled('redis-cli')) skip(this, 'requires redis-cli');
     assert.match(await project.run(example('README.md', 'sh', 'session.setuser')), /OK\n1\n1\nOK\n0\n$/);
