@@ -7,7 +7,7 @@ import type { SessionClient } from './io.ts';
 /** The search for sessions without a user, and for other spellings of the user, ends after this many sessions. */
 const EXAMINED_MAX = 10_000;
 const SPELLINGS_NAMED_MAX = 5;
-const loginRecord = /login:[dit][0-9a-f]{31}$/;
+export const loginRecord = /login:[dit][0-9a-f]{31}$/;
 const call = { timeoutMs: ADVICE_TIMEOUT_MS };
 
 interface UserDeletion {

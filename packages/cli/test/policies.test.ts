@@ -111,6 +111,12 @@ describe('policy and set-user commands', () => {
     assert.deepEqual((await json('policy set sess:* --db 6')).warnings, []);
   });
 
+  it('do not warn at a removal that leaves only login records, which need no policy', async () => {
+    await run('policy set records:*');
+    await redis.call('SESSION.CREATE', `records:login:d${'0'.repeat(31)}`, 'bob', '{}', 'PX', 600_000);
+    assert.equal((await run('policy remove records:*')).stderr, '');
+  });
+
   it('warn at a removal if keys with a user are left without a policy', async () => {
     await redis.set('own:1', 1);
     for (const pattern of ['own*', 'own:*']) await run(`policy set ${pattern} --touch-after 1%`);

@@ -1,4 +1,5 @@
 /** Finds out which stored keys a pattern matches. It reads all candidates if they are few, and a sample otherwise. */
+
 import { overviewOf } from '@holdfast/node/procedures';
 import {
   type Answers,
@@ -11,6 +12,7 @@ import {
   type PolicyKeys,
 } from '@holdfast/protocol';
 import type { SessionClient } from '../io.ts';
+import { loginRecord } from '../missed-sessions.ts';
 
 /** Up to this many keys with the pattern's prefix are all read. Of more, whole shards are read until there are as many. */
 const SAMPLE_KEYS = 10_000;
@@ -37,6 +39,7 @@ export interface KeySurvey {
   readonly lockExample: string | null;
   readonly shortTtls: number;
   readonly withoutTtl: number;
+  /** Without login records, which need no policy. */
   readonly withUser: number;
 }
 
@@ -145,7 +148,7 @@ class Sample {
     counts.examined += 1;
     if (ttlMs !== null && ttlMs <= SHORT_TTL_MS) counts.shortTtls += 1;
     if (expiresAt === null) counts.withoutTtl += 1;
-    if (user !== null) counts.withUser += 1;
+    if (user !== null && !loginRecord.test(id)) counts.withUser += 1;
     const key = keyOf(this.#db, id)?.toString() ?? '';
     const found = lockWord.exec(key);
     if (found === null) return;
