@@ -95,6 +95,13 @@ describe('the SESSION commands of a shared connection', () => {
     assert.deepEqual(await end(`write of ${ann}`, 1), [`write of ${bob}`, `write of ${again}`]);
   });
 
+  it('create only some records of a long pipeline at once', async () => {
+    const lines = Array.from({ length: 100 }, (_, at) => `SESSION.CREATE key${at} user${at}`);
+    const { advance, end } = connectionWith(...lines);
+    assert.equal((await advance()).length, 32);
+    assert.ok((await end(`write of ${lines[0]}`, 1)).includes(`write of ${lines[32]}`));
+  });
+
   it('still wait for a write after a later read of a closed connection was dropped', async () => {
     const { pipeline, advance, end } = connectionWith('SET a 1', 'GET a', 'SESSION.CREATE a ann');
     await turn();

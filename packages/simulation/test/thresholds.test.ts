@@ -86,6 +86,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.stopPipelineMs': { ...PROXY_STOPS, thresholds: ['redis.stopCutOffMs', 'redis.stopPipelineMs'] },
   'redis.messageBacklogBytes': { workload: 'notifications', nodes: 1 },
   'redis.streamDeliveryBytes': { workload: 'streams', nodes: 1 },
+  'redis.overlappingCreations': { workload: 'policies', nodes: 1 },
   'redis.loginSlideMs': { workload: 'policies', nodes: 1 },
   'redis.loginEvictionAttempts': { workload: 'policies', nodes: 1 },
   'redis.trackedKeys': { workload: 'caching' },

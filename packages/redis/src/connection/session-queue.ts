@@ -6,6 +6,7 @@
  * If that does not settle it, it waits for all earlier commands, except that creations overlap. Later commands of the
  * pipeline wait for it in either case.
  */
+import { Threshold } from '@holdfast/base';
 import { Requester } from '@holdfast/frontend';
 import { timeouts } from '@holdfast/protocol';
 import type { Call } from '../commands/call.ts';
@@ -17,6 +18,9 @@ import type { Settle } from './responder.ts';
 
 /** Commands that can reach keys which they do not declare, or which are in another database. */
 const reachesOtherKeys = /^(eval|sort|copy$|move$)/;
+
+/** Each creation is a request with its own timeout, so a long pipeline would time out if it started them all at once. */
+const overlappingCreations = new Threshold('redis.overlappingCreations', 32, [1, 1]);
 
 export interface SessionCall {
   readonly command: DatabaseCommand;
@@ -35,6 +39,8 @@ export class SessionQueue {
   /** The last unfinished command on each key, and for each user. */
   readonly #lastOnKey = new Map<string, Done>();
   readonly #lastOfUser = new Map<string, Done>();
+  /** The latest creations, oldest first. */
+  readonly #creations: Done[] = [];
   #all: Done;
   #allButCreations: Done;
   #earlyRequester: Requester | undefined;
@@ -51,6 +57,7 @@ export class SessionQueue {
     const isCreation = command.name === 'session.create';
     const hold = this.#pipeline.hold();
     const related = [this.#lastOnKey.get(id), this.#lastOfUser.get(user)];
+    if (isCreation && overlappingCreations.isReachedBy(this.#creations.length)) related.push(this.#creations.shift());
     const done: Done = this.#run(call, hold, related, isCreation ? this.#allButCreations : this.#all)
       .catch((error) => replyErrorOf(error, false))
       .then((reply) => {
@@ -66,7 +73,8 @@ export class SessionQueue {
         this.#pipeline.release(hold);
         this.#wake();
       });
-    if (!isCreation) this.#allButCreations = this.#all;
+    if (isCreation) this.#creations.push(done);
+    else this.#allButCreations = this.#all;
   }
 
   /** Fails the commands that have not started. */

@@ -50,6 +50,7 @@ async function visit(ports: CallerPorts, number: number, isOver: () => boolean):
       ['del', `${id}-next`],
       ['session.check', `${id}-next`, user],
       create(`${id}-d`),
+      ['session.create', `${id}-e`, inputs.user(), '{}', 'PX', '60000'],
       ['session.check', `${id}-c`, user],
       ['session.deluser', user, 'PREFIX', prefix],
       ['session.check', id, user],

@@ -60,7 +60,7 @@ function storeIn(database: Database, args: readonly Buffer[]): Store {
     user,
     ttlMs: durationIn(options, 'PX'),
     lifetimeMs: durationIn(options, 'LIFETIME'),
-    userLimit: limitIn(options, database.number),
+    userLimit: limitIn(options, id, database.number),
     tags: label && deviceTags(label),
     ifAbsent: true,
   });
@@ -73,16 +73,15 @@ function storeIn(database: Database, args: readonly Buffer[]): Store {
 }
 
 /** The state machine counts a user's keys in all databases, so a limit needs a prefix. */
-function limitIn(options: Options, database: number): UserLimit | undefined {
+function limitIn(options: Options, id: string, database: number): UserLimit | undefined {
   const [limit, prefix] = [options.get('LIMIT'), options.get('PREFIX')];
   if (limit === undefined && prefix === undefined) return undefined;
   if (limit === undefined || !prefix?.length)
     throw new ReplyError(`${SYNTAX_ERROR}: give LIMIT together with the PREFIX of the keys that it counts`);
-  return {
-    sessions: sessionsIn(limit),
-    whenFull: 'drop-oldest',
-    prefix: prefixOf(database) + textIn(prefix, 'prefix'),
-  };
+  const start = prefixOf(database) + textIn(prefix, 'prefix');
+  if (!id.startsWith(start))
+    throw new ReplyError('ERR the key does not start with the PREFIX of its LIMIT: change either');
+  return { sessions: sessionsIn(limit), whenFull: 'drop-oldest', prefix: start };
 }
 
 /**
