@@ -6,6 +6,7 @@ import { blockNames, frameworkPages, readFromClone, recipe } from '../src/applic
 import { routesOf, type Stack, stacks } from '../src/applications/stacks.ts';
 import { aspNetBlocks } from '../src/aspnet-core/application.ts';
 import { frameworks as packages } from '../src/logins/frameworks/index.ts';
+import { railsBlocks } from '../src/logins/frameworks/rails.ts';
 import { blocksOf } from '../src/logouts/framework.ts';
 import { frameworks } from '../src/logouts/frameworks.ts';
 import { oauth2ProxyBlocks } from '../src/oauth2-proxy/returning-users.ts';
@@ -27,6 +28,7 @@ describe('the recipes', () => {
     const used = Object.values<Stack>(stacks).flatMap(({ blocks }) => blocks);
     used.push(...Object.values(frameworks).flatMap(blocksOf));
     used.push(...aspNetBlocks, ...oauth2ProxyBlocks);
+    used.push(...railsBlocks);
     used.push(...Object.values(packages).flatMap(({ files }) => Object.values(files).flat()));
     // Symfony and Laravel write these blocks to further files.
     used.push('symfony-front', 'symfony-handler', 'laravel-boot', 'laravel-register', 'laravel-database');
@@ -40,14 +42,14 @@ describe('the recipes', () => {
     }
   });
 
-  it('leave failover to the proxy, except for three that must retry in an outage or a restart', () => {
+  it('leave failover to the proxy, except for two that must retry in an outage or a restart', () => {
     // phpredis's read timeout outlasts the proxy's, so it plays no part in a failover.
     const retrying = Object.entries<Stack>(stacks).filter(([, { blocks }]) =>
       /catch|retry|max_retries|reconnect|timeout/i.test(recipe(blocks, 'proxy').replace(/read_timeout=10\b/, '')),
     );
     assert.deepEqual(
       retrying.map(([name]) => name),
-      ['oauth2-proxy', 'MediaWiki', 'Rails on its cache store'],
+      ['oauth2-proxy', 'MediaWiki'],
     );
   });
 

@@ -3,6 +3,7 @@ import { appendFile, copyFile, cp, mkdir, readFile, writeFile } from 'node:fs/pr
 import { join, resolve } from 'node:path';
 import { expressProgram } from '../logins/frameworks/express.ts';
 import { pythonShop } from '../logins/frameworks/python.ts';
+import { railsLibrary, railsProgram } from '../logins/frameworks/rails.ts';
 import { Program } from '../program.ts';
 import type { EventName } from './events.ts';
 import { cache, java, PATH, programs } from './install.ts';
@@ -96,11 +97,13 @@ export const rackup = (program: string) => (port: number) => [
   resolve(programs, program),
 ];
 
+export const railsServer = (port: number) => ['env', `RUBYLIB=${railsLibrary}`, ...rackup(railsProgram)(port)];
+
 const rails = (block: string): Stack => ({
   blocks: [block],
   file: 'recipe.rb',
   routes: ['defaults'],
-  command: rackup('rails.ru'),
+  command: railsServer,
 });
 
 /** @param client an alias of `install.ts` */
@@ -229,7 +232,7 @@ export const stacks = {
   Rails: rails('rails'),
   'Rails on its cache store': {
     ...rails('rails-cache'),
-    timeoutMs: 1_000,
+    timeoutMs: 10_000,
   },
   'Express on node-redis 6': express(11, 'redis6'),
   'Express on node-redis 5': express(9, 'redis5'),

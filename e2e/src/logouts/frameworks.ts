@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cache, java, programs as otherPrograms, PATH } from '../applications/install.ts';
 import { installMediaWiki, mediaWikiRoot, mediaWikiSite } from '../applications/mediawiki.ts';
-import { phpServer, rackup } from '../applications/stacks.ts';
+import { phpServer, rackup, railsServer } from '../applications/stacks.ts';
 import { expressProgram } from '../logins/frameworks/express.ts';
 import { pythonShop } from '../logins/frameworks/python.ts';
 import { Program } from '../program.ts';
@@ -45,7 +45,7 @@ const rails = (block: string): Framework => ({
   needs: ['rails'],
   policy: `${block}-policy`,
   files: { 'recipe.rb': [block] },
-  command: rackup(program('rails.ru')),
+  command: railsServer,
   loses: ['slow write', 'slow read', 'old ID'],
 });
 

@@ -2,10 +2,12 @@ import type { Framework } from '../framework.ts';
 import { djangoVariants } from './django.ts';
 import { expressVariants } from './express.ts';
 import { flaskVariants } from './flask.ts';
+import { railsVariants } from './rails.ts';
 
 /** By the names that `--only` takes. */
 export const frameworks: Readonly<Record<string, Framework>> = {
   ...expressVariants,
   ...djangoVariants,
   ...flaskVariants,
+  ...railsVariants,
 };

@@ -1,0 +1,68 @@
+# A login that keeps the user's ID in the session, with a "remember me" cookie of its own. Each name is an account.
+require './authentication' if HAS_LOGINS
+
+User = Struct.new(:id) do
+  def self.all = ENV.fetch('USERS').split
+end
+
+def draw_logins(routes) = routes.get('/login/:word' => 'pages#login')
+
+class ApplicationController
+  private
+
+  def user_name
+    remembered = cookies.encrypted[:user_id] unless session[:user_id]
+    (HAS_LOGINS ? holdfast_logins.resume(remembered) : session[:user_id] = remembered) if remembered
+    session[:user_id]
+  end
+
+  def authenticate_user! = user_name || head(:unauthorized)
+
+  unless HAS_LOGINS
+    def log_in(user)
+      reset_session
+      session[:user_id] = user.id
+    end
+
+    def log_out = reset_session
+  end
+end
+
+class PagesController
+  def register = render(json: { id: word })
+  def again = log_in(User.new(user_name))
+  def second_factor = log_in(User.new(session[:first_factor]))
+  def return = log_in(User.new(session[:administrator]))
+  def odd_user = log_in(User.new({}))
+  def token = render(json: { user: request.authorization.delete_prefix('Bearer ') })
+
+  def login
+    log_in(User.new(word))
+    return unless params[:remember]
+
+    holdfast_logins.start(remember_for: 2.weeks) if HAS_LOGINS
+    cookies.encrypted[:user_id] = { value: word, expires: 2.weeks }
+  end
+
+  def start
+    session[:user_id] = word
+    holdfast_logins.start
+  end
+
+  def logout
+    log_out
+    cookies.delete(:user_id)
+    flash[:notice] = word if word
+  end
+
+  def impersonate
+    administrator = user_name
+    log_in(User.new(word))
+    session[:administrator] = administrator
+  end
+
+  def password
+    holdfast_logins.confirm
+    holdfast_logins.end_other_devices
+  end
+end

@@ -1,0 +1,35 @@
+# frozen_string_literal: true
+
+require 'digest'
+require 'json'
+require 'redis'
+require 'securerandom'
+require_relative 'logins/errors'
+require_relative 'logins/guard'
+require_relative 'logins/login'
+require_relative 'logins/memory'
+require_relative 'logins/railtie'
+require_relative 'logins/records'
+require_relative 'logins/scope'
+require_relative 'logins/server'
+require_relative 'logins/settings'
+
+# What a Rails application needs from Holdfast, a session store that speaks the Redis protocol.
+module Holdfast
+  autoload :SessionCache, File.expand_path('session_cache', __dir__)
+
+  # Keeps a login record in Holdfast for each login of a Rails application.
+  module Logins
+    class << self
+      # Logs a user out everywhere, and returns the number of records that it has ended. Takes the model or its ID.
+      def end_all_devices(user, scope: nil)
+        scope ||= ::Devise::Mapping.find_scope!(user) if user.respond_to?(:devise_modules)
+        settings.scope(scope).records.end_all(Login.user_id(user))
+      end
+
+      def settings
+        @settings ||= Settings.new(Rails.application.config.holdfast_logins)
+      end
+    end
+  end
+end

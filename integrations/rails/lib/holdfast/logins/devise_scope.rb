@@ -1,0 +1,46 @@
+# frozen_string_literal: true
+
+module Holdfast
+  module Logins
+    # One `devise_for` of the routes.
+    class DeviseScope < Scope
+      def initialize(name, records, mapping)
+        super(name, records, "warden.user.#{name}.key")
+        @mapping = mapping
+      end
+
+      def session_keys = [*super, "warden.user.#{name}.session"]
+      def model = @mapping.to
+      def cookie_name = "#{remember_key}_holdfast"
+      def cookie_options = super.merge(rememberable_options.except(:key))
+      def remembered?(request) = request.cookie_jar[remember_key].present?
+
+      # Needs no query. A model may serialize itself differently, so the ID is compared again when Warden loads it.
+      def user_in(session)
+        return unless logged_in?(session)
+        return session[field].last.first if session[field]
+
+        key = Array(session[@session_key]).first
+        Login.user_id(key.first) if key.is_a?(Array) && key.one?
+      end
+
+      # Warden stores the user, once its strategy has succeeded.
+      def resume(_session, _user) = nil
+
+      # Warden's logout would revoke "remember me" on all of the user's devices.
+      def forget_user(request)
+        request.env['warden']&.set_user(nil, scope: name, store: false, run_callbacks: false)
+        request.controller_instance&.instance_variable_set(:"@current_#{name}", nil)
+      end
+
+      def forget_cookie(request)
+        request.cookie_jar.delete(remember_key, cookie_options)
+      end
+
+      private
+
+      def rememberable_options = model.try(:rememberable_options) || {}
+      def remember_key = rememberable_options.fetch(:key, "remember_#{name}_token")
+    end
+  end
+end

@@ -1,0 +1,27 @@
+# frozen_string_literal: true
+
+namespace :holdfast do
+  desc 'Keep the logins from before holdfast-logins valid: DAYS=31 [SCOPE=user] [MODEL=User]'
+  task transition: :environment do
+    days = Integer(ENV.fetch('DAYS', ''), 10, exception: false)
+    abort 'Say for how many days the earlier logins stay valid, as with DAYS=31.' unless days&.positive?
+
+    settings = Holdfast::Logins.settings
+    scopes = ENV.key?('SCOPE') ? [settings.scope(ENV.fetch('SCOPE'))] : settings.scopes
+    abort 'Give SCOPE together with MODEL, because there are several scopes.' if ENV.key?('MODEL') && scopes.many?
+
+    models = scopes.map do |scope|
+      scope.model
+    rescue NameError => e
+      abort "The scope #{scope.name} has no model (#{e.name}). Name it, as with SCOPE=#{scope.name} MODEL=Account."
+    end
+    counts = scopes.zip(models).map do |scope, model|
+      count = scope.records.create_transition(model.respond_to?(:find_each) ? model.find_each : model.all, days.days)
+      puts "Created #{count} transition records for the scope #{scope.name}."
+      count
+    rescue Holdfast::Logins::Error => e
+      abort "Scope #{scope.name}: #{e.message}#{' SCOPE=NAME selects one scope.' if scopes.many?}"
+    end
+    abort 'There are no users, so the transition has not run.' if counts.sum.zero?
+  end
+end

@@ -1,0 +1,152 @@
+# frozen_string_literal: true
+
+# What the conformance test does not cover: test helpers, several scopes, Devise's own controllers, and settings.
+require_relative 'application'
+require 'minitest/mock'
+
+module Accounts
+  def self.included(test)
+    test.setup { [User, Admin].each { |model| model.create!(id: 1, email: 'ann@example.com', password: 'secret') } }
+    test.teardown do
+      [User, Admin].each(&:delete_all)
+      %i[user admin clerk].each { |scope| Holdfast::Logins.end_all_devices(1, scope:) }
+    end
+  end
+end
+
+class LoginsTest < ActionDispatch::IntegrationTest
+  include Accounts
+  include Devise::Test::IntegrationHelpers
+  self.app = Shop
+
+  def log_in(scope, browser = self, **more)
+    browser.post "/#{scope}s/sign_in", params: { scope => { email: 'ann@example.com', password: 'secret', **more } }
+  end
+
+  def users(browser = self)
+    browser.get '/'
+    browser.response.parsed_body
+  end
+
+  def devices(scope)
+    post '/devices', params: { scope: }
+    response.parsed_body
+  end
+
+  def another_browser(cookies = {})
+    ActionDispatch::Integration::Session.new(Shop).tap do |browser|
+      cookies.to_hash.each { |name, value| browser.cookies[name] = value }
+    end
+  end
+
+  test "Devise's helper logs in without a server" do
+    sign_in User.first
+    assert_equal [1, nil, nil], users
+    assert_equal 1, devices(:user).size
+  end
+
+  test 'scopes with the same ID keep their devices apart, also in one session' do
+    %i[user admin].each { |scope| log_in scope }
+    post '/clerk'
+    assert_equal 3, %i[user admin clerk].flat_map { |scope| devices(scope) }.size
+    assert_equal 1, Holdfast::Logins.end_all_devices(Admin.first)
+    2.times { assert_equal [1, nil, 1], users }
+  end
+
+  test "Devise's logout ends the copies of all its scopes" do
+    %i[user admin].each { |scope| log_in scope }
+    copy = another_browser(cookies)
+    assert_equal [1, 1, nil], users(copy)
+    delete '/users/sign_out'
+    assert_equal [nil, nil, nil], users(copy)
+  end
+
+  test 'removing a login from the session is a final logout' do
+    %w[/reset /forget].each do |path|
+      post '/clerk'
+      copy = another_browser(cookies)
+      post path
+      assert_equal [nil, nil, nil], users(copy)
+    end
+  end
+
+  test 'a reset of the session keeps a remembered device' do
+    post '/remember_first'
+    post '/reset'
+    assert_equal [1, nil, nil], users
+    assert_equal 1, devices(:user).size
+  end
+
+  test 'logging out and in again does not outlive a deletion' do
+    log_in :user
+    post '/again'
+    assert_equal [nil, nil, nil], users
+  end
+
+  test "Devise's form for a new password keeps only this device" do
+    log_in :user, another_browser
+    log_in :user
+    before = devices(:user)
+    put '/users', params: { user: { current_password: 'secret', password: 'another' } }
+    assert_equal [1, nil, nil], users
+    assert_equal [2, 1], [before.size, (devices(:user) - before).size]
+    assert_equal 1, devices(:user).size
+  end
+
+  test 'a new password outside a request ends all records' do
+    log_in :user
+    User.first.update!(password: 'another')
+    assert_equal 0, Holdfast::Logins.end_all_devices(User.first)
+  end
+
+  test 'a request that uses no session gets no cookie' do
+    log_in :user
+    post '/plain'
+    assert_nil response.headers['Set-Cookie'].presence
+  end
+
+  test 'a forged request ends no login' do
+    log_in :user
+    PagesController.allow_forgery_protection = true
+    post '/plain'
+    assert_equal [1, nil, nil], users
+  ensure
+    PagesController.allow_forgery_protection = false
+  end
+
+  test 'an error that the application rescues logs nobody out' do
+    log_in :user, remember_me: '1'
+    store = Holdfast::Logins.settings.instance_variable_get(:@store)
+    store.stub(:check, ->(_) { raise Holdfast::Logins::ServerError }) { assert_equal [nil], users }
+    assert_nil response.headers['Set-Cookie'].presence
+    assert_equal [1, nil, nil], users
+  end
+end
+
+class ControllerTest < ActionController::TestCase
+  include Accounts
+  include Devise::Test::ControllerHelpers
+  tests PagesController
+  setup { @routes = Shop.routes }
+
+  test "Devise's helper and a prepared session log in without a server" do
+    sign_in User.first
+    get :show, session: { clerk_id: 1 }
+    assert_equal [1, nil, 1], JSON.parse(response.body)
+  end
+end
+
+class SettingsTest < ActiveSupport::TestCase
+  test 'a wrong setting is named, without the token' do
+    wrong = { url: [nil, '', 'redis://:TOKEN@ho st', 'http://:TOKEN@host'], prefix: [nil, ''], limit: [0, '2'],
+              lifetime: [0, '1h'], session_keys: [:user_id], client: ['redis'], lifetme: [1] }
+    wrong.each do |name, values|
+      values.each do |value|
+        config = ActiveSupport::OrderedOptions.new.update(url: 'redis://127.0.0.1', prefix: 'shop:', name => value)
+        error = assert_raises(Holdfast::Logins::ConfigurationError) { Holdfast::Logins::Settings.new(config) }
+        assert_match(/#{name}/i, error.message)
+        assert_no_match(/:TOKEN@h/, error.full_message)
+      end
+    end
+  end
+end

@@ -1,0 +1,44 @@
+# frozen_string_literal: true
+
+require 'devise/orm/active_record'
+Devise.stretches = 1
+
+class User < ActiveRecord::Base
+  devise :database_authenticatable, :registerable, :rememberable
+end
+
+class Admin < ActiveRecord::Base
+  devise :database_authenticatable
+end
+
+class ApplicationController < ActionController::Base; end
+
+class PagesController < ApplicationController
+  include Devise::Controllers::Rememberable
+  protect_from_forgery with: :null_session
+
+  rescue_from(Holdfast::Logins::ServerError) { render json: [current_user&.id], status: :service_unavailable }
+
+  def show = render(json: [current_user&.id, current_admin&.id, session[:clerk_id]])
+  def plain = head(:ok)
+  def devices = render(json: holdfast_logins(params[:scope]).devices.map(&:id))
+  def reset = reset_session
+  def forget = session.delete(:clerk_id)
+
+  def remember_first
+    remember_me(User.first)
+    sign_in(User.first)
+  end
+
+  def again
+    user = current_user
+    Holdfast::Logins.end_all_devices(user)
+    sign_out(:user)
+    sign_in(user)
+  end
+
+  def clerk
+    session[:clerk_id] = 1
+    holdfast_logins(:clerk).start
+  end
+end

@@ -1,0 +1,8 @@
+# frozen_string_literal: true
+
+Shop.routes.draw do
+  devise_for :users
+  devise_for :admins
+  root 'pages#show'
+  %w[plain devices reset forget remember_first again clerk].each { |name| post "/#{name}" => "pages##{name}" }
+end
