@@ -1,0 +1,29 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Holdfast\Logins;
+
+use DateTimeImmutable;
+
+/** One of a user's logins. Its label, agent and address can be empty, and a page must escape them. */
+final class Device
+{
+    /**
+     * @param string $id is no credential, so a page may show it
+     * @param 'device'|'impersonation'|'transition' $kind `transition` stands for all logins from before the package
+     * @param string $label such as `Firefox on Windows`
+     * @param string $agent the `User-Agent` header of the login
+     */
+    public function __construct(
+        public readonly string $id,
+        public readonly string $kind,
+        public readonly string $label,
+        public readonly string $agent,
+        public readonly string $address,
+        public readonly DateTimeImmutable $createdAt,
+        public readonly DateTimeImmutable $lastUsedAt,
+        public readonly bool $isCurrent,
+    ) {
+    }
+}

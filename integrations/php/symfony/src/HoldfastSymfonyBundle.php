@@ -1,0 +1,87 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Holdfast\Symfony;
+
+use Symfony\Component\Config\Definition\Configurator\DefinitionConfigurator;
+use Symfony\Component\DependencyInjection\Compiler\CompilerPassInterface;
+use Symfony\Component\DependencyInjection\Compiler\ServiceLocatorTagPass;
+use Symfony\Component\DependencyInjection\ContainerBuilder;
+use Symfony\Component\DependencyInjection\Exception\LogicException;
+use Symfony\Component\DependencyInjection\Loader\Configurator\ContainerConfigurator;
+use Symfony\Component\DependencyInjection\Reference;
+use Symfony\Component\HttpKernel\Bundle\AbstractBundle;
+
+use function Symfony\Component\DependencyInjection\Loader\Configurator\service;
+
+final class HoldfastSymfonyBundle extends AbstractBundle implements CompilerPassInterface
+{
+    protected string $extensionAlias = 'holdfast';
+
+    public function configure(DefinitionConfigurator $definition): void
+    {
+        // Nothing is required here, because Flex compiles the container before the user can configure the bundle.
+        $options = $definition->rootNode()->children();
+        $options->scalarNode('url')->defaultNull()->info("The proxy's URL, or memory://.");
+        $options->scalarNode('prefix')->defaultNull()->info('Begins the keys of this application, and of no other.');
+        $options->scalarNode('test_url')->defaultValue('memory://')->info('Replaces the URL while tests run.');
+        $options->scalarNode('limit')->defaultNull()->info('How many devices a user may have.');
+        $options->scalarNode('lifetime')->defaultNull()->info('The seconds after which even a login in use ends.');
+        $options->integerNode('ttl')->min(1)->defaultNull()->info('The seconds for which an idle session lasts.');
+        $options->booleanNode('logins')->defaultTrue()->info('With false, no login is recorded or checked.');
+        $sessions = $options->arrayNode('sessions')->addDefaultsIfNotSet()->children();
+        $sessions->scalarNode('url')->defaultNull()->info('A separate URL for the handler holdfast.sessions.');
+        $sessions->scalarNode('prefix')->defaultValue('sf_s')->info('Begins the keys of sessions.');
+    }
+
+    /** @param array<string, mixed> $config */
+    public function loadExtension(array $config, ContainerConfigurator $container, ContainerBuilder $builder): void
+    {
+        $services = $container->services();
+        $services->set(Connections::class)->args([$config, '%kernel.environment%', service('logger')]);
+        $services->set('holdfast.sessions', SessionHandler::class)
+            ->args([service(Connections::class), $config['sessions']['prefix'], $config['ttl']]);
+        $services->set(Logins::class)->args([
+            service(Connections::class),
+            null,
+            service('security.helper')->nullOnInvalid(),
+            service('security.untracked_token_storage')->nullOnInvalid(),
+            service('request_stack'),
+            service('logger'),
+            $config['ttl'],
+        ])->tag('kernel.reset', ['method' => 'reset']);
+        $services->set(TransitionCommand::class)
+            ->args([service(Connections::class), service(Logins::class)])
+            ->tag('console.command');
+        if ($config['logins']) {
+            $services->set(LoginsSubscriber::class)->args([service(Logins::class)])->tag('kernel.event_subscriber');
+        }
+    }
+
+    public function build(ContainerBuilder $container): void
+    {
+        $container->addCompilerPass($this);
+    }
+
+    /** Hands the firewalls' settings to `Logins`. */
+    public function process(ContainerBuilder $container): void
+    {
+        $names = $container->hasParameter('security.firewalls') ? $container->getParameter('security.firewalls') : [];
+        $firewalls = [];
+        foreach ($names as $name) {
+            $id = "security.firewall.map.config.$name";
+            $arguments = $container->getDefinition($id)->getArguments();
+            // These arguments of FirewallConfig are `securityEnabled` and `stateless`.
+            if (($arguments['index_3'] ?? true) && !($arguments['index_4'] ?? false)) {
+                $firewalls[$name] = new Reference($id);
+            }
+        }
+        if ($firewalls === [] && $container->hasDefinition(LoginsSubscriber::class)) {
+            throw new LogicException('Holdfast: no firewall keeps logins in the session, so none is protected. '
+                . 'Configure one in security.yaml, or set holdfast.logins to false.');
+        }
+        $locator = ServiceLocatorTagPass::register($container, $firewalls);
+        $container->getDefinition(Logins::class)->replaceArgument(1, $locator);
+    }
+}

@@ -1,0 +1,108 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Holdfast\Symfony;
+
+use Symfony\Component\EventDispatcher\EventSubscriberInterface;
+use Symfony\Component\HttpKernel\Event\RequestEvent;
+use Symfony\Component\HttpKernel\Event\ResponseEvent;
+use Symfony\Component\HttpKernel\KernelEvents;
+use Symfony\Component\Security\Core\Authentication\Token\RememberMeToken;
+use Symfony\Component\Security\Http\Authenticator\AccessTokenAuthenticator;
+use Symfony\Component\Security\Http\Authenticator\Debug\TraceableAuthenticator;
+use Symfony\Component\Security\Http\Authenticator\InteractiveAuthenticatorInterface;
+use Symfony\Component\Security\Http\Event\AuthenticationTokenCreatedEvent;
+use Symfony\Component\Security\Http\Event\CheckPassportEvent;
+use Symfony\Component\Security\Http\Event\LoginSuccessEvent;
+use Symfony\Component\Security\Http\Event\LogoutEvent;
+use WeakMap;
+
+/** @internal */
+final class LoginsSubscriber implements EventSubscriberInterface
+{
+    /** @var WeakMap<object, 'credentials'|'cookie'> what each passport proves. Those of Security::login() are absent. */
+    private WeakMap $passports;
+
+    public function __construct(private readonly Logins $logins)
+    {
+        $this->passports = new WeakMap();
+    }
+
+    public static function getSubscribedEvents(): array
+    {
+        return [
+            // Just before the firewall, which has no event for a token from the session.
+            KernelEvents::REQUEST => ['onRequest', 9],
+            CheckPassportEvent::class => 'onCheckPassport',
+            // Before a bundle for two factors wraps the token.
+            AuthenticationTokenCreatedEvent::class => ['onTokenCreated', 512],
+            // After the "remember me" cookie has been made.
+            LoginSuccessEvent::class => ['onLogin', -128],
+            // Before the session is deleted, so that a failed logout can be repeated.
+            LogoutEvent::class => ['onLogout', 512],
+            // Before the firewall saves its token.
+            KernelEvents::RESPONSE => ['onResponse', 1],
+        ];
+    }
+
+    public function onRequest(RequestEvent $event): void
+    {
+        if ($event->isMainRequest()) {
+            $this->logins->reset();
+            $this->logins->ifProtected()?->open();
+        }
+    }
+
+    public function onCheckPassport(CheckPassportEvent $event): void
+    {
+        $this->passports[$event->getPassport()] = 'credentials';
+    }
+
+    public function onTokenCreated(AuthenticationTokenCreatedEvent $event): void
+    {
+        $token = $event->getAuthenticatedToken();
+        if ($token instanceof RememberMeToken) {
+            $this->passports[$event->getPassport()] = 'cookie';
+            $this->logins->ifProtected($token->getFirewallName())?->recall($token->getUserIdentifier());
+        }
+    }
+
+    public function onLogin(LoginSuccessEvent $event): void
+    {
+        $logins = $this->logins->ifProtected($event->getFirewallName());
+        $proof = $this->passports[$event->getPassport()] ?? null;
+        if ($proof === 'credentials' && self::isStateless($event)) {
+            $logins?->ignoreToken();
+        } elseif ($proof !== 'cookie') {
+            $logins?->loggedIn($event->getAuthenticatedToken(), $proof === 'credentials');
+        }
+    }
+
+    public function onLogout(): void
+    {
+        $this->logins->ifProtected()?->loggedOut();
+    }
+
+    public function onResponse(ResponseEvent $event): void
+    {
+        foreach ($event->isMainRequest() ? $this->logins->inUse() : [] as $logins) {
+            $logins->settle($event->getResponse());
+        }
+    }
+
+    /** Whether the client sends its credentials with each request, as with an API token or HTTP Basic. */
+    private static function isStateless(LoginSuccessEvent $event): bool
+    {
+        $authenticator = $event->getAuthenticator();
+        if ($authenticator instanceof TraceableAuthenticator) {
+            $authenticator = $authenticator->getAuthenticator();
+        }
+        if ($authenticator instanceof InteractiveAuthenticatorInterface && $authenticator->isInteractive()) {
+            return false;
+        }
+        $hasHeader = $event->getRequest()->headers->has('Authorization');
+
+        return $event->getResponse() === null && ($hasHeader || $authenticator instanceof AccessTokenAuthenticator);
+    }
+}
