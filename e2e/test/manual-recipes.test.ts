@@ -30,8 +30,8 @@ describe('the recipes', () => {
     used.push(...aspNetBlocks, ...oauth2ProxyBlocks);
     used.push(...railsBlocks);
     used.push(...Object.values(packages).flatMap(({ files }) => Object.values(files).flat()));
-    // Symfony and Laravel write these blocks to further files.
-    used.push('symfony-front', 'symfony-handler', 'laravel-boot', 'laravel-register', 'laravel-database');
+    // Laravel writes this block to a further file.
+    used.push('laravel-database');
     assert.deepEqual(
       [...blockNames].filter((name) => !used.includes(name)),
       [],

@@ -9,7 +9,7 @@ import { cache } from './install.ts';
 
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 
-export interface DebianSuite {
+interface DebianSuite {
   /** Holds `usr`, with the packages and all that they depend on, down to the C library. */
   readonly root: string;
   /** Is quick the second time. Resolves to a reason if this machine has no source of Debian's packages. @throws if a download fails */

@@ -32,7 +32,7 @@ export const java = ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xm
 const debian = {
   hosts: 'haproxy iproute2 nftables systemd',
   java: 'default-jdk-headless maven',
-  php: 'mediawiki php-cgi php-cli php-laravel-framework php-predis php-redis php-sqlite3 php-symfony-framework-bundle php-symfony-security-bundle php-symfony-yaml',
+  php: 'mediawiki php-cgi php-cli php-predis php-redis php-sqlite3',
   rails: 'ruby-rack-attack ruby-railties ruby-redis-actionpack ruby-redis-rack ruby-webrick',
   sidekiq: 'ruby-sidekiq',
 };

@@ -1,7 +1,8 @@
 /** Applications that know nothing of Holdfast, and how each is started from its recipe. */
-import { appendFile, copyFile, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { expressProgram } from '../logins/frameworks/express.ts';
+import { phpApplication, prepareWithoutLogins } from '../logins/frameworks/php.ts';
 import { pythonShop } from '../logins/frameworks/python.ts';
 import { railsLibrary, railsProgram } from '../logins/frameworks/rails.ts';
 import { Program } from '../program.ts';
@@ -188,27 +189,20 @@ export const stacks = {
   Predis: { ...php('predis'), routes: ['sentinel'] },
   Symfony: {
     blocks: ['symfony'],
-    file: 'framework.yaml',
+    file: 'holdfast.yaml',
     routes: ['defaults'],
-    async prepare(directory, route) {
-      for (const name of ['front', 'handler'])
-        await writeFile(join(directory, `${name}.php`), `<?php\n${recipe([`symfony-${name}`], route)}`);
-    },
-    command: phpServer('symfony.php'),
+    prepare: (directory) => prepareWithoutLogins('symfony', directory),
+    command: (port) => phpApplication('symfony', port),
   },
   Laravel: {
     blocks: ['laravel'],
     file: '.env',
     routes: ['defaults'],
     async prepare(directory, route) {
-      for (const name of ['register', 'boot'])
-        await writeFile(join(directory, `${name}.php`), `<?php\n${recipe([`laravel-${name}`], route)}`);
-      await cp(join(programs, 'laravel/config'), join(directory, 'config'), { recursive: true });
-      const redis = recipe(['laravel-database'], route);
-      if (redis !== '') await writeFile(join(directory, 'config/database.php'), `<?php\nreturn [${redis}];`);
-      await mkdir(join(directory, 'bootstrap/cache'), { recursive: true });
+      await writeFile(join(directory, 'redis.txt'), recipe(['laravel-database'], route));
+      await prepareWithoutLogins('laravel', directory);
     },
-    command: phpServer('laravel/index.php'),
+    command: (port) => phpApplication('laravel', port),
     hasLock: true,
     hasCounter: true,
   },

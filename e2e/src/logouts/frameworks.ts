@@ -1,13 +1,14 @@
 /** Applications with real logins, and the parts of the manual that each follows. */
 
 import { existsSync } from 'node:fs';
-import { appendFile, copyFile, cp, mkdir, rm, symlink } from 'node:fs/promises';
+import { appendFile, copyFile, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cache, java, programs as otherPrograms, PATH } from '../applications/install.ts';
+import { cache, java, PATH } from '../applications/install.ts';
 import { installMediaWiki, mediaWikiRoot, mediaWikiSite } from '../applications/mediawiki.ts';
 import { phpServer, rackup, railsServer } from '../applications/stacks.ts';
 import { expressProgram } from '../logins/frameworks/express.ts';
+import { phpApplication, prepareWithoutLogins } from '../logins/frameworks/php.ts';
 import { pythonShop } from '../logins/frameworks/python.ts';
 import { Program } from '../program.ts';
 import type { Framework } from './framework.ts';
@@ -127,36 +128,33 @@ export const frameworks = {
     checkOtherKeys: checkLocksAndCache,
   },
   Laravel: {
-    needs: ['php'],
+    needs: [],
     policy: 'laravel-policy',
-    files: {
-      '.env': ['laravel', 'laravel-logouts'],
-      'store.txt': ['laravel-store'],
-      'register.php': ['laravel-register'],
-      'boot.php': ['laravel-boot'],
-    },
+    files: { '.env': ['laravel', 'laravel-logouts'], 'store.txt': ['laravel-store'] },
     users: {
-      files: { 'users.php': ['laravel-users'], 'boot.php': ['laravel-users-boot'] },
+      files: {
+        'users.php': ['laravel-users'],
+        'register.php': ['laravel-register'],
+        'boot.php': ['laravel-boot', 'laravel-users-boot'],
+      },
       limit: { 'key(), $user)': "key(), $user, 'LIMIT', 2)" },
     },
-    async prepare(directory) {
-      await cp(join(otherPrograms, 'laravel/config'), join(directory, 'config'), { recursive: true });
-      await mkdir(join(directory, 'bootstrap/cache'), { recursive: true });
-    },
-    command: phpServer(program('laravel.php')),
+    prepare: (directory) => prepareWithoutLogins('laravel', directory),
+    command: (port) => phpApplication('laravel', port),
     loses: everyRace,
     checkOtherKeys: checkLocksAndCache,
   },
   Symfony: {
-    needs: ['php'],
+    needs: [],
     policy: 'symfony-policy',
-    files: { 'framework.yaml': ['symfony'], 'handler.php': ['symfony-handler'], 'front.php': ['symfony-front'] },
+    files: { 'holdfast.yaml': ['symfony'] },
     users: {
-      files: { 'users.php': ['symfony-users'] },
+      files: { 'users.php': ['symfony-users'], 'handler.php': ['symfony-handler'], 'front.php': ['symfony-front'] },
       replacements: { 'App\\CheckedSessionHandler': 'App\\UserSessionHandler' },
       limit: { 'session_id(), $user)': "session_id(), $user, 'LIMIT', 2)" },
     },
-    command: phpServer(program('symfony.php')),
+    prepare: (directory) => prepareWithoutLogins('symfony', directory),
+    command: (port) => phpApplication('symfony', port),
     loses: ['slow write', 'old ID', 'busy'],
   },
   phpredis: php('phpredis-policy', 'phpredis'),

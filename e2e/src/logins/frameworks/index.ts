@@ -2,7 +2,9 @@ import type { Framework } from '../framework.ts';
 import { djangoVariants } from './django.ts';
 import { expressVariants } from './express.ts';
 import { flaskVariants } from './flask.ts';
+import { laravelVariants } from './laravel.ts';
 import { railsVariants } from './rails.ts';
+import { symfonyVariants } from './symfony.ts';
 
 /** By the names that `--only` takes. */
 export const frameworks: Readonly<Record<string, Framework>> = {
@@ -10,4 +12,6 @@ export const frameworks: Readonly<Record<string, Framework>> = {
   ...djangoVariants,
   ...flaskVariants,
   ...railsVariants,
+  ...laravelVariants,
+  ...symfonyVariants,
 };

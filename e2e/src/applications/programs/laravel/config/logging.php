@@ -1,2 +1,0 @@
-<?php
-return ['default' => 'errors', 'channels' => ['errors' => ['driver' => 'errorlog']]];

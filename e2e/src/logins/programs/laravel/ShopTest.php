@@ -1,0 +1,122 @@
+<?php
+// An application's own tests. They run on the stand-in, unless HOLDFAST_TEST_URL names a server.
+require_once 'Illuminate/autoload.php';
+
+use Holdfast\Laravel\Logins;
+use Illuminate\Auth\Events\PasswordReset;
+use Illuminate\Support\Facades\{Auth, Route};
+use Illuminate\Testing\TestResponse;
+
+class ShopTest extends Illuminate\Foundation\Testing\TestCase
+{
+    /** For each browser, its cookies. */
+    private array $jars = [];
+
+    public function createApplication()
+    {
+        $app = require __DIR__ . '/app.php';
+        $app->make(Illuminate\Contracts\Console\Kernel::class)->bootstrap();
+        config(['holdfast.prefix' => uniqid('shop') . ':']);
+        User::open(1, 'ann');
+        Admin::open(1, 'root');
+        return $app;
+    }
+
+    /** A request that shares no guard, session or queued cookie with the previous one. */
+    private function visit(string $browser, string $path, array $server = []): TestResponse
+    {
+        Auth::forgetGuards();
+        Auth::shouldUse('web');
+        session()->flush();
+        app('cookie')->flushQueuedCookies();
+        $response = $this->call('GET', $path, cookies: $this->jars[$browser] ?? [], server: $server);
+        foreach ($response->headers->getCookies() as $cookie) {
+            $this->jars[$browser][$cookie->getName()] = $cookie->getValue();
+            if ($cookie->isCleared()) unset($this->jars[$browser][$cookie->getName()]);
+        }
+        return $response;
+    }
+
+    private function usersOf(string $browser): array
+    {
+        return [$this->visit($browser, '/')->assertOk()['user'], $this->visit($browser, '/?guard=admin')->assertOk()['user']];
+    }
+
+    public function testActingAs(): void
+    {
+        if (env('HOLDFAST_TEST_URL')) $this->markTestSkipped('It needs the stand-in.');
+        $this->actingAs(User::find(1))->get('/devices')->assertOk()->assertSee('this device');
+        $this->post('/devices')->assertRedirect();
+        $this->assertAuthenticated();
+    }
+
+    public function testLoginAndLogout(): void
+    {
+        $this->get('/login/ann?password=secret&remember=1')->assertOk();
+        $this->assertAuthenticated('web');
+        $this->get('/logout')->assertOk();
+        $this->assertGuest('web');
+    }
+
+    public function testTwoGuardsWithTheSameId(): void
+    {
+        config(['holdfast.limit' => 2]);
+        foreach (['desk', 'laptop'] as $browser) {
+            $this->visit($browser, '/login/ann?password=secret&remember=1')->assertOk();
+            $this->visit($browser, '/login/root?password=secret&remember=1&guard=admin')->assertOk();
+        }
+        $this->assertSame([['ann', 'root'], ['ann', 'root']], [$this->usersOf('desk'), $this->usersOf('laptop')]);
+        [$own, $foreign] = array_map(fn ($guard) => $this->visit('desk', "/list?guard=$guard")->assertJsonCount(2)->json('*.id'), ['web', 'admin']);
+        $this->assertSame([], array_intersect($own, $foreign));
+        foreach ($foreign as $id) $this->visit('desk', "/end/$id")->assertOk();
+        $this->visit('desk', '/others')->assertOk();
+        $this->assertSame([['ann', 'root'], [null, 'root']], [$this->usersOf('desk'), $this->usersOf('laptop')]);
+        event(new PasswordReset(Admin::find(1)));
+        $this->assertSame([['ann', null], [null, null]], [$this->usersOf('desk'), $this->usersOf('laptop')]);
+    }
+
+    public function testOneGuardsPasswordDoesNotConfirmAnother(): void
+    {
+        $this->visit('desk', '/login/ann?password=secret');
+        $this->visit('desk', '/age');
+        $this->visit('desk', '/login/root?password=secret&guard=admin');
+        $this->visit('desk', '/confirm?guard=admin')->assertOk();
+        $this->visit('desk', '/others')->assertForbidden();
+    }
+
+    public function testBasicAuthenticationIsNoDevice(): void
+    {
+        config(['holdfast.limit' => 1]);
+        $this->visit('laptop', '/login/ann?password=secret');
+        foreach (['script', 'script', 'another'] as $client) {
+            $this->visit($client, '/basic', ['PHP_AUTH_USER' => 'ann', 'PHP_AUTH_PW' => 'secret'])->assertJson(['user' => 'ann']);
+        }
+        $this->visit('laptop', '/list')->assertJsonCount(1);
+        // The stand-in admits every login without a secret.
+        if (env('HOLDFAST_TEST_URL')) $this->visit('script', '/basic')->assertUnauthorized();
+    }
+
+    public function testGuardThatIsNotProtected(): void
+    {
+        Auth::extend('own', fn ($app, $name, $config) => $app['auth']->createSessionDriver($name, $config));
+        config(['auth.guards.admin.driver' => 'own']);
+        $this->assertStringContainsString('holdfast.guards', $this->visit('desk', '/login/root?password=secret&guard=admin')['error']);
+        config(['holdfast.guards' => ['web', 'admin']]);
+        $this->visit('desk', '/login/root?password=secret&guard=admin')->assertOk();
+        $this->visit('desk', '/list?guard=admin')->assertJsonCount(1);
+    }
+
+    public function testSessionMiddlewareThatIsNotProtected(): void
+    {
+        $this->app->instance('own', new Illuminate\Session\Middleware\StartSession(app('session')));
+        Route::get('/with/own/middleware', fn () => Auth::loginUsingId(1))->middleware('own');
+        $this->assertStringContainsString('Let it extend', $this->visit('desk', '/with/own/middleware')['error']);
+    }
+
+    public function testWrongLimit(): void
+    {
+        config(['holdfast.limit' => 'two']);
+        $this->expectExceptionMessage('the limit must be a positive whole number, not "two"');
+        Logins::endAll(1);
+    }
+}

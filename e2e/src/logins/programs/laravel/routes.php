@@ -1,0 +1,94 @@
+<?php
+// The routes of ../../README.md. With `?guard=admin`, they use the second guard.
+use Holdfast\Laravel\Logins;
+use Illuminate\Support\Facades\{Auth, Cache, Route};
+
+Route::get('/register/{name}', fn (string $name) => ['id' => User::open(random_int(1, 2 ** 48), $name)->id]);
+Route::get('/count/{name}', fn (string $name) => (string) Cache::increment($name));
+Route::get('/lock', fn () => Cache::lock(getenv('HELD_URL'), 10)->block(60, fn () => file_get_contents(getenv('HELD_URL'))));
+
+Route::middleware('web')->group(function () {
+    if (file_exists('devices.php')) require getcwd() . '/devices.php';
+    Route::get('/confirm-password', fn () => 'Confirm your password')->name('password.confirm');
+    Route::get('/basic', fn () => ['user' => Auth::user()->name])->middleware('auth.basic:web,name');
+    Route::get('/token', fn () => ['user' => Auth::onceUsingId(User::named(request()->bearerToken())->id)->name]);
+
+    Route::get('/{action?}/{word?}', function (string $action = '', string $word = '') {
+        Auth::shouldUse(request('guard', 'web'));
+        $user = $action === 'keep' ? null : Auth::user();
+        $page = ['user' => $user?->name, 'cart' => session('cart'), 'values' => [session('cart')], 'message' => session('message')];
+        if (request('gate')) file_get_contents(request('gate'));
+        abort_if($user === null && in_array($action, ['again', 'password', 'impersonate', 'return', 'age', 'confirm']), 401);
+        switch ($action) {
+            case 'login':
+                if (!request()->has('password')) User::open($word, $word);
+                abort_unless(Auth::attempt(['name' => $word, 'password' => request('password', 'secret')], request()->boolean('remember')), 401);
+                break;
+            case 'logout':
+                Auth::logout();
+                session()->invalidate();
+                if ($word) session()->flash('message', $word);
+                break;
+            case 'keep':
+                session(['cart' => $word]);
+                break;
+            case 'renew':
+                session()->regenerate(true);
+                break;
+            case 'again':
+                Auth::login($user);
+                break;
+            case 'start':
+                session([Auth::getName() => User::named($word)->id]);
+                Logins::start();
+                break;
+            case 'first-factor':
+                session(['awaited' => User::named($word)->id]);
+                break;
+            case 'second-factor':
+                Auth::loginUsingId(session()->pull('awaited'));
+                break;
+            case 'password':
+                $user->update(['password' => bcrypt($word)]);
+                // Laravel's manual has both ways. The new login replaces a "remember me" cookie that depends on the password.
+                env('LOGS_OUT_OTHERS') ? Auth::logoutOtherDevices($word) : Auth::login($user, request()->hasCookie(Auth::getRecallerName()));
+                break;
+            case 'impersonate':
+                session(['administrator' => $user->id]);
+                Auth::login(User::named($word));
+                break;
+            case 'return':
+                Auth::loginUsingId(session()->pull('administrator'));
+                break;
+            case 'odd-user':
+                Auth::login(new Illuminate\Auth\GenericUser(['id' => ['odd'], 'name' => 'odd']));
+                break;
+            case 'list':
+                return array_map(fn ($device) => (array) $device + [
+                    'createdMs' => $device->createdAt->getTimestamp() * 1000,
+                    'lastUsedMs' => $device->lastUsedAt->getTimestamp() * 1000,
+                ], Logins::devices());
+            case 'end':
+                Logins::end($word);
+                break;
+            case 'others':
+                file_exists('users.php') ? App\SessionUsers::logOutOtherDevices() : Logins::endOthers();
+                break;
+            case 'end-all':
+                Logins::endAll($word);
+                break;
+            case 'age':
+                session()->decrement('holdfast_web.authenticatedAt', 660);
+                break;
+            case 'confirm':
+                session()->passwordConfirmed();
+                break;
+            case 'reuse':
+                $use = fn () => Cache::lock($word, 10)->get(fn () => Cache::put($word, 1, 60) && Cache::pull($word));
+                return json_encode($use() && $use());
+        }
+        // As the middleware auth:sanctum does.
+        Auth::shouldUse('sanctum');
+        return $page;
+    });
+});

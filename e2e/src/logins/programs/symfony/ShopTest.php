@@ -1,0 +1,66 @@
+<?php
+// An application's own tests, with a kernel in debug mode. They run on the stand-in, unless holdfast.test_url names a server.
+require_once 'Symfony/Component/BrowserKit/autoload.php';
+require_once __DIR__ . '/kernel.php';
+
+use Symfony\Bundle\FrameworkBundle\KernelBrowser;
+
+class ShopTest extends Symfony\Bundle\FrameworkBundle\Test\WebTestCase
+{
+    private function browser(): KernelBrowser
+    {
+        self::ensureKernelShutdown();
+        return self::createClient();
+    }
+
+    private function visit(KernelBrowser $browser, string $path): mixed
+    {
+        $browser->request('GET', $path);
+        $this->assertSame(200, $browser->getResponse()->getStatusCode(), $browser->getResponse()->getContent());
+        return json_decode($browser->getResponse()->getContent(), true);
+    }
+
+    public function testLoginUser(): void
+    {
+        if (getenv('HOLDFAST_TEST_URL')) $this->markTestSkipped('It needs the stand-in.');
+        $browser = $this->browser()->loginUser(new User('ann', 'secret'));
+        $this->visit($browser, '/devices');
+        $browser->submitForm('Log out all other devices');
+        $this->assertResponseRedirects('/devices');
+        $this->assertSame('ann', $this->visit($browser, '/')['user']);
+    }
+
+    public function testLoginAndLogout(): void
+    {
+        $browser = $this->browser();
+        $this->visit($browser, '/login/bob?_username=bob&_password=secret&_remember_me=1');
+        $this->assertSame('bob', $this->visit($browser, '/')['user']);
+        $this->visit($browser, '/logout');
+        $this->assertNull($this->visit($browser, '/')['user']);
+    }
+
+    public function testPageWithoutUserStaysCacheable(): void
+    {
+        $browser = $this->browser();
+        $this->visit($browser, '/login/cy?_username=cy&_password=secret');
+        $this->visit($browser, '/plain');
+        $this->assertFalse($browser->getResponse()->headers->hasCacheControlDirective('must-revalidate'));
+        $this->visit($browser, '/');
+        $this->assertTrue($browser->getResponse()->headers->hasCacheControlDirective('must-revalidate'));
+    }
+
+    public function testTwoFirewallsWithTheSameUser(): void
+    {
+        if (!getenv('HOLDFAST_TEST_URL')) $this->markTestSkipped('The stand-in forgets its records when the kernel reboots.');
+        [$desk, $laptop] = $browsers = [$this->browser(), $this->browser()];
+        foreach ($browsers as $browser) {
+            foreach (['/login/dee', '/admin/login'] as $path) $this->visit($browser, "$path?_username=dee&_password=secret");
+        }
+        [$own, $foreign] = array_map(fn ($path) => array_column($this->visit($desk, $path), 'id'), ['/list', '/admin/list']);
+        $this->assertSame([2, 2, []], [count($own), count($foreign), array_intersect($own, $foreign)]);
+        foreach ($foreign as $id) $this->visit($desk, "/end/$id");
+        $this->visit($desk, '/others');
+        $usersOf = fn ($browser) => [$this->visit($browser, '/')['user'], $this->visit($browser, '/admin/page')['user']];
+        $this->assertSame([['dee', 'dee'], [null, 'dee']], [$usersOf($desk), $usersOf($laptop)]);
+    }
+}

@@ -1,0 +1,152 @@
+<?php
+// A Symfony application in the working directory, which has the manual's files. It has the routes of ../../README.md, and the bundle if
+// Composer has installed it in `vendor`.
+foreach (['FrameworkBundle', 'SecurityBundle', 'TwigBundle'] as $bundle) require_once "Symfony/Bundle/$bundle/autoload.php";
+foreach (['Console', 'Security/Csrf', 'Yaml'] as $component) require_once "Symfony/Component/$component/autoload.php";
+if (getenv('REDIS_CLIENT') === 'predis') require_once 'Predis/autoload.php';
+// The last three are 0.9.0's recipe.
+foreach (['vendor/autoload', 'devices', 'handler', 'users', 'front'] as $name) if (file_exists("$name.php")) require_once getcwd() . "/$name.php";
+if (!class_exists(Composer\InstalledVersions::class)) require 'Composer/InstalledVersions.php';
+require_once __DIR__ . '/security.php';
+
+use Holdfast\Symfony\{HoldfastSymfonyBundle, Logins};
+use Symfony\Bundle\SecurityBundle\Security;
+use Symfony\Component\DependencyInjection\Loader\Configurator\ContainerConfigurator;
+use Symfony\Component\HttpFoundation\{JsonResponse, Request};
+use Symfony\Component\HttpKernel\Exception\HttpException;
+use Symfony\Component\Routing\Loader\Configurator\RoutingConfigurator;
+use Symfony\Component\Security\Core\Authentication\Token\Storage\TokenStorageInterface;
+use Symfony\Component\Security\Core\Authentication\Token\UsernamePasswordToken;
+use Symfony\Component\Security\Http\Authenticator\Passport\Badge\RememberMeBadge;
+
+class Kernel extends Symfony\Component\HttpKernel\Kernel
+{
+    use Symfony\Bundle\FrameworkBundle\Kernel\MicroKernelTrait;
+
+    public function getProjectDir(): string
+    {
+        return getcwd();
+    }
+
+    public function registerBundles(): iterable
+    {
+        yield new Symfony\Bundle\FrameworkBundle\FrameworkBundle();
+        yield new Symfony\Bundle\SecurityBundle\SecurityBundle();
+        yield new Symfony\Bundle\TwigBundle\TwigBundle();
+        if (is_dir('vendor')) yield new HoldfastSymfonyBundle();
+    }
+
+    protected function configureContainer(ContainerConfigurator $container): void
+    {
+        $container->import(getcwd() . '/*.yaml');
+        $isTest = $this->environment === 'test';
+        $container->extension('framework', [
+            'secret' => 'keyboard cat',
+            'test' => $isTest,
+            'csrf_protection' => true,
+            'trusted_proxies' => '127.0.0.1',
+            'trusted_headers' => ['x-forwarded-for'],
+            'session' => [
+                'storage_factory_id' => 'session.storage.factory.' . ($isTest ? 'mock_file' : 'native'),
+                'gc_maxlifetime' => (int) (getenv('LIFETIME_S') ?: 7200),
+            ],
+        ]);
+        $container->extension('twig', ['default_path' => getcwd()]);
+        $form = ['check_path' => 'login', 'post_only' => false, 'success_handler' => Responses::class, 'failure_handler' => Responses::class];
+        $container->extension('security', [
+            'password_hashers' => [User::class => 'plaintext'],
+            'providers' => ['accounts' => ['id' => Accounts::class]],
+            'firewalls' => [
+                'admin' => ['pattern' => '^/admin/', 'form_login' => ['check_path' => '/admin/login'] + $form],
+                'main' => [
+                    'lazy' => true,
+                    'form_login' => $form,
+                    'remember_me' => ['secret' => 'keyboard cat'],
+                    'access_token' => ['token_handler' => Accounts::class],
+                    'switch_user' => true,
+                    'logout' => ['path' => 'logout'],
+                ],
+            ],
+        ]);
+        $services = $container->services()->defaults()->autowire()->autoconfigure();
+        $services->set(Accounts::class, Accounts::class);
+        $services->set(Responses::class, Responses::class);
+        $services->set('logger', Symfony\Component\HttpKernel\Log\Logger::class)->args(['warning', 'php://stderr'])->autowire(false);
+        if (file_exists('devices.php')) $services->set(App\Controller\DevicesController::class)->public();
+        if (file_exists('users.php')) $services->alias('sessions', 'holdfast.sessions')->public();
+        if (is_dir('vendor')) $services->alias('logins', Logins::class)->public();
+    }
+
+    protected function configureRoutes(RoutingConfigurator $routes): void
+    {
+        if (file_exists('devices.php')) $routes->import(getcwd() . '/devices.php', 'attribute');
+        $routes->add('login', '/login/{word}');
+        $routes->add('logout', '/logout/{word}')->defaults(['word' => '']);
+        foreach (['admin' => '/admin', 'all' => ''] as $name => $prefix) {
+            $routes->add($name, "$prefix/{action}/{word}")->controller('kernel::serve')->defaults(['action' => '', 'word' => '']);
+        }
+    }
+
+    public function serve(Request $request, Security $security, TokenStorageInterface $tokens, Accounts $accounts, string $action, string $word): JsonResponse
+    {
+        if (in_array($action, ['register', 'plain'])) return new JsonResponse(['id' => $word]);
+        $session = $request->getSession();
+        $user = $action === 'keep' ? null : $security->getUser();
+        $page = ['user' => $user?->getUserIdentifier(), 'cart' => $session->get('cart'), 'values' => [$session->get('cart')]];
+        if ($request->query->has('gate')) file_get_contents($request->query->get('gate'));
+        if ($user === null && in_array($action, ['again', 'password', 'age'])) throw new HttpException(401);
+        $logins = $this->container->has('logins') ? $this->container->get('logins') : null;
+        switch ($action) {
+            case '':
+                $page['message'] = implode($session->getFlashBag()->get('notice'));
+                break;
+            case 'keep':
+                $session->set('cart', $word);
+                break;
+            case 'renew':
+                $session->migrate(true);
+                break;
+            case 'again':
+                $security->login($user, 'form_login');
+                break;
+            case 'start':
+                $user = $accounts->loadUserByIdentifier($word);
+                $tokens->setToken(new UsernamePasswordToken($user, 'main', $user->getRoles()));
+                $logins->start();
+                break;
+            case 'first-factor':
+                $session->set('awaited', $word);
+                break;
+            case 'second-factor':
+                $security->login($accounts->loadUserByIdentifier($session->remove('awaited')), 'form_login');
+                break;
+            case 'password':
+                $accounts->changePassword($user, $word);
+                // The password is part of the signature of the "remember me" cookie.
+                if ($request->cookies->has('REMEMBERME')) $security->login($user, 'form_login', badges: [(new RememberMeBadge())->enable()]);
+                break;
+            case 'list':
+                $page = array_map(fn ($device) => (array) $device + [
+                    'createdMs' => $device->createdAt->getTimestamp() * 1000,
+                    'lastUsedMs' => $device->lastUsedAt->getTimestamp() * 1000,
+                ], $logins->devices());
+                break;
+            case 'end':
+                $logins->end($word);
+                break;
+            case 'others':
+                $logins ? $logins->endOthers() : $this->container->get('sessions')->logOutOtherDevices($user);
+                break;
+            case 'end-all':
+                $logins->endAll($word);
+                break;
+            case 'age':
+                (fn () => $this->authenticatedAt -= 660)->call($logins->firewall());
+                break;
+            case 'confirm':
+                $logins->confirm();
+                break;
+        }
+        return new JsonResponse($page);
+    }
+}

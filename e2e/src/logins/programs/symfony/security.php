@@ -1,0 +1,116 @@
+<?php
+use Symfony\Bundle\SecurityBundle\Security;
+use Symfony\Component\EventDispatcher\EventSubscriberInterface;
+use Symfony\Component\HttpFoundation\{JsonResponse, Request, Response};
+use Symfony\Component\HttpKernel\Event\ExceptionEvent;
+use Symfony\Component\HttpKernel\Exception\HttpExceptionInterface;
+use Symfony\Component\Security\Core\Authentication\Token\TokenInterface;
+use Symfony\Component\Security\Core\Exception\AuthenticationException;
+use Symfony\Component\Security\Core\User\{PasswordAuthenticatedUserInterface, UserInterface, UserProviderInterface};
+use Symfony\Component\Security\Http\AccessToken\AccessTokenHandlerInterface;
+use Symfony\Component\Security\Http\Authentication\{AuthenticationFailureHandlerInterface, AuthenticationSuccessHandlerInterface};
+use Symfony\Component\Security\Http\Authenticator\Passport\Badge\UserBadge;
+use Symfony\Component\Security\Http\Event\{LogoutEvent, SwitchUserEvent};
+
+class User implements UserInterface, PasswordAuthenticatedUserInterface
+{
+    public function __construct(public string $name, public string $password) {}
+
+    public function getUserIdentifier(): string
+    {
+        return $this->name;
+    }
+
+    public function getPassword(): string
+    {
+        return $this->password;
+    }
+
+    public function getRoles(): array
+    {
+        return ['ROLE_USER', 'ROLE_ALLOWED_TO_SWITCH'];
+    }
+
+    public function eraseCredentials(): void {}
+}
+
+/** Every name has an account, whose password is `secret` until it is changed. */
+class Accounts implements UserProviderInterface, AccessTokenHandlerInterface
+{
+    public function loadUserByIdentifier(string $identifier): UserInterface
+    {
+        $file = $this->fileOf($identifier);
+        return new User($identifier, is_file($file) ? file_get_contents($file) : 'secret');
+    }
+
+    public function changePassword(User $user, string $password): void
+    {
+        file_put_contents($this->fileOf($user->name), $user->password = $password);
+    }
+
+    public function refreshUser(UserInterface $user): UserInterface
+    {
+        return $this->loadUserByIdentifier($user->getUserIdentifier());
+    }
+
+    public function supportsClass(string $class): bool
+    {
+        return $class === User::class;
+    }
+
+    public function getUserBadgeFrom(string $accessToken): UserBadge
+    {
+        return new UserBadge($accessToken);
+    }
+
+    private function fileOf(string $name): string
+    {
+        return dirname(getcwd()) . '/password-' . md5($name);
+    }
+}
+
+/** Replaces Symfony's redirects and error pages. */
+class Responses implements AuthenticationSuccessHandlerInterface, AuthenticationFailureHandlerInterface, EventSubscriberInterface
+{
+    public function __construct(private Security $security) {}
+
+    public static function getSubscribedEvents(): array
+    {
+        return [LogoutEvent::class => ['onLogout', -100], 'security.switch_user' => 'onSwitch', 'kernel.exception' => ['onError', -10]];
+    }
+
+    public function onAuthenticationSuccess(Request $request, TokenInterface $token): Response
+    {
+        return new Response();
+    }
+
+    public function onAuthenticationFailure(Request $request, AuthenticationException $exception): Response
+    {
+        return new Response($exception->getMessage(), 401);
+    }
+
+    /** Runs after the firewall has invalidated the session. */
+    public function onLogout(LogoutEvent $event): void
+    {
+        $message = $event->getRequest()->attributes->get('word');
+        if ($message) $event->getRequest()->getSession()->getFlashBag()->add('notice', $message);
+        $event->setResponse(new Response());
+    }
+
+    public function onSwitch(SwitchUserEvent $event): void
+    {
+        if ($event->getRequest()->query->has('gate')) file_get_contents($event->getRequest()->query->get('gate'));
+    }
+
+    public function onError(ExceptionEvent $event): void
+    {
+        $error = $event->getThrowable();
+        try {
+            $user = $this->security->getUser()?->getUserIdentifier();
+        } catch (Throwable) {
+            $user = null;
+        }
+        $status = $error instanceof HttpExceptionInterface ? $error->getStatusCode() : 500;
+        $event->setResponse(new JsonResponse(['user' => $user, 'error' => $error->getMessage()], $status));
+    }
+}
