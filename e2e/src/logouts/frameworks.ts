@@ -1,15 +1,17 @@
 /** Applications with real logins, and the parts of the manual that each follows. */
 
+import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { appendFile, copyFile, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cache, java, PATH } from '../applications/install.ts';
+import { cache, PATH } from '../applications/install.ts';
 import { installMediaWiki, mediaWikiRoot, mediaWikiSite } from '../applications/mediawiki.ts';
 import { phpServer, rackup, railsServer } from '../applications/stacks.ts';
 import { expressProgram } from '../logins/frameworks/express.ts';
 import { phpApplication, prepareWithoutLogins } from '../logins/frameworks/php.ts';
 import { pythonShop } from '../logins/frameworks/python.ts';
+import { installSpring, javac, springProgram, springShop } from '../logins/frameworks/spring.ts';
 import { Program } from '../program.ts';
 import type { Framework } from './framework.ts';
 import { checkLocksAndCache, checkSpringIndex } from './ordinary.ts';
@@ -51,7 +53,7 @@ const rails = (block: string): Framework => ({
 });
 
 const spring = (...blocks: string[]): Framework => ({
-  needs: ['java'],
+  needs: [],
   policy: 'spring-policy',
   files: { 'application.properties': ['spring', ...blocks] },
   users: {
@@ -64,15 +66,13 @@ const spring = (...blocks: string[]): Framework => ({
     const users = existsSync(join(directory, 'SessionUsers.java'))
       ? ['SessionUsers.java', program('Devices.java')]
       : [];
-    await run(['javac', '-parameters', '-d', 'classes', ...java.slice(-2), program('Shop.java'), ...users], directory);
+    assert.equal(await installSpring(), undefined);
+    await run([...javac('classes'), springProgram, ...users], directory);
   },
-  command: (port) => [
-    ...[...java.slice(0, -1), `classes:${java.at(-1)}`, 'shop.Shop'],
-    ...[`--server.port=${port}`, '--spring.data.redis.repositories.enabled=false'],
-  ],
+  command: (port) => [...springShop('classes'), `--server.port=${port}`],
   shop: (origin) => ({
     ...plainShop(origin),
-    logIn: (jar, username) => jar.fetch(`${origin}/login`, { form: { username, password: 'unchecked' } }),
+    logIn: (jar, username) => jar.fetch(`${origin}/login`, { form: { username, password: 'secret' } }),
   }),
   loses: [],
 });

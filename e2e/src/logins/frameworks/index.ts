@@ -5,6 +5,7 @@ import { flaskVariants } from './flask.ts';
 import { laravelVariants } from './laravel.ts';
 import { railsVariants } from './rails.ts';
 import { symfonyVariants } from './symfony.ts';
+import { springVariants } from './spring.ts';
 
 /** By the names that `--only` takes. */
 export const frameworks: Readonly<Record<string, Framework>> = {
@@ -14,4 +15,5 @@ export const frameworks: Readonly<Record<string, Framework>> = {
   ...railsVariants,
   ...laravelVariants,
   ...symfonyVariants,
+  ...springVariants,
 };

@@ -1,0 +1,69 @@
+package holdfast.logins;
+
+import jakarta.servlet.http.HttpServletRequest;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The bean that lists and ends devices. Users are the names of Spring Security's principals.
+ *
+ * <p>A method that needs a login throws InsufficientAuthenticationException without one, as {@link #end} and
+ * {@link #endOthers} also do unless {@link #isConfirmed}. Spring Security then shows its login form. A failed command
+ * throws {@link LoginsException}.
+ */
+public class HoldfastLogins {
+  private final Records records;
+
+  HoldfastLogins(Records records) {
+    this.records = records;
+  }
+
+  /** Lists the devices of the request's user, oldest first. */
+  public List<Device> devices(HttpServletRequest request) {
+    return of(request).devices();
+  }
+
+  /** Logs out one of those devices. Returns false if the user has no device with this ID. */
+  public boolean end(HttpServletRequest request, String id) {
+    return of(request).end(id);
+  }
+
+  /** Logs out the user's other devices, and all copies of this one's cookies. Returns the number of those devices. */
+  public long endOthers(HttpServletRequest request) {
+    return of(request).endOthers();
+  }
+
+  /** Logs out any user everywhere in this application, as after a password reset. Returns the number of devices. */
+  public long endAll(String user) {
+    return records.endAll(user);
+  }
+
+  /** Whether the user has logged in with credentials, or confirmed them, in the last ten minutes. */
+  public boolean isConfirmed(HttpServletRequest request) {
+    return of(request).isConfirmed();
+  }
+
+  /** Notes that the application has just checked the user's password. */
+  public void confirm(HttpServletRequest request) {
+    of(request).confirm();
+  }
+
+  /**
+   * Notes that the user whose security context the application has just saved presented credentials. If the request
+   * was logged in as somebody else, that login ends. Without this call, the new one would be an impersonation.
+   */
+  public void start(HttpServletRequest request) {
+    of(request).start();
+  }
+
+  /** Keeps these users' logins from before the starter valid for a time, and returns their number. It runs once. */
+  public long beginTransition(Iterable<String> users, Duration lifetime) {
+    return records.beginTransition(users, lifetime);
+  }
+
+  private static RequestLogins of(HttpServletRequest request) {
+    var logins = LoginsFilter.loginsOf(request);
+    if (logins != null) return logins;
+    throw new LoginsException("the request did not pass the starter's filter. In a test, use @AutoConfigureMockMvc.");
+  }
+}

@@ -1,0 +1,127 @@
+package holdfast.logins;
+
+import jakarta.servlet.DispatcherType;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.security.authentication.event.InteractiveAuthenticationSuccessEvent;
+import org.springframework.security.config.Customizer;
+import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.config.annotation.web.configurers.LogoutConfigurer;
+import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.security.core.context.SecurityContextHolderStrategy;
+import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Applies the starter to all security filter chains of an application. */
+@AutoConfiguration
+@EnableConfigurationProperties(HoldfastLoginsProperties.class)
+public class HoldfastLoginsAutoConfiguration {
+  private static final String TEST_PROPERTY = "org.springframework.boot.test.context.SpringBootTestContextBootstrapper";
+
+  @Bean
+  @Lazy(false)
+  Server holdfastServer(
+      HoldfastLoginsProperties properties, Environment environment, ObjectProvider<RedisConnectionFactory> redis) {
+    if (properties.url().equals("memory://")) return standIn(environment);
+    if (!properties.url().isEmpty()) return RedisServer.at(properties.url());
+    return RedisServer.through(redis.getIfUnique(() -> {
+      throw new LoginsException("set holdfast.logins.url, because there is no single RedisConnectionFactory.");
+    }));
+  }
+
+  @Bean
+  Records holdfastRecords(Server server, HoldfastLoginsProperties properties) {
+    return new Records(server, properties);
+  }
+
+  @Bean
+  HoldfastLogins holdfastLogins(Records records) {
+    return new HoldfastLogins(records);
+  }
+
+  @Bean
+  TransitionCommand holdfastTransitionCommand(HoldfastLogins logins, ApplicationContext context) {
+    return new TransitionCommand(logins, context);
+  }
+
+  private static Server standIn(Environment environment) {
+    if (environment.matchesProfiles("prod | production")) {
+      throw new LoginsException("memory:// protects nothing, so it is refused in production. Remove that URL.");
+    }
+    if (!environment.containsProperty(TEST_PROPERTY)) {
+      LogFactory.getLog(HoldfastLogins.class).warn("Holdfast logins: the URL is memory://, so no login is protected.");
+    }
+    return new StandIn();
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+  static class Servlets {
+    /** Spring Session's filter has HIGHEST_PRECEDENCE + 50, and Spring Security's has -100. */
+    private static final int FILTER_ORDER = Ordered.HIGHEST_PRECEDENCE + 100;
+
+    @Bean
+    FilterRegistrationBean<LoginsFilter> holdfastLoginsFilter(
+        Records records,
+        ObjectProvider<SecurityContextHolderStrategy> holder,
+        ObjectProvider<SecurityFilterChain> chains) {
+      var registration = new FilterRegistrationBean<>(new LoginsFilter(
+          records,
+          SingletonSupplier.of(() -> holder.getIfUnique(SecurityContextHolder::getContextHolderStrategy)),
+          SingletonSupplier.of(() -> RememberMe.allOf(chains.orderedStream()))));
+      registration.setOrder(FILTER_ORDER);
+      registration.setDispatcherTypes(DispatcherType.REQUEST, DispatcherType.ERROR, DispatcherType.ASYNC);
+      return registration;
+    }
+
+    @Bean
+    ApplicationListener<InteractiveAuthenticationSuccessEvent> holdfastLoginListener(
+        FilterRegistrationBean<LoginsFilter> registration) {
+      return new ApplicationListener<>() {
+        @Override
+        public void onApplicationEvent(InteractiveAuthenticationSuccessEvent event) {
+          var logins = registration.getFilter().current();
+          if (logins != null) logins.onFilterLogin(event.getAuthentication());
+        }
+
+        @Override
+        public boolean supportsAsyncExecution() {
+          return false;
+        }
+      };
+    }
+
+    /** The handler runs before the session is deleted, and also for a remembered device whose session has expired. */
+    @Bean
+    Customizer<LogoutConfigurer<HttpSecurity>> holdfastLogout() {
+      return logout -> logout.addLogoutHandler((request, response, authentication) -> {
+        var logins = LoginsFilter.loginsOf(request);
+        if (logins != null) logins.logOut();
+      });
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
+  static class WebFlux {
+    @Bean
+    @Lazy(false)
+    InitializingBean holdfastWebFluxRefusal() {
+      throw new LoginsException("WebFlux is not supported, because the starter sees logins through a servlet filter,"
+          + " and would protect nothing. Remove the starter, and make logouts final with a policy.");
+    }
+  }
+}

@@ -1,0 +1,57 @@
+package holdfast.logins;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** What a session or a cookie must keep to find its record. A login from before the starter has an empty secret. */
+record Login(String user, String secret, boolean isImpersonation) {
+  private static final SecureRandom RANDOM = new SecureRandom();
+  private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
+  private static final Pattern ENCODED = Pattern.compile("([di])\\.([\\w-]*)\\.([\\w-]+)");
+  private static final int SECRET_BYTES = 24;
+  private static final int HASH_DIGITS = 31;
+
+  static Login withoutSecret(String user) {
+    return new Login(user, "", false);
+  }
+
+  /** Returns null for text that {@link #encode} did not write. */
+  static @Nullable Login decode(String text) {
+    var parts = ENCODED.matcher(text);
+    if (!parts.matches() || parts.group(3).length() % 4 == 1) return null;
+    var user = new String(Base64.getUrlDecoder().decode(parts.group(3)), UTF_8);
+    return new Login(user, parts.group(2), parts.group(1).equals("i"));
+  }
+
+  String encode() {
+    return (isImpersonation ? "i." : "d.") + secret + "." + BASE64.encodeToString(user.getBytes(UTF_8));
+  }
+
+  boolean hasSecret() {
+    return !secret.isEmpty();
+  }
+
+  Login withNewSecret() {
+    var bytes = new byte[SECRET_BYTES];
+    RANDOM.nextBytes(bytes);
+    return new Login(user, BASE64.encodeToString(bytes), isImpersonation);
+  }
+
+  /** The end of its record's key. */
+  String id() {
+    var letter = !hasSecret() ? "t" : isImpersonation ? "i" : "d";
+    try {
+      var hash = MessageDigest.getInstance("SHA-256").digest((hasSecret() ? secret : user).getBytes(UTF_8));
+      return letter + HexFormat.of().formatHex(hash).substring(0, HASH_DIGITS);
+    } catch (NoSuchAlgorithmException error) {
+      throw new IllegalStateException(error);
+    }
+  }
+}

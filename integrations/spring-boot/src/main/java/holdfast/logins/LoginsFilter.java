@@ -1,0 +1,129 @@
+package holdfast.logins;
+
+import jakarta.servlet.Filter;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletResponse;
+import jakarta.servlet.http.Cookie;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletRequestWrapper;
+import jakarta.servlet.http.HttpServletResponse;
+import jakarta.servlet.http.HttpSession;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.security.core.context.SecurityContextHolderStrategy;
+import org.springframework.security.web.util.OnCommittedResponseWrapper;
+
+/** Runs between Spring Session's filter and Spring Security's, admits each request, and watches its session. */
+final class LoginsFilter implements Filter {
+  private static final String ATTRIBUTE = RequestLogins.class.getName();
+
+  private final Records records;
+  private final Supplier<SecurityContextHolderStrategy> holder;
+  private final Supplier<List<RememberMe>> rememberMes;
+  private final ThreadLocal<RequestLogins> current = new ThreadLocal<>();
+  private final AtomicBoolean hasReported = new AtomicBoolean();
+
+  LoginsFilter(
+      Records records, Supplier<SecurityContextHolderStrategy> holder, Supplier<List<RememberMe>> rememberMes) {
+    this.records = records;
+    this.holder = holder;
+    this.rememberMes = rememberMes;
+  }
+
+  static @Nullable RequestLogins loginsOf(ServletRequest request) {
+    return (RequestLogins) request.getAttribute(ATTRIBUTE);
+  }
+
+  /** The logins of the request that this thread serves, for events, which carry no request. */
+  @Nullable RequestLogins current() {
+    return current.get();
+  }
+
+  void reportUnseenLogin() {
+    if (hasReported.getAndSet(true)) return;
+    LogFactory.getLog(HoldfastLogins.class).error("Holdfast logins: a login was not stored in the session's attribute"
+        + " SPRING_SECURITY_CONTEXT, so it has no record, and cannot be ended. Use the default"
+        + " SecurityContextRepository and filter order, and a filter chain that is not stateless.");
+  }
+
+  @Override
+  public void doFilter(ServletRequest servletRequest, ServletResponse servletResponse, FilterChain chain)
+      throws IOException, ServletException {
+    var request = (HttpServletRequest) servletRequest;
+    var response = (HttpServletResponse) servletResponse;
+    // An error page and an asynchronous result pass through the filters again.
+    var logins = loginsOf(request);
+    if (logins == null) {
+      logins = new RequestLogins(request, response, records, holder.get(), rememberMes.get());
+      request.setAttribute(ATTRIBUTE, logins);
+      logins.admit();
+    }
+    current.set(logins);
+    try {
+      chain.doFilter(new WatchedRequest(request, logins), new WatchedResponse(response, logins));
+    } finally {
+      current.remove();
+      logins.settle();
+    }
+    if (logins.hasUnsavedLogin()) reportUnseenLogin();
+  }
+
+  private final class WatchedRequest extends HttpServletRequestWrapper {
+    private final RequestLogins logins;
+
+    WatchedRequest(HttpServletRequest request, RequestLogins logins) {
+      super(request);
+      this.logins = logins;
+    }
+
+    @Override
+    public HttpSession getSession() {
+      return getSession(true);
+    }
+
+    @Override
+    public @Nullable HttpSession getSession(boolean create) {
+      var session = super.getSession(create);
+      if (session == null || session instanceof WatchedSession) return session;
+      return new WatchedSession(session, LoginsFilter.this, logins);
+    }
+
+    @Override
+    public String changeSessionId() {
+      return logins.changeSessionId();
+    }
+
+    @Override
+    public Cookie @Nullable [] getCookies() {
+      var cookies = super.getCookies();
+      return cookies == null ? null : Stream.of(cookies).filter(cookie -> !logins.hides(cookie)).toArray(Cookie[]::new);
+    }
+  }
+
+  private static final class WatchedResponse extends OnCommittedResponseWrapper {
+    private final RequestLogins logins;
+
+    WatchedResponse(HttpServletResponse response, RequestLogins logins) {
+      super(response);
+      this.logins = logins;
+    }
+
+    @Override
+    public void addCookie(Cookie cookie) {
+      logins.onCookie(cookie);
+      super.addCookie(cookie);
+    }
+
+    @Override
+    protected void onResponseCommitted() {
+      logins.settle();
+    }
+  }
+}

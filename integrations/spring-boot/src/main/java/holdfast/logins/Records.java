@@ -1,0 +1,174 @@
+package holdfast.logins;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executors;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.json.JsonParseException;
+import org.springframework.boot.json.JsonParserFactory;
+import org.springframework.boot.json.JsonWriter;
+
+/** The keys and commands of docs/reference/login-records.md. Nothing here knows servlets or Spring Security. */
+final class Records {
+  private static final Pattern ID = Pattern.compile("[dit][0-9a-f]{31}");
+  private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cs}]");
+  private static final int HEADER_LENGTH_MAX = 256;
+  /** Includes a margin of 2%, because a check skips its write until the expiry would move by 1%. */
+  private static final long TTL_MS_PER_S = 1_020;
+  private static final int TRANSITION_THREADS = 32;
+  private static final int TRANSITION_BATCH = 1_000;
+
+  private final Server server;
+  private final HoldfastLoginsProperties properties;
+  private final String prefix;
+
+  Records(Server server, HoldfastLoginsProperties properties) {
+    this.server = server;
+    this.properties = properties;
+    this.prefix = properties.prefix() + "login:";
+  }
+
+  Login create(String user, boolean isImpersonation, long ttlS, @Nullable String agent, @Nullable String address) {
+    var login = new Login(user, "", isImpersonation).withNewSecret();
+    var value = JsonWriter.standard().writeToString(Map.of("agent", cleaned(agent), "address", cleaned(address)));
+    var words = new ArrayList<>(List.of(keyOf(login), user, value, "PX", ttlOf(ttlS), "AGENT", cleaned(agent)));
+    if (properties.lifetime() != null) words.addAll(List.of("LIFETIME", "" + properties.lifetime().toMillis()));
+    if (properties.limit() != null && !isImpersonation) {
+      words.addAll(List.of("LIMIT", "" + properties.limit(), "PREFIX", prefix + "d"));
+    }
+    server.send("SESSION.CREATE", words.toArray(String[]::new));
+    return login;
+  }
+
+  boolean exists(Login login) {
+    return number("SESSION.CHECK", keyOf(login), login.user()) != 0;
+  }
+
+  void setTtl(Login login, long ttlS) {
+    number("SESSION.CHECK", keyOf(login), login.user(), "PX", ttlOf(ttlS));
+  }
+
+  /** Moves the record to a new secret. Returns null if it is gone. */
+  @Nullable Login renew(Login login) {
+    var renewed = login.withNewSecret();
+    return number("SESSION.RENAME", keyOf(login), keyOf(renewed), login.user()) == 0 ? null : renewed;
+  }
+
+  List<Device> list(Login current) {
+    var rows = (List<?>) server.send("SESSION.LIST", current.user(), "PREFIX", prefix, "WITHVALUES");
+    return rows.stream().map(row -> deviceOf((List<?>) row, current.id())).toList();
+  }
+
+  void logOut(Login login) {
+    // The end of an impersonation ends none of the target's devices, so it leaves their old logins alone.
+    if (!login.isImpersonation()) endTransition(login.user());
+    if (login.hasSecret()) number("DEL", keyOf(login));
+  }
+
+  /** Returns whether the user had this device. */
+  boolean endDevice(String user, String id) {
+    if (!ID.matcher(id).matches()) return false;
+    boolean hadTransition = endTransition(user);
+    if (id.equals(Login.withoutSecret(user).id())) return hadTransition;
+    return number("SESSION.DELUSER", user, "PREFIX", prefix + id) > 0;
+  }
+
+  long endOthers(Login kept) {
+    return number("SESSION.DELUSER", kept.user(), "PREFIX", prefix, "EXCEPT", keyOf(kept));
+  }
+
+  long endAll(String user) {
+    return number("SESSION.DELUSER", user, "PREFIX", prefix);
+  }
+
+  long beginTransition(Iterable<String> users, Duration lifetime) {
+    var marker = properties.prefix() + "transition";
+    if (server.send("GET", marker) != null) {
+      throw new LoginsException("the transition has run already. Another run would revive logins that have ended.");
+    }
+    var lifetimeMs = "" + lifetime.toMillis();
+    var threads = Executors.newFixedThreadPool(TRANSITION_THREADS);
+    var batch = new ArrayList<CompletableFuture<?>>();
+    long count = 0;
+    try {
+      for (var user : users) {
+        String[] words = {
+          keyOf(Login.withoutSecret(user)), user, "{\"agent\":\"\",\"address\":\"\"}",
+          "PX", lifetimeMs, "LIFETIME", lifetimeMs,
+        };
+        batch.add(CompletableFuture.runAsync(() -> server.send("SESSION.CREATE", words), threads));
+        if (++count % TRANSITION_BATCH != 0) continue;
+        batch.forEach(CompletableFuture::join);
+        batch.clear();
+      }
+      batch.forEach(CompletableFuture::join);
+    } catch (CompletionException error) {
+      throw error.getCause() instanceof LoginsException cause ? cause : error;
+    } finally {
+      threads.shutdownNow();
+    }
+    // An empty list is probably a mistake, which must not use up the only run.
+    if (count > 0) server.send("SET", marker, Instant.now().toString());
+    return count;
+  }
+
+  private boolean endTransition(String user) {
+    return number("DEL", keyOf(Login.withoutSecret(user))) > 0;
+  }
+
+  private long number(String command, String... words) {
+    if (server.send(command, words) instanceof Long reply) return reply;
+    throw new LoginsException("the reply to " + command + " is not an integer.");
+  }
+
+  private String keyOf(Login login) {
+    return prefix + login.id();
+  }
+
+  private Device deviceOf(List<?> row, String currentId) {
+    var id = textOf(row.get(0)).substring(prefix.length());
+    var kind = id.startsWith("t") ? Device.Kind.TRANSITION
+        : id.startsWith("i") ? Device.Kind.IMPERSONATION : Device.Kind.DEVICE;
+    var details = detailsOf(textOf(row.get(3)));
+    return new Device(
+        id,
+        kind,
+        textOf(row.get(4)),
+        Objects.toString(details.get("agent"), ""),
+        Objects.toString(details.get("address"), ""),
+        Instant.ofEpochMilli((Long) row.get(1)),
+        Instant.ofEpochMilli((Long) row.get(2)),
+        id.equals(currentId));
+  }
+
+  private static Map<String, Object> detailsOf(String value) {
+    try {
+      return JsonParserFactory.getJsonParser().parseMap(value);
+    } catch (JsonParseException error) {
+      // Somebody else's value must not hide a device from its user.
+      return Map.of();
+    }
+  }
+
+  private static String textOf(@Nullable Object reply) {
+    return reply instanceof byte[] bytes ? new String(bytes, UTF_8) : "";
+  }
+
+  private static String ttlOf(long ttlS) {
+    return "" + ttlS * TTL_MS_PER_S;
+  }
+
+  private static String cleaned(@Nullable String header) {
+    if (header == null) return "";
+    return UNPRINTABLE.matcher(header.substring(0, Math.min(header.length(), HEADER_LENGTH_MAX))).replaceAll("");
+  }
+}

@@ -1,0 +1,111 @@
+package holdfast.logins;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lettuce.core.RedisURI;
+import io.lettuce.core.codec.ByteArrayCodec;
+import io.lettuce.core.output.ByteArrayOutput;
+import io.lettuce.core.output.CommandOutput;
+import io.lettuce.core.output.IntegerOutput;
+import io.lettuce.core.output.NestedMultiOutput;
+import java.time.Duration;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
+import org.springframework.data.redis.connection.lettuce.LettuceConnection;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.util.ClassUtils;
+
+/** Sends commands through Spring Data Redis, and names the remedy when one fails. */
+final class RedisServer implements Server {
+  private static final boolean HAS_LETTUCE =
+      ClassUtils.isPresent("io.lettuce.core.RedisClient", RedisServer.class.getClassLoader());
+  private static final Pattern ERROR_REPLY = Pattern.compile("[A-Z]{3,} .*");
+  /** Outlasts the proxy's timeout. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  private final RedisConnectionFactory factory;
+  private final Runnable closing;
+
+  private RedisServer(RedisConnectionFactory factory, Runnable closing) {
+    this.factory = factory;
+    this.closing = closing;
+  }
+
+  static Server through(RedisConnectionFactory factory) {
+    return new RedisServer(factory, () -> {});
+  }
+
+  /** Connects at the first command. */
+  static Server at(String url) {
+    if (!HAS_LETTUCE) throw new LoginsException("holdfast.logins.url needs the dependency io.lettuce:lettuce-core.");
+    return Lettuce.connect(url);
+  }
+
+  @Override
+  public @Nullable Object send(String command, String... words) {
+    var arguments = Stream.of(words).map(word -> word.getBytes(UTF_8)).toArray(byte[][]::new);
+    try (var connection = factory.getConnection()) {
+      return HAS_LETTUCE ? Lettuce.execute(connection, command, arguments) : connection.execute(command, arguments);
+    } catch (RuntimeException failure) {
+      // The failure is not attached, because it can quote a key or the token.
+      throw new LoginsException(explain(failure));
+    }
+  }
+
+  @Override
+  public void close() {
+    closing.run();
+  }
+
+  private static String explain(Throwable failure) {
+    var message = "";
+    for (var cause = failure; cause != null; cause = cause.getCause()) {
+      message = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
+      if (message.contains("unknown command")) {
+        return "the server does not know login records. Upgrade the proxy, or correct an address that leads to Redis.";
+      }
+      if (message.contains("WRONGPASS") || message.contains("NOAUTH")) {
+        return "the token was refused. Use one from `holdfast token create NAME --role app` as the password.";
+      }
+      if (message.contains("NOPERM")) {
+        return "the token may not do this. It needs the role app, and a scope that includes the prefix.";
+      }
+    }
+    if (ERROR_REPLY.matcher(message).matches()) return "the server replied " + message;
+    return "cannot reach the server (" + message + "). Check its address, and that the proxy is running.";
+  }
+
+  /** A class of its own, so that an application on Jedis can exclude Lettuce. */
+  private static final class Lettuce {
+    static Server connect(String url) {
+      var uri = parse(url);
+      var client = LettuceClientConfiguration.builder().apply(uri).commandTimeout(TIMEOUT).build();
+      var factory = new LettuceConnectionFactory(LettuceConnectionFactory.createRedisConfiguration(uri), client);
+      factory.afterPropertiesSet();
+      return new RedisServer(factory, factory::destroy);
+    }
+
+    static @Nullable Object execute(RedisConnection connection, String command, byte[][] arguments) {
+      if (!(connection instanceof LettuceConnection lettuce)) return connection.execute(command, arguments);
+      // Lettuce must be told the type of the reply to a command that it does not know.
+      CommandOutput<byte[], byte[], ?> output = switch (command) {
+        case "SESSION.LIST" -> new NestedMultiOutput<>(ByteArrayCodec.INSTANCE);
+        case "SESSION.CREATE", "GET", "SET" -> new ByteArrayOutput<>(ByteArrayCodec.INSTANCE);
+        default -> new IntegerOutput<>(ByteArrayCodec.INSTANCE);
+      };
+      return lettuce.execute(command, output, arguments);
+    }
+
+    private static RedisURI parse(String url) {
+      try {
+        return RedisURI.create(url);
+      } catch (RuntimeException quotingTheToken) {
+        throw new LoginsException("the URL must look like redis://:TOKEN@127.0.0.1:6379, or be memory://.");
+      }
+    }
+  }
+}

@@ -1,0 +1,16 @@
+package holdfast.logins;
+
+import org.jspecify.annotations.Nullable;
+
+/** Runs the commands on login records. */
+interface Server extends AutoCloseable {
+  /**
+   * Returns a Long, a byte array, a list of replies, or null.
+   *
+   * @throws LoginsException if the command fails
+   */
+  @Nullable Object send(String command, String... words);
+
+  @Override
+  default void close() {}
+}

@@ -1,0 +1,182 @@
+package holdfast.logins;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.springframework.security.test.web.servlet.request.SecurityMockMvcRequestPostProcessors.csrf;
+import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
+import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.post;
+
+import jakarta.servlet.http.Cookie;
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.HashMap;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.webmvc.test.autoconfigure.AutoConfigureMockMvc;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.annotation.Order;
+import org.springframework.mock.web.MockHttpSession;
+import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.config.http.SessionCreationPolicy;
+import org.springframework.security.core.userdetails.User;
+import org.springframework.security.core.userdetails.UserDetailsService;
+import org.springframework.security.test.context.support.WithMockUser;
+import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.authentication.rememberme.InMemoryTokenRepositoryImpl;
+import org.springframework.test.web.servlet.MockMvc;
+import org.springframework.test.web.servlet.request.MockHttpServletRequestBuilder;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
+
+/** The configurations that the conformance test's application does not have. It runs on the stand-in. */
+@SpringBootTest(properties = {"holdfast.logins.prefix=shop:", "holdfast.logins.url=memory://"})
+@AutoConfigureMockMvc
+@ExtendWith(OutputCaptureExtension.class)
+class LoginsTest {
+  @Autowired
+  private MockMvc mvc;
+  @Autowired
+  private HoldfastLogins logins;
+
+  @SpringBootConfiguration
+  @EnableAutoConfiguration
+  @RestController
+  static class Application {
+    @Autowired
+    private HoldfastLogins logins;
+
+    @Bean
+    UserDetailsService users() {
+      return name -> User.withUsername(name).password("{noop}secret").build();
+    }
+
+    @Bean
+    @Order(1)
+    SecurityFilterChain stateless(HttpSecurity http) {
+      return http.securityMatcher("/stateless/**")
+          .formLogin(form -> form.loginProcessingUrl("/stateless/login"))
+          .sessionManagement(sessions -> sessions.sessionCreationPolicy(SessionCreationPolicy.STATELESS))
+          .build();
+    }
+
+    @Bean
+    SecurityFilterChain pages(HttpSecurity http) {
+      return http.formLogin(form -> {})
+          .rememberMe(remember -> remember.tokenRepository(new InMemoryTokenRepositoryImpl())
+              .rememberMeCookieName("stay").useSecureCookie(true).alwaysRemember(true))
+          .sessionManagement(sessions -> sessions.sessionFixation(fixation -> fixation.migrateSession()))
+          .build();
+    }
+
+    @GetMapping("/")
+    String page(HttpServletRequest request) {
+      var user = request.getRemoteUser();
+      return user == null ? "nobody" : user + " on " + logins.devices(request).size();
+    }
+
+    @GetMapping("/leave")
+    void leave(HttpServletRequest request) {
+      request.getSession().invalidate();
+    }
+
+    @GetMapping("/others")
+    void others(HttpServletRequest request) {
+      logins.endOthers(request);
+    }
+  }
+
+  private final class Browser {
+    private final Map<String, Cookie> cookies = new HashMap<>();
+    private MockHttpSession session;
+
+    String send(MockHttpServletRequestBuilder request) throws Exception {
+      if (session != null) request.session(session);
+      cookies.values().forEach(request::cookie);
+      var result = mvc.perform(request).andReturn();
+      session = (MockHttpSession) result.getRequest().getSession(false);
+      for (var cookie : result.getResponse().getCookies()) cookies.put(cookie.getName(), cookie);
+      cookies.values().removeIf(cookie -> cookie.getMaxAge() == 0);
+      return result.getResponse().getContentAsString();
+    }
+
+    Browser logIn(String user) throws Exception {
+      send(post("/login").param("username", user).param("password", "secret").with(csrf()));
+      return this;
+    }
+
+    String page() throws Exception {
+      return send(get("/"));
+    }
+
+    Browser restarted() {
+      var copy = new Browser();
+      copy.cookies.putAll(cookies);
+      return copy;
+    }
+  }
+
+  @Test
+  @WithMockUser("mock")
+  void admitsTheUsersOfTests() throws Exception {
+    assertThat(new Browser().page()).isEqualTo("mock on 1");
+  }
+
+  @Test
+  void followsPersistentTokensUnderAnyCookieName() throws Exception {
+    var phone = new Browser().logIn("ann").restarted();
+    assertThat(phone.page()).isEqualTo("ann on 1");
+    assertThat(phone.cookies.get("stay-holdfast").getSecure()).isTrue();
+    phone = phone.restarted();
+    assertThat(phone.page()).isEqualTo("ann on 1");
+    logins.endAll("ann");
+    assertThat(phone.restarted().page()).isEqualTo("nobody");
+    assertThat(phone.page()).isEqualTo("nobody");
+    assertThat(phone.cookies).isEmpty();
+  }
+
+  @Test
+  void refusesACopyBeforeItUsesUpTheOwnersToken() throws Exception {
+    var laptop = new Browser().logIn("bob");
+    var copy = laptop.restarted();
+    laptop.send(get("/others"));
+    assertThat(copy.page()).isEqualTo("nobody");
+    assertThat(laptop.restarted().page()).isEqualTo("bob on 1");
+  }
+
+  @Test
+  void endsARememberedLoginAtALogoutWithoutASession() throws Exception {
+    var phone = new Browser().logIn("cy");
+    phone.restarted().send(post("/logout").with(csrf()));
+    assertThat(phone.page()).isEqualTo("nobody");
+  }
+
+  @Test
+  void takesAnInvalidatedSessionForALogoutUnlessItIsMigrated() throws Exception {
+    var laptop = new Browser().logIn("dee");
+    var secret = laptop.cookies.get("stay-holdfast").getValue();
+    assertThat(laptop.logIn("dee").page()).isEqualTo("dee on 1");
+    assertThat(laptop.cookies.get("stay-holdfast").getValue()).isEqualTo(secret);
+    laptop.send(get("/leave"));
+    assertThat(logins.endAll("dee")).isZero();
+  }
+
+  @Test
+  void endsTheFirstUsersLoginWhenAnotherFillsInTheForm() throws Exception {
+    var desk = new Browser().logIn("eve").logIn("fay");
+    assertThat(logins.endAll("eve")).isZero();
+    assertThat(desk.page()).isEqualTo("fay on 1");
+    assertThat(desk.restarted().page()).isEqualTo("fay on 1");
+  }
+
+  @Test
+  void reportsALoginThatItCannotSee(CapturedOutput output) throws Exception {
+    assertThat(output).doesNotContain("cannot be ended");
+    new Browser().send(post("/stateless/login").param("username", "gil").param("password", "secret").with(csrf()));
+    assertThat(output).contains("cannot be ended");
+  }
+}
