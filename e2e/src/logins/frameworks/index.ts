@@ -4,8 +4,8 @@ import { expressVariants } from './express.ts';
 import { flaskVariants } from './flask.ts';
 import { laravelVariants } from './laravel.ts';
 import { railsVariants } from './rails.ts';
-import { symfonyVariants } from './symfony.ts';
 import { springVariants } from './spring.ts';
+import { symfonyVariants } from './symfony.ts';
 
 /** By the names that `--only` takes. */
 export const frameworks: Readonly<Record<string, Framework>> = {
